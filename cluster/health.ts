@@ -1,4 +1,4 @@
-/** The health check of a container: exit code 0 when the address answers with success. */
+/** The health check of a container. Exits with 0 if the URL answers with a success status. */
 const [, , address] = process.argv
 
 if (address === undefined) {

@@ -1,4 +1,4 @@
-/** `npm start`: three nodes on this machine; the first run makes the example cluster. */
+/** `npm start`: runs three nodes on this machine. The first run creates the example cluster. */
 import path from 'node:path'
 import { readClusterFile } from '../src/provisioning/launcher/cluster-file.js'
 import { runCluster } from '../src/provisioning/launcher/launch.js'
@@ -6,7 +6,7 @@ import { runProgram } from './harness/program.js'
 
 const program = path.resolve(import.meta.dirname, '../src/cli/main.js')
 
-/** `npx countersign` runs the same program, and takes seconds to find it. */
+/** The hint defines an alias, because `npx countersign` takes seconds to find the same program. */
 const naming =
   process.platform === 'win32'
     ? `function countersign { node '${program}' @args }`

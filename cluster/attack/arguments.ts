@@ -1,4 +1,4 @@
-/** What `npm run attack` was asked for. */
+/** Parses the options of `npm run attack`. */
 import { parseArgs } from 'node:util'
 import type { Attack } from './attack.js'
 import { attacks } from './attacks/index.js'

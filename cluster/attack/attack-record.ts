@@ -1,12 +1,14 @@
-/** What an attacker did and who noticed: reported while it happens, and kept for the verdict. */
+/**
+ * Records what the attacker did and which observer detected it. Each event is printed at once and kept for the verdict.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Narrator } from '../harness/narrator.js'
 import { refusalOf, type Notice } from './notices.js'
 
 export interface Noticed extends Notice {
-  /** Program or node. */
+  /** The program or node that detected the action. */
   readonly by: string
-  /** From the deed until the observer had said so. */
+  /** Time from the attacker's action to the observer's report. */
   readonly afterMs: number
 }
 
@@ -14,7 +16,10 @@ export interface Deed {
   readonly what: string
   readonly startedMs: number
   readonly noticed: Noticed[]
-  /** What an allowed deed gains: nothing, or what the manual states as a limit. Nobody reports such a deed. */
+  /**
+   * Set for an action that the cluster allows, and that no observer reports. `futile`: it gained nothing. `limit`: it
+   * worked, and the manual states that limit.
+   */
   outcome?: 'futile' | 'limit'
 }
 
@@ -23,7 +28,7 @@ const pollMs = 50
 
 export class AttackRecord {
   readonly deeds: Deed[] = []
-  /** Why the defence failed: who did not notice, and what took effect. */
+  /** Why the defence failed: an observer missed an action, or an action took effect. */
   readonly failures: string[] = []
   readonly #narrator: Narrator
   readonly #withinMs: number
@@ -34,7 +39,8 @@ export class AttackRecord {
   }
 
   /**
-   * `what` goes on after "the attacker". Said when it is about to be done: time runs from here.
+   * Records an action. `what` completes the sentence "The attacker ...". Call it just before acting: detection time is
+   * measured from here.
    */
   deed(what: string): void {
     this.#narrator.report(`The attacker ${what}.`)
@@ -42,8 +48,8 @@ export class AttackRecord {
   }
 
   /**
-   * An observer that answers at once; undefined when it has nothing to say. With another code than
-   * `code` it complains of something else, and has not noticed.
+   * Records an observer's immediate answer to the latest action. No notice, or a notice with another code than `code`,
+   * is a failure.
    */
   noticed(by: string, code: string, notice: Notice | undefined): void {
     const deed = this.#latest()
@@ -58,7 +64,7 @@ export class AttackRecord {
     this.#narrator.expect(true, code, what)
   }
 
-  /** An observer that needs time: it is looked at until it says something, or should have long ago. */
+  /** Like `noticed`, for an observer that needs time: polls `look` until it returns a notice or the time is up. */
   async notices(by: string, code: string, look: () => Notice | undefined): Promise<void> {
     const deadline = performance.now() + this.#withinMs
     let notice = look()
@@ -69,26 +75,28 @@ export class AttackRecord {
     this.noticed(by, code, notice)
   }
 
-  /** A deed that the cluster has to refuse with this code. */
+  /** Records an action, attempts it, and expects the cluster to refuse it with this code. */
   async refused(what: string, code: string, attempt: () => unknown): Promise<void> {
     this.deed(what)
     this.noticed('the cluster', code, await refusalOf(attempt))
   }
 
-  /** The latest deed was not refused, and has gained nothing. */
+  /** Records that the latest action was allowed, and checks that it gained nothing. */
   futile(holds: boolean, what: string): void {
     this.#latest().outcome = 'futile'
     this.withstood(holds, what)
   }
 
-  /** The latest deed has worked, as docs/security.md says. If it has not, the page or the attack is out of date. */
+  /**
+   * Checks that the latest action worked, as docs/security.md says. Otherwise the page or the attack is out of date.
+   */
   limit(holds: boolean, what: string): void {
     this.#latest().outcome = 'limit'
     if (holds) this.#narrator.expect(true, 'LIMIT', what)
     else this.#fail('NO_LIMIT', `stated as a limit, but not true: ${what}`)
   }
 
-  /** What the attacker wanted has not come about. */
+  /** Checks that the attacker did not reach the goal. */
   withstood(holds: boolean, what: string): void {
     if (holds) this.#narrator.expect(true, 'WITHSTOOD', what)
     else this.#fail('SUCCEEDED', `expected, but not true: ${what}`)
@@ -106,7 +114,7 @@ export class AttackRecord {
   }
 }
 
-/** For a line of a terminal; in the evidence digests, ids and paths are whole. */
+/** Shortens digests, ids and paths for the terminal. The evidence files keep them whole. */
 const shortened = (text: string) =>
   text
     .replace(/\b([0-9a-f]{8})[0-9a-f]{24,}\b/g, '$1…')

@@ -1,19 +1,19 @@
-/** An attack that `npm run attack` can stage. */
+/** An attack that `npm run attack` can run. */
 import type { AttackRecord } from './attack-record.js'
 import type { Target } from './target.js'
 
 export interface Attack {
   readonly name: string
-  /** What the attacker wants, in one line. */
+  /** The attacker's goal, in one line. */
   readonly what: string
-  /** One of its deeds works, and docs/security.md says so in bold. */
+  /** One of its actions succeeds, and docs/security.md states that limit in bold. */
   readonly showsLimit?: true
-  /** The cluster is not fit for another attack after it. */
+  /** The attack damages the cluster, so the next attack needs a new one. */
   readonly spoilsTarget?: true
   readonly stage: (record: AttackRecord, target: Target) => Promise<void>
 }
 
-/** Thrown by an attack that this machine cannot make. It does not count as passed. */
+/** Thrown by an attack that cannot run on this machine. The attack does not count as passed. */
 export class NotStaged extends Error {
   override readonly name = 'NotStaged'
 }

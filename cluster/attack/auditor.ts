@@ -1,6 +1,5 @@
 /**
- * Somebody outside of the cluster who trusts its genesis and nothing else: with a trust policy, a mirror
- * and the commands that anybody has.
+ * An outside auditor who trusts only the cluster's genesis file, and uses a trust policy, a mirror and public commands.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -51,7 +50,7 @@ export class Auditor {
     return path.join(this.#folder, name)
   }
 
-  /** Follows a log into a mirror; undefined when nothing speaks against it. */
+  /** Copies a log into a mirror with `audit monitor`. Returns the objection, or undefined if there is none. */
   follow(url: string, mirror = 'mirror'): Promise<Notice | undefined> {
     const to = ['--policy', this.policy, '--mirror', this.file(mirror)]
     return this.run('audit', 'monitor', url, ...to, '--once')
@@ -69,13 +68,13 @@ export class Auditor {
     return receipt
   }
 
-  /** Throws when something speaks against it. */
+  /** Like `follow`, but throws on an objection. */
   async accepts(url: string, mirror?: string): Promise<void> {
     const refused = await this.follow(url, mirror)
     if (refused !== undefined) throw new Error(refused.says)
   }
 
-  /** Whether the log of this mirror had the tree of the receipt; undefined when it had. */
+  /** Compares the receipt's tree root with the mirror's root at the same size. Returns undefined if they match. */
   async compares(receipt: HeldReceipt, mirror: string): Promise<Notice | undefined> {
     const { size, root } = await receipt.tree()
     const words = ['audit', 'proof', this.file(mirror), '--index', '0', '--size', String(size)]
@@ -87,13 +86,13 @@ export class Auditor {
     return { code: 'other-root', says, evidence }
   }
 
-  /** Throws when it fails. */
+  /** Like `run`, but throws if the command fails. */
   async runs(...words: readonly string[]): Promise<void> {
     const refused = await this.run(...words)
     if (refused !== undefined) throw new Error(refused.says)
   }
 
-  /** Runs the command line; undefined when it succeeds. */
+  /** Runs the command line. Returns its error, or undefined if it succeeds. */
   async run(...words: readonly string[]): Promise<Notice | undefined> {
     const outcome = await this.#stage.countersign(...words)
     if (outcome.ok) return undefined
@@ -106,7 +105,7 @@ export class Auditor {
   }
 }
 
-/** A node majority of genesis has to have cosigned. */
+/** Returns a trust policy that requires cosignatures from a majority of the genesis nodes. */
 function policyOf(origin: string, nodes: readonly FoundingNode[]): string {
   const vkey = (name: string, type: NoteKeyType, key: string) => {
     const decoded = decodePublicKey(key)

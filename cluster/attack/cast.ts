@@ -1,4 +1,4 @@
-/** The people of a throw-away cluster: any of them can sign any message. A refusal is thrown. */
+/** Signs and sends any message as any person of a test cluster. Refusals are thrown. */
 import {
   composeAction,
   composeDecision,
@@ -21,14 +21,14 @@ import {
 } from '../../src/signing/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
 
-/** By path. */
+/** Values by path. */
 export type Values = Readonly<Record<string, Json>>
 
 type Decision = 'approve' | 'reject' | 'revoke' | 'ratify'
 export type Word = Decision | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
 
 export interface Saying {
-  /** Instead of the person's own key. */
+  /** Signs in place of the person's own key. */
   readonly signer?: Signer
   readonly comment?: string
 }
@@ -44,7 +44,7 @@ export class Cast {
     return this.#stage.cluster.file.clusterId
   }
 
-  /** On the current values. `more` goes on top. */
+  /** Composes and signs a proposal based on the current values. `more` overrides its fields. */
   async proposal(author: string, values: Values, more: Partial<ProposeInput> = {}) {
     const signer = await this.#stage.signerOf(author)
     const { base } = await readCurrent(this.#stage.client, Object.keys(values))
@@ -61,7 +61,7 @@ export class Cast {
     return { ...composed.body, contentDigest: composed.digest, message: sign(composed, signer) }
   }
 
-  /** The id of the change. */
+  /** Proposes a change and returns its id. */
   async propose(author: string, values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
     const { changeId, message } = await this.proposal(author, values, more)
     await this.#stage.client.propose(message)
@@ -73,7 +73,7 @@ export class Cast {
     await this.propose(author, values, { changeId, revision: revision + 1, previousDigest })
   }
 
-  /** Proposed by alice, approved by bob and carol. */
+  /** Has alice propose a change, and bob and carol approve it. Returns its id. */
   async carry(values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
     const changeId = await this.propose('alice', values, more)
     await this.approve(changeId, 'bob', 'carol')
@@ -98,7 +98,9 @@ export class Cast {
     }
   }
 
-  /** What only a node's analyser or detector says; the library composes neither. */
+  /**
+   * Composes a risk report or a detection by hand. Only nodes send these, so the client library cannot compose them.
+   */
   report(word: 'risk' | 'detect', signer: Signer, fields: JsonObject): SignedMessage {
     const { keyId } = signer
     const part = encodeDetached({ findings: [] }, keyId.slice(0, 32))
@@ -123,13 +125,12 @@ export class Cast {
     return (await this.change(changeId)).state === state
   }
 
-  /** Undefined when there is none. */
   async valueAt(path: string): Promise<Json | undefined> {
     const entry = (await readCurrent(this.#stage.client, [path])).entries.get(path)
     return entry?.content.kind === 'value' ? entry.content.value : undefined
   }
 
-  /** What revokes the keys of these people. */
+  /** Returns the values that revoke the keys of these people. */
   async revocationOf(...people: readonly string[]): Promise<Values> {
     const values: Record<string, Json> = {}
     for (const person of people) {

@@ -1,6 +1,6 @@
 /**
- * Loaded into a node of a sandbox before its own code (`node --import`): edits the program in memory, as somebody
- * who runs the node could. An edit that finds no place leaves the node honest, and the attack fails for that.
+ * Preloaded into a sandbox node (`node --import`). Edits the program in memory, as the node's operator could. If a
+ * pattern does not match, the node stays honest and the attack fails.
  */
 import Module from 'node:module'
 import { edits, flawsVariable, type Flaw } from './flaws.js'

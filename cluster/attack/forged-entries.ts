@@ -1,9 +1,9 @@
-/** Entries of an audit log as somebody rewrites them who can sign whatever they come to. */
+/** Rewrites the entries of an audit log, for an attacker who has the keys to sign the result. */
 import { encodeCanonical, type JsonObject } from '../../src/signing/index.js'
 
 export type Entries = readonly Uint8Array[]
 
-/** `rewrite`: what the fields of a leaf become; null leaves it out. */
+/** `rewrite` returns the new fields of a leaf, or null to drop the leaf. */
 export function rewritten(
   entries: Entries,
   rewrite: (leaf: JsonObject) => JsonObject | null,

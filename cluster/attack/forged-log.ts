@@ -1,4 +1,4 @@
-/** A log of the attacker's making, served as a node serves its own. */
+/** Serves a forged audit log over HTTP, in the same form as a node serves its own. */
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -14,12 +14,15 @@ import {
 import { parseNote } from '../../src/signing/index.js'
 
 export interface ForgedLog {
-  /** Below it are `checkpoint`, `tile/` and `parts/`. */
+  /** The base URL of `checkpoint`, `tile/` and `parts/`. */
   readonly url: string
   close(): Promise<void>
 }
 
-/** `honestUrl`: of the log that the detached parts are of. Their digests stand in the leaves: none can be forged. */
+/**
+ * Requests for detached parts are redirected to the real log at `honestUrl`. Parts cannot be forged, because the leaves
+ * contain their digests.
+ */
 export async function serveForged(
   checkpoint: string,
   entries: readonly Uint8Array[],
@@ -60,7 +63,7 @@ async function closed(server: Server): Promise<void> {
   await once(server, 'close')
 }
 
-/** Path of the bundle with the last entry. */
+/** Returns the path of the bundle that holds the last entry. */
 export function lastBundle(entries: number): string {
   const size = BigInt(entries)
   const tile = tileAt(0, (size - 1n) / BigInt(tileWidthMax), size)
@@ -68,7 +71,7 @@ export function lastBundle(entries: number): string {
   return pathOf({ kind: 'entries', tile })
 }
 
-/** All entries that the latest checkpoint of a served log covers, as anybody may fetch them. */
+/** Downloads the latest checkpoint of a log, and all entries that it covers. */
 export async function readEntries(url: string): Promise<{
   readonly checkpoint: string
   readonly entries: readonly Uint8Array[]

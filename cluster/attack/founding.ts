@@ -1,14 +1,14 @@
-/** What is set up before the nodes start: a witness, and their configuration. */
+/** Sets up the witness and the node configuration of the attacked cluster, before its nodes start. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { loopbackHosts } from '../harness/loopback.js'
 import { runProgram } from '../harness/program.js'
 import { startWitness, type WitnessProcess } from '../harness/witness-process.js'
 
-/** So few that a short run has snapshots. */
+/** Low thresholds, so that a short run produces snapshots. */
 const raftSettings = { snapshotEntries: 30, keptEntries: 60 }
 
-/** A witness of the cluster in this directory, beside it. */
+/** Creates and starts a witness for the cluster in `directory`, in a sibling folder. */
 export async function foundWitness(directory: string): Promise<WitnessProcess> {
   const folder = path.join(directory, '..', 'witness')
   const [host = ''] = loopbackHosts(1)
@@ -20,7 +20,7 @@ export async function foundWitness(directory: string): Promise<WitnessProcess> {
   return startWitness(path.join(folder, 'witness.yaml'))
 }
 
-/** As operators would write it into the configuration of each node. */
+/** Adds the witness and the Raft settings to each node's configuration file. */
 export async function configureNodes(
   directory: string,
   { vkey, url }: WitnessProcess,

@@ -1,4 +1,4 @@
-/** A receipt in a file, and what an attacker can make of it before somebody verifies it. */
+/** A receipt file that an attacker can alter before it is verified. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { parseProofFile } from '../../src/audit/index.js'
 import { toHex } from '../../src/signing/index.js'
@@ -14,12 +14,12 @@ export class HeldReceipt {
     this.#verify = verify
   }
 
-  /** By genesis alone; undefined when it is valid. */
+  /** Verifies the receipt against the genesis file alone. Returns undefined if it is valid. */
   verified(): Promise<Notice | undefined> {
     return this.#verify(this.#file)
   }
 
-  /** Of its checkpoint. */
+  /** Returns the size and root of the receipt's checkpoint. */
   async tree(): Promise<{ readonly size: number; readonly root: string }> {
     const proof = parseProofFile(Buffer.from((await this.#read()).proof))
     if (proof.kind === 'refused') throw new Error(proof.why)
@@ -27,7 +27,7 @@ export class HeldReceipt {
     return { size: Number(size), root: toHex(root) }
   }
 
-  /** Puts other signatures under its checkpoint. */
+  /** Replaces the signatures of the receipt's checkpoint. */
   async resign(keys: StolenKeys): Promise<void> {
     const receipt = await this.#read()
     const forged = { ...receipt, proof: keys.resigned(receipt.proof) }

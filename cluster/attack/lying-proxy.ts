@@ -1,4 +1,4 @@
-/** A node that lies: its own certificate in front of its client port, and one text in every answer replaced. */
+/** Simulates a lying node: a proxy with the node's own certificate that replaces one text in every response. */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import type { AddressInfo, Socket } from 'node:net'
@@ -12,7 +12,9 @@ export interface LyingProxy {
   close(): Promise<void>
 }
 
-/** For the first node. `truth` and `lie` have the same length, so that frames and messages keep theirs. */
+/**
+ * Starts the proxy in front of the first node. `truth` and `lie` must have the same length, to keep the framing valid.
+ */
 export async function lieInFrontOf(
   stage: ProcessCluster,
   truth: string,

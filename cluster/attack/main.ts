@@ -1,6 +1,8 @@
 /**
- * `npm run attack`: attacks on a real cluster, and who notices each. Exit code 0: every one was
- * noticed, futile or a stated limit; 1: one was not; 2: none passed, but not all could be staged; 3: bad options.
+ * `npm run attack`: runs attacks on a real cluster and shows which observer detects each.
+ *
+ * Exit codes: 0 every attack was detected, futile or a stated limit; 1 one was not; 2 none failed, but some could not
+ * run; 3 bad options.
  */
 import { mkdtemp } from 'node:fs/promises'
 import os from 'node:os'
@@ -11,7 +13,7 @@ import { runAttacks } from './run.js'
 import { Target } from './target.js'
 import { Narrator } from '../harness/narrator.js'
 
-/** Of `HISTORY_CONTRADICTED`. */
+/** The length of the longest code, `HISTORY_CONTRADICTED`. */
 const wordWidth = 20
 
 async function run({ attacks, json }: Wanted): Promise<number> {
@@ -19,7 +21,7 @@ async function run({ attacks, json }: Wanted): Promise<number> {
   const narrator = new Narrator(print, !json && process.stdout.isTTY, wordWidth)
   const interrupted = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
-    // Stays registered: a second Ctrl-C must not leave processes and keys behind.
+    // The handler stays registered, so that a second Ctrl-C cannot leave processes and keys behind.
     process.on(name, () => {
       interrupted.abort()
     })

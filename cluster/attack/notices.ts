@@ -1,17 +1,17 @@
-/** What observers say, read from where each of them says it. */
+/** Reads an observer's report from an error, a command's output, an HTTP response or a log line. */
 import { CountersignError } from '../../src/base/errors.js'
 import type { Outcome } from '../harness/process-cluster.js'
 
-/** What an observer says. */
+/** An observer's report that something is wrong. */
 export interface Notice {
-  /** A code from docs/errors.md, or the word in the report of the observer. */
+  /** A code from docs/errors.md, or the keyword in the observer's report. */
   readonly code: string
   readonly says: string
-  /** As the observer left it: its log line, its answer, its file. */
+  /** The observer's raw output: a log line, a response or a file. */
   readonly evidence: string
 }
 
-/** What the client library, or a node through it, refuses; undefined when nothing is refused. */
+/** Returns the refusal that the client library or a node throws for `attempt`, or undefined if it succeeds. */
 export async function refusalOf(attempt: () => unknown): Promise<Notice | undefined> {
   try {
     await attempt()
@@ -23,14 +23,14 @@ export async function refusalOf(attempt: () => unknown): Promise<Notice | undefi
   }
 }
 
-/** What a command refuses; undefined when it succeeds. */
+/** Returns the error of a command, or undefined if it succeeded. */
 export function noticeOf(outcome: Outcome): Notice | undefined {
   if (outcome.ok) return undefined
   const { code, message } = outcome.error
   return { code, says: message, evidence: JSON.stringify(outcome.error, null, 2) }
 }
 
-/** What the status endpoint of a node refuses; undefined when it answers. */
+/** Returns the error that a node's status port answers at this URL, or undefined on success. */
 export async function refusalAt(url: string): Promise<Notice | undefined> {
   const answer = await fetch(url)
   if (answer.ok) return undefined
@@ -41,7 +41,7 @@ export async function refusalAt(url: string): Promise<Notice | undefined> {
   return { code: error.code, says: error.message, evidence: `GET ${url}\n${evidence}` }
 }
 
-/** What a node says in a line of its log: the code there, or the one that it is known by. */
+/** Parses a line of a node's log. `knownAs` is the code to use if the line has none. */
 export function noticeIn(line: string | undefined, knownAs?: string): Notice | undefined {
   if (line === undefined) return undefined
   const facts = JSON.parse(line) as Readonly<Record<string, string>>

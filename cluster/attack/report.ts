@@ -1,8 +1,7 @@
-/** What a run comes to: for people, for machines, and as an exit code. */
+/** Reports the results of a run as text, as JSON and as an exit code. */
 import { timeText } from './attack-record.js'
 import type { AttackResult, Verdict } from './run.js'
 
-/** One object an attack. */
 export function jsonOf({ deeds, ...result }: AttackResult): string {
   return JSON.stringify({
     ...result,
@@ -14,7 +13,6 @@ export function jsonOf({ deeds, ...result }: AttackResult): string {
   })
 }
 
-/** The last line. */
 export function summaryOf(results: readonly AttackResult[], wanted: number): string {
   const namesOf = (verdict: Verdict) =>
     results.filter((result) => result.verdict === verdict).map(({ attack }) => attack)
@@ -38,7 +36,7 @@ export function summaryOf(results: readonly AttackResult[], wanted: number): str
   ].join('; ')
 }
 
-/** 0: all were noticed. 1: one was not, or the run was cut short. 2: not all could be staged. */
+/** 0: all attacks were detected. 1: one was not, or the run was interrupted. 2: some could not run. */
 export function exitCodeOf(results: readonly AttackResult[], wanted: number): number {
   if (results.length < wanted || results.some(({ verdict }) => verdict === 'failed')) return 1
   return results.some(({ verdict }) => verdict === 'not staged') ? 2 : 0

@@ -1,4 +1,4 @@
-/** Attacks one after the other, and the verdict on each. */
+/** Runs attacks one after the other and gives a verdict on each. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Narrator } from '../harness/narrator.js'
@@ -11,22 +11,22 @@ export type Verdict = 'noticed' | 'failed' | 'not staged'
 export interface AttackResult {
   readonly attack: string
   readonly verdict: Verdict
-  /** Who did not notice, or what broke; undefined when all was noticed. */
+  /** The observer that missed an action, or the error that ended the attack. Undefined if all was detected. */
   readonly why: string | undefined
   readonly deeds: readonly Deed[]
-  /** Folder with a file for each notice. */
+  /** The folder with one file for each notice. */
   readonly evidence: string | undefined
   readonly seconds: number
 }
 
 export interface RunOptions {
   readonly narrator: Narrator
-  /** Called for the first attack, and again after one that failed: nobody knows what that has left. */
+  /** Called for the first attack, and again after an attack that failed or spoiled the cluster. */
   readonly openTarget: () => Promise<Target>
-  /** Where the evidence of all attacks goes. */
+  /** The folder for the evidence of all attacks. */
   readonly folder: string
   readonly signal: AbortSignal
-  /** How long an observer has to notice. */
+  /** How long an observer may take to detect an action. */
   readonly noticeWithinMs?: number
 }
 
@@ -46,7 +46,7 @@ export async function runAttacks(
       await target?.endAttack()
       if (result.verdict === 'noticed' && attack.spoilsTarget !== true) continue
       if (result.verdict === 'failed' && target !== undefined) {
-        // Why nobody noticed can only be told from what the nodes said.
+        // Only the nodes' logs can show why an action went undetected.
         const folder = path.join(options.folder, attack.name)
         await target.keepLogs(folder)
         options.narrator.report(`node logs: ${folder}`)
@@ -92,7 +92,7 @@ async function runAttack(
   return settled(failures.length === 0 ? 'noticed' : 'failed', failures.join('; ') || undefined)
 }
 
-/** Undefined when nobody left any. */
+/** Writes a file for each notice. Returns the folder, or undefined if there was no notice. */
 async function keepEvidence(folder: string, deeds: readonly Deed[]): Promise<string | undefined> {
   const notices = deeds.flatMap(({ what, noticed }) => noticed.map((each) => ({ what, ...each })))
   if (notices.length === 0) return undefined

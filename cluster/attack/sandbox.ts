@@ -1,6 +1,6 @@
 /**
- * A small cluster beside the target, for attacks that need other people, other rules, or nodes that the attacker
- * runs. Its rules give one person as much as a policy can. With a single node, that node is "all nodes".
+ * A small extra cluster, for attacks that need other people, other rules, or nodes that the attacker controls. Its
+ * rules give one person as much power as a policy can. By default it has one node, which then stands for "all nodes".
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -15,10 +15,10 @@ import type { Notice } from './notices.js'
 
 export interface SandboxOptions {
   readonly nodes?: number
-  /** What all its nodes do wrong. */
+  /** The flaws that all its nodes have. */
   readonly flaws?: readonly Flaw[]
   readonly featureLevel?: number
-  /** Between the founding and the first start of the nodes. */
+  /** Called after `init`, before the nodes first start. */
   readonly prepare?: (directory: string) => Promise<void>
 }
 
@@ -102,25 +102,25 @@ export class Sandbox {
     await this.stage.close()
   }
 
-  /** Beside the cluster's folder; removed with it. */
+  /** Returns a path in the sandbox's temporary folder. */
   file(name: string): string {
     return this.auditor.file(name)
   }
 
-  /** The file of a receipt as the nodes give it, unverified. */
+  /** Saves a receipt from the nodes without verifying it, and returns its path. */
   async receiptOf(changeId: string): Promise<string> {
     const file = this.file(`${changeId}.receipt.json`)
     await writeFile(file, await this.stage.client.receipt(changeId))
     return file
   }
 
-  /** By its genesis; undefined when the receipt is valid. */
+  /** Verifies a receipt against the sandbox's genesis file. Returns undefined if it is valid. */
   verify(receipt: string, ...options: readonly string[]): Promise<Notice | undefined> {
     const { auditor } = this
     return auditor.run('audit', 'verify', receipt, '--genesis', auditor.genesis, ...options)
   }
 
-  /** An edge or a webhook. It ends with the sandbox at the latest. */
+  /** Starts an edge or a webhook. Closing the sandbox stops it. */
   async startServer(words: readonly string[]) {
     const own = ['--dir', this.stage.directory, '--http', '127.0.0.1:0']
     const server = await startServer<{ readonly url: string }>([...words, ...own])
@@ -128,7 +128,7 @@ export class Sandbox {
     return server
   }
 
-  /** A key file from the disk of a node. */
+  /** Reads a key from a node's disk. */
   stolenKey(node: string, name: string): Promise<Signer> {
     return readKeyFile(path.join(this.stage.directory, 'nodes', node, `${name}.key.pem`))
   }

@@ -1,4 +1,4 @@
-/** The keys that nodes sign their audit log with, in the hands of somebody who has read their disks. */
+/** The keys with which nodes sign their audit log, as stolen from their disks. */
 import path from 'node:path'
 import {
   appendLeaf,
@@ -16,7 +16,7 @@ import { readKeyFile } from '../../src/signing/key-file.js'
 
 export class StolenKeys {
   readonly #origin: string
-  /** One is enough: any node may lead. */
+  /** One log key is enough, because any node may be the leader. */
   readonly #log: Signer
   readonly #cosigners: readonly Cosigner[]
 
@@ -26,7 +26,7 @@ export class StolenKeys {
     this.#cosigners = cosigners
   }
 
-  /** Of these nodes of a cluster directory. */
+  /** Reads the keys of these nodes from a cluster folder. */
   static async read(
     directory: string,
     origin: string,
@@ -41,14 +41,14 @@ export class StolenKeys {
     return new StolenKeys(origin, await keyOf(nodes[0], 'log'), await Promise.all(cosigners))
   }
 
-  /** A checkpoint over these entries, in all respects as the nodes make it. */
+  /** Returns a signed checkpoint over these entries, exactly as the nodes would make it. */
   checkpoint(entries: readonly Uint8Array[]): string {
     const { size, hashes } = entries.map(leafHash).reduce(appendLeaf, emptyFrontier)
     const root = rootOf({ size, hashes })
     return renderNote(this.#sign(renderCheckpoint({ origin: this.#origin, size, root })))
   }
 
-  /** The proof under the signatures of these keys alone. */
+  /** Returns the proof with its signatures replaced by those of these keys. */
   resigned(proofFile: string): string {
     const proof = parseProofFile(Buffer.from(proofFile))
     if (proof.kind === 'refused') throw new Error(proof.why)

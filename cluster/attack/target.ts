@@ -1,4 +1,4 @@
-/** The cluster that is attacked, with the people who use it, and those outside who watch it. */
+/** The cluster under attack, with its users, an external witness and an auditor. */
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { readCurrent, type SignedMessage } from '../../src/client/index.js'
@@ -12,7 +12,7 @@ import { configureNodes, foundWitness } from './founding.js'
 import { Sandbox, type SandboxOptions } from './sandbox.js'
 import { StolenKeys } from './stolen-keys.js'
 
-/** Of `GET /status`. */
+/** The fields of `GET /status` that attacks read. */
 interface StatusView {
   readonly term: number
   readonly audit: { readonly flushed: number; readonly missing: object | null }
@@ -69,14 +69,14 @@ export class Target {
     for (const sandbox of this.#shared.values()) await sandbox.close()
   }
 
-  /** One for all attacks that give this very object. */
+  /** Returns a sandbox that is shared by all attacks that pass the same options object. */
   async sandbox(options = plainSandbox): Promise<Sandbox> {
     const sandbox = this.#shared.get(options) ?? (await Sandbox.open(options))
     this.#shared.set(options, sandbox)
     return sandbox
   }
 
-  /** One for this attack alone. */
+  /** Returns a new sandbox, which is closed when the attack ends. */
   async newSandbox(options = plainSandbox): Promise<Sandbox> {
     const sandbox = await Sandbox.open(options)
     this.#own.push(sandbox)
@@ -91,7 +91,7 @@ export class Target {
     return this.stage.cluster.file.clusterId
   }
 
-  /** Name of its audit log. */
+  /** The name of the cluster's audit log. */
   get origin(): string {
     return `${this.stage.cluster.file.name}/${this.clusterId}`
   }
@@ -100,12 +100,12 @@ export class Target {
     return StolenKeys.read(this.stage.directory, this.origin, nodes)
   }
 
-  /** Where clients reach the node. */
+  /** Returns the node's client address. */
   addressOf(id: string): string {
     return this.#placeOf(id).client
   }
 
-  /** Prefix of the audit log as this node serves it. */
+  /** Returns the base URL of the audit log on this node. */
   logUrlOf(id: string): string {
     return `http://${this.#placeOf(id).status}/tlog`
   }
@@ -114,7 +114,7 @@ export class Target {
     return this.stage.cluster.nodes.map(({ id }) => id)
   }
 
-  /** An open change that sets one path. */
+  /** Proposes a change that sets one path, and returns its id. */
   async propose(author: PersonName, path: string, value: number): Promise<string> {
     const put = { path, value, modRevision: await this.modRevisionOf(path) }
     const { changeId, message } = this.people.propose(author, put)
@@ -122,7 +122,7 @@ export class Target {
     return changeId
   }
 
-  /** What this person signs who sees the change as it is. */
+  /** Signs an approval of the change in its current form, without sending it. */
   async approvalBy(approver: PersonName, changeId: string): Promise<SignedMessage> {
     return this.people.approve(approver, await this.change(changeId, approver))
   }
@@ -131,7 +131,7 @@ export class Target {
     await this.stage.client.decide(await this.approvalBy(approver, changeId))
   }
 
-  /** A change that alice proposes, and bob and carol approve. */
+  /** Has alice propose a change, and bob and carol approve it. Returns its id. */
   async activate(path: string, value: number): Promise<string> {
     const changeId = await this.propose('alice', path, value)
     await this.approve('bob', changeId)
@@ -139,7 +139,7 @@ export class Target {
     return changeId
   }
 
-  /** As a node shows it to this person. */
+  /** Returns the change as a node shows it to this person. */
   async change(changeId: string, asker: PersonName) {
     return (await this.stage.client.getChange(changeId, { asker })).value
   }
@@ -149,13 +149,14 @@ export class Target {
     return base?.modRevision ?? 0
   }
 
-  /** The value at the path; undefined when there is none. */
   async valueAt(path: string): Promise<unknown> {
     const entry = (await readCurrent(this.stage.client, [path])).entries.get(path)
     return entry?.content.kind === 'value' ? entry.content.value : undefined
   }
 
-  /** The log of node-1, once it is certified that this change is active, with so many leaves or more. */
+  /**
+   * Returns node-1's audit log once its checkpoint covers the activation of this change and at least `leaves` leaves.
+   */
   certified(changeId: string, leaves = 0): ReturnType<typeof readEntries> {
     const isActivation = (entry: Uint8Array) =>
       ['"type":"activated"', changeId].every((text) => Buffer.from(entry).includes(text))
@@ -166,7 +167,7 @@ export class Target {
     )
   }
 
-  /** Resolves when the witness outside has cosigned that this change is active. */
+  /** Waits until the external witness has cosigned a checkpoint that covers the activation of this change. */
   async witnessed(changeId: string): Promise<void> {
     const { checkpoint } = await this.certified(changeId)
     await this.stage.until(
@@ -177,7 +178,7 @@ export class Target {
     )
   }
 
-  /** Stops these nodes; what is on their disks then, as a backup has it. */
+  /** Stops these nodes and copies their data folders. */
   async stopAndCopy(ids: readonly string[], name: string): Promise<DiskImage> {
     await this.stop(ids)
     const folder = path.join(this.stage.directory, '..', 'images', name)
@@ -185,7 +186,7 @@ export class Target {
     return { folder, ids }
   }
 
-  /** Puts it in the place of what the stopped nodes have. */
+  /** Replaces the data folders of stopped nodes with the image. */
   async restore({ folder, ids }: DiskImage): Promise<void> {
     for (const id of ids) {
       await rm(this.dataOf(id), { recursive: true })
@@ -208,8 +209,8 @@ export class Target {
   }
 
   /**
-   * Starts nodes from this image so that they elect their leader in this very term. Raft tells entries
-   * apart by index and term: in another one the nodes would see at once that theirs are not the same.
+   * Starts the nodes from this image, repeatedly, until they elect a leader in exactly this term. Raft identifies
+   * entries by index and term, so in another term the nodes would notice the conflict at once.
    */
   async startInTerm(term: number, ids: readonly string[], image: DiskImage): Promise<void> {
     for (;;) {
@@ -217,13 +218,13 @@ export class Target {
       const [id = ''] = ids
       const reached = await this.termOf(id)
       if (reached === term) return
-      // Killed, they come back one term later; a stopped leader may use up another one for its successor.
+      // Killed nodes come back one term later. A cleanly stopped leader may use up another term for its successor.
       await this.kill(ids)
       if (reached > term) await this.restore({ ...image, ids })
     }
   }
 
-  /** Makes changes until every node has had to make a snapshot. */
+  /** Makes changes until every node has written a snapshot. */
   async fillLog(): Promise<void> {
     await this.stage.until(
       'a snapshot on every node',
@@ -237,7 +238,7 @@ export class Target {
     )
   }
 
-  /** Resolves when the node has so many leaves of its audit log in their files, and all before them. */
+  /** Waits until the node has written the first `leaves` leaves of its audit log to disk, with none missing. */
   async hasOnDisk(id: string, leaves: number): Promise<void> {
     await this.stage.until(
       `${id} to write its audit log`,
@@ -254,7 +255,7 @@ export class Target {
     return path.join(this.stage.directory, 'nodes', id, 'data')
   }
 
-  /** Reads what a node logs from now on: each call gives the first new line with this text. */
+  /** Returns a function that finds the first line with a text, among the lines that the node logs after this call. */
   logOf(id: string): (text: string) => string | undefined {
     const node = this.stage.cluster.node(id)
     const { length } = node.log()
@@ -266,7 +267,7 @@ export class Target {
         .find((line) => line.includes(text))
   }
 
-  /** Writes what each node has logged into a file of this folder. */
+  /** Saves each node's log in this folder. */
   async keepLogs(folder: string): Promise<void> {
     await mkdir(folder, { recursive: true })
     for (const node of this.stage.cluster.nodes) {
@@ -286,5 +287,5 @@ export class Target {
   }
 }
 
-/** The second line of a checkpoint; NaN when it is none. */
+/** Returns the tree size, which is the second line of a checkpoint. NaN for any other text. */
 const sizeOf = (checkpoint: string) => Number(checkpoint.split('\n')[1])

@@ -1,4 +1,4 @@
-/** An edge of a sandbox, as its readers and its operator see it. It ends with the sandbox. */
+/** An edge replica of a sandbox, observed over HTTP. Closing the sandbox stops it. */
 import type { Notice } from './notices.js'
 import type { Sandbox } from './sandbox.js'
 
@@ -20,7 +20,7 @@ export class WatchedEdge {
     return (await fetch(`${this.#url}/config${path}`)).ok
   }
 
-  /** Waits until it has refused what an upstream sent. */
+  /** Waits until the edge has refused data from an upstream. */
   async refusal(): Promise<Notice> {
     await this.#sandbox.stage.until(
       'the edge to refuse its upstream',

@@ -1,10 +1,10 @@
-/** An alarm must mean something: a node raises none that the fault of the run does not explain. */
+/** Checks for false alarms: a node may only raise an alarm that the injected fault explains. */
 import type { Check } from './check.js'
 
 interface Alarm {
   /** Matches a line of a node's log. */
   readonly line: RegExp
-  /** The nemeses that really cause it. */
+  /** The nemeses that explain this alarm. */
   readonly causes: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** What `npm run chaos` was asked for. */
+/** Parses the options of `npm run chaos`. */
 import { parseArgs } from 'node:util'
 import { nemeses, nemesisNames } from './nemeses/index.js'
 import type { Nemesis, Settings } from './nemesis.js'
@@ -7,15 +7,15 @@ export interface Wanted {
   readonly seconds: number
   readonly seed: number
   readonly nodes: number
-  /** Absent: each node has a loopback address of its own. */
+  /** If undefined, each node gets its own loopback address. */
   readonly basePort: number | undefined
   readonly nemeses: readonly Nemesis[]
   readonly json: boolean
   readonly keep: boolean
   readonly list: boolean
-  /** Where the histories of clients go; absent: nowhere, unless a nemesis fails. */
+  /** The file for the client history. If undefined, a history is written only when a nemesis fails. */
   readonly history: string | undefined
-  /** Where the timeline goes; absent: the folder for temporary files. */
+  /** The file for the timeline. Default: a temporary file. */
   readonly html: string | undefined
   readonly settings: Settings
 }
@@ -96,7 +96,7 @@ function odd(name: string, text: string): number {
   throw new UsageError(`--${name} must be 1, 3, 5 or 7, not ${text}.`)
 }
 
-/** Room for the ports of a run is left above it. */
+/** The upper bound leaves room for the other ports of a run. */
 function port(text: string): number {
   const number = Number(text)
   if (Number.isInteger(number) && number >= 1024 && number <= 65_000) return number

@@ -1,19 +1,19 @@
-/** What a node may hold: log entries by its settings, memory by what it held at the beginning. */
+/** Checks that the Raft log and the memory of each node stay bounded. */
 import { raftSettings, type ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'
 import { residentMiB, type NodeView } from './node-views.js'
 
 /**
- * A snapshot is due after `snapshotEntries`, and the log behind it keeps `keptEntries`; while it is
- * written, and until the next one is, as many may come again.
+ * A snapshot is due after `snapshotEntries`, and compaction keeps `keptEntries`. As many entries again may arrive while
+ * the snapshot is written, and again before the next one is.
  */
 const { snapshotEntries, keptEntries } = raftSettings
 const heldEntriesMax = 3 * snapshotEntries + keptEntries
 
-/** Caches, state and garbage between two collections; a leak of a kilobyte an operation is more. */
+/** Room for caches, state and uncollected garbage. A leak of one kilobyte per operation exceeds it. */
 const growthMaxMiB = 200
 
-/** Resident memory by node id in MiB; empty where it cannot be told. */
+/** Returns resident memory in MiB by node id. Empty on systems without /proc. */
 export async function memoryOf(arena: ChaosCluster): Promise<ReadonlyMap<string, number>> {
   const known = new Map<string, number>()
   for (const { id, pid } of arena.nodes) {
@@ -40,7 +40,7 @@ export async function memoryBound(
   before: ReadonlyMap<string, number>,
 ): Promise<Check> {
   const now = await memoryOf(arena)
-  // A young process says little: what any node had at the beginning is the measure.
+  // A restarted node has no baseline of its own, so all are compared with the largest node at the start.
   const allowed = Math.max(0, ...before.values()) + growthMaxMiB
   const most = Math.max(0, ...now.values())
   return {

@@ -1,4 +1,4 @@
-/** Builds beside this one: one that syncs nothing, and one of an older commit. */
+/** Makes the other builds that nemeses need: one that never syncs, and one of an older commit. */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { cp, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
@@ -8,13 +8,13 @@ import type { Plan } from './chaos-cluster.js'
 
 const root = path.resolve(path.dirname(programPath), '..', '..', '..')
 
-/** What keeps acknowledged entries through a power cut, and how it is taken out. */
+/** The syncs that protect acknowledged entries from a power cut, and the edits that remove them. */
 const syncs = [
   { file: 'storage/level-log-store.js', find: '{ sync: true }', replace: '{ sync: false }' },
   { file: 'storage/level-log-store.js', find: 'await this.#file.sync();', replace: '' },
 ] as const
 
-/** A copy of this build whose log and guard are written without a sync; returns its program. */
+/** Copies this build and removes the syncs of its log and guard file. Returns the path of the copy's program. */
 export async function unsyncedBuild({ directory }: Plan): Promise<string> {
   const folder = path.join(path.dirname(directory), 'without-sync')
   await mkdir(folder)
@@ -23,7 +23,7 @@ export async function unsyncedBuild({ directory }: Plan): Promise<string> {
   const source = path.resolve(path.dirname(programPath), '..')
   const copy = path.join(folder, 'dist', 'src')
   await cp(source, copy, { recursive: true })
-  // The starters of the program and its threads load the bundle; the program is to run from the edited files.
+  // Worker threads still load the bundle. The main program must run from the edited files, so it is the unbundled one.
   await symlink(path.join(source, '..', 'bundle'), path.join(folder, 'dist', 'bundle'))
   await cp(path.join(copy, 'cli', 'main.unbundled.js'), path.join(copy, 'cli', 'main.js'))
   for (const { file, find, replace } of syncs) {
@@ -37,8 +37,8 @@ export async function unsyncedBuild({ directory }: Plan): Promise<string> {
 const levelFile = 'src/approval/bodies/features.ts'
 
 /**
- * `dist/` of the last commit with a lower feature level, built when it is asked for first; undefined
- * when there is none, as outside of a checkout, or in one without its history.
+ * Returns `dist/` of the last commit with a lower feature level, and builds it on first use. Returns undefined outside
+ * a git checkout, or in one without history.
  */
 export async function olderBuild(): Promise<string | undefined> {
   const commit = lastOfLowerLevel()
@@ -61,7 +61,7 @@ export async function olderBuild(): Promise<string | undefined> {
   return dist
 }
 
-/** Of those that lead to this one. */
+/** Returns the newest ancestor of HEAD that has a lower feature level. */
 function lastOfLowerLevel(): string | undefined {
   try {
     const own = levelAt('HEAD')
@@ -69,7 +69,7 @@ function lastOfLowerLevel(): string | undefined {
     const raised = commits.find((commit) => levelAt(`${commit}^`) < own)
     return raised && git('rev-parse', `${raised}^`).toString().trim()
   } catch {
-    // No checkout, or the first commit has no parent.
+    // This is no checkout, or the search reached the first commit.
     return undefined
   }
 }

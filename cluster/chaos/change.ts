@@ -1,7 +1,7 @@
 /**
- * One change from proposal to activation, recorded twice: as a put on the register of its path, and
- * as the steps of its own state. In some, the author withdraws while the last approval is under way:
- * exactly one of the two may win.
+ * Takes one change from proposal to activation, and records it twice: as a put on the register of its path, and as
+ * transitions of the change's own state. Sometimes the author withdraws while the last approval is in flight. Exactly
+ * one of the two may succeed.
  */
 import type { CountersignClient, SubmitResult } from '../../src/client/index.js'
 import { changePrefix } from './linearizability/index.js'
@@ -20,7 +20,7 @@ export interface ChangeContext {
 
 const withdrawShare = 0.1
 
-/** Reads the path, as a recorded `get`; undefined when nobody answered. */
+/** Reads the path and records a `get`. Returns its revision, or undefined if no node answered. */
 export async function readPath(context: ChangeContext, key: string): Promise<number | undefined> {
   const { name, client, recorder } = context
   const startMs = recorder.nowMs()
@@ -37,7 +37,7 @@ export async function readPath(context: ChangeContext, key: string): Promise<num
   }
 }
 
-/** Reads the state of a change, as a recorded `get`. */
+/** Reads a change and records a `get` of its state. */
 export async function readChange(context: ChangeContext, changeId: string, asker?: PersonName) {
   const { name, client, recorder } = context
   const startMs = recorder.nowMs()
@@ -49,7 +49,7 @@ export async function readChange(context: ChangeContext, changeId: string, asker
 
 type Step = 'ok' | 'fail' | 'info'
 
-/** Returns the change id when the proposal is committed. */
+/** Returns the change id if the proposal was committed. */
 export async function makeChange(
   context: ChangeContext,
   key: string,
@@ -72,7 +72,7 @@ export async function makeChange(
   } catch (error) {
     if (isOpen(error)) recorder.info(startMs, { ...proposal, value: 'OPEN' })
     else recorder.fail(startMs, { ...proposal, value: 'OPEN' })
-    // Without approvals it cannot take effect, whatever became of the proposal.
+    // Without approvals the put cannot take effect, even if the proposal was committed.
     recorder.fail(startMs, put)
     return undefined
   }
@@ -100,7 +100,7 @@ export async function makeChange(
   return changeId
 }
 
-/** A decision as a compare-and-set on the state of the change; `expected` when nobody answers. */
+/** Sends a decision and records a compare-and-set on the change's state. Without an answer, it records `expected`. */
 async function decide(
   context: ChangeContext,
   changeId: string,

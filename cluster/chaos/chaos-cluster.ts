@@ -1,4 +1,4 @@
-/** A throw-away cluster of real node processes behind proxies: made, broken, healed, removed. */
+/** A temporary cluster of real node processes whose links go through fault proxies. */
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
@@ -9,38 +9,38 @@ import type { Journal } from './journal.js'
 import { Links, type Place } from './links.js'
 import { nodeOption, Places } from './places.js'
 
-/** What may be done to the material before the nodes start. */
+/** The settings of a cluster that a nemesis may change before the nodes start. */
 export interface Plan {
   readonly directory: string
-  /** Ids of the nodes of genesis. */
+  /** The ids of the genesis nodes. */
   readonly nodes: readonly string[]
-  /** Joined with the environment of every node. */
+  /** Added to the environment of every node. */
   readonly environment: Record<string, string>
-  /** Of the nodes, when it is not the one of this build. */
+  /** The program that the nodes run. Default: that of this build. */
   program?: string
-  /** Run when the cluster has stopped, the last one first. */
+  /** Called in reverse order after the cluster has stopped. */
   readonly cleanUps: (() => Promise<void>)[]
 }
 
 export interface ArenaOptions {
   readonly nodes: number
-  /** Ports of 127.0.0.1 from here on; absent: loopback addresses of their own. */
+  /** The first port on 127.0.0.1. If undefined, each node gets its own loopback address. */
   readonly basePort: number | undefined
   readonly journal: Journal
-  /** Leave the folder of the run. */
+  /** Keeps the cluster's folder after the run. */
   readonly keep: boolean
   readonly prepare: (plan: Plan) => Promise<void>
-  /** Command line that founds the cluster, when it is not the one of this build. */
+  /** The program that runs `init`. Default: that of this build. */
   readonly foundedBy: string | undefined
 }
 
 /**
- * Short times, so that a run of seconds sees elections. Ten heartbeats fit into the shortest
- * silence that is allowed, as operators are told to keep it. A leader that is cut off believes in
- * itself for as long as `electionTicksMax`: long enough to be seen beside its successor.
+ * Short timeouts, so that a run of a few seconds includes elections. The shortest election timeout spans ten
+ * heartbeats, as the manual recommends. An isolated leader keeps its role for `electionTicksMax`, which is long enough
+ * to overlap with its successor.
  */
 const timing = { heartbeatTicks: 5, electionTicksMin: 50, electionTicksMax: 150 }
-/** So few that snapshots are made, fetched and resumed within seconds. */
+/** Low thresholds, so that snapshots are written, fetched and resumed within seconds. */
 export const raftSettings = { ...timing, snapshotEntries: 300, keptEntries: 100 }
 export const electionTimeoutMs = 1000
 
@@ -51,15 +51,15 @@ export class ChaosCluster {
   readonly journal: Journal
   readonly cluster: RunningCluster
   readonly links: Links
-  /** For who joins. */
+  /** Hands out addresses for nodes that join. */
   readonly places: Places
-  /** Nodes that ended without being told to. */
+  /** Ids of the nodes that exited unexpectedly. */
   readonly endedByThemselves: string[] = []
-  /** Processes that were ended with SIGKILL. */
+  /** The number of processes ended with SIGKILL. */
   kills = 0
   readonly #plan: Plan
   readonly #keep: boolean
-  /** Exit codes with which a node may end by itself; null: any. */
+  /** The exit code that is expected of a node, by node id. Null allows any. */
   readonly #mayEnd = new Map<string, number | null>()
   readonly #frozen = new Set<string>()
   #idsGiven = 0
@@ -119,7 +119,7 @@ export class ChaosCluster {
     return this.nodes.map(({ id }) => id)
   }
 
-  /** Of a node that joins: ids are used once. */
+  /** Returns an id for a joining node. Ids are never reused. */
   newId(): string {
     this.#idsGiven += 1
     return `node-${this.ids.length + this.#idsGiven}`
@@ -134,7 +134,7 @@ export class ChaosCluster {
     await this.#end('stop', ids)
   }
 
-  /** The node may end by itself from now on, with this exit code, until it is started again. */
+  /** Allows the node to exit with this code until it is next started. Null allows any code. */
   mayEnd(id: string, exitCode: number | null = null): void {
     this.#mayEnd.set(id, exitCode)
   }
@@ -143,7 +143,7 @@ export class ChaosCluster {
     for (const id of ids) await this.#start(id)
   }
 
-  /** With another build, until it is started again; it gets a configuration without new keys. */
+  /** Starts the node once with another build, and with Raft settings that an older build also knows. */
   async startOther(id: string, program: string): Promise<void> {
     const file = configFile(this.directory, id)
     const known = JSON.parse(await readFile(file, 'utf8')) as Record<string, object>
@@ -152,7 +152,7 @@ export class ChaosCluster {
     await this.#start(id, { program, config })
   }
 
-  /** As ever, but nobody reads what it says. */
+  /** Starts the node with a closed pipe as its output. */
   async startUnheard(id: string): Promise<void> {
     await this.#start(id, undefined, 'a closed pipe')
   }
@@ -167,7 +167,7 @@ export class ChaosCluster {
     this.cluster.node(id).thaw()
   }
 
-  /** Ends every fault of links and processes, and waits until all nodes serve. */
+  /** Ends all link and process faults, and waits until all nodes are ready. */
   async heal(): Promise<void> {
     await this.endFaults()
     await this.allReady()
@@ -213,7 +213,7 @@ export class ChaosCluster {
     )
   }
 
-  /** A node that ends although nobody ended it has met a broken assertion, or worse. */
+  /** Records an unexpected exit of the node, which usually means a failed assertion. */
   #watchOver(node: NodeProcess): void {
     void node.exited().then(async ({ code, signal }) => {
       const expected = this.#mayEnd.get(node.id)
@@ -240,7 +240,7 @@ async function placeOf(directory: string, id: string): Promise<Place> {
   return { id, host, port: Number(port) }
 }
 
-/** Adds keys to a node's configuration file; sections are joined. */
+/** Merges keys into the sections of a node's configuration file. */
 export async function configure(
   directory: string,
   id: string,

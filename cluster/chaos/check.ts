@@ -1,7 +1,7 @@
-/** One thing that must hold when the faults have ended. */
+/** A property that must hold after the faults have ended. */
 export interface Check {
   readonly name: string
   readonly holds: boolean
-  /** One sentence: what was seen. */
+  /** One sentence about what was observed. */
   readonly fact: string
 }

@@ -1,4 +1,4 @@
-/** What must hold when the faults of a phase have ended. Each check says one sentence. */
+/** Runs the checks that must hold after the faults of a phase have ended. */
 import { connect } from '../../src/client/index.js'
 import {
   checkHistory,
@@ -16,25 +16,24 @@ import type { Watcher } from './watcher.js'
 
 export interface PhaseChecks {
   readonly checks: readonly Check[]
-  /** With the unknown writes settled. */
+  /** The client history, with writes of unknown outcome resolved from the nodes' logs. */
   readonly history: readonly Operation[]
   readonly verdict: HistoryVerdict
 }
 
 export interface Evidence {
   readonly arena: ChaosCluster
-  /** Name of the nemesis. */
   readonly nemesis: string
   readonly recorder: Recorder
   readonly watchers: readonly Watcher[]
   readonly paths: readonly string[]
-  /** Length of `arena.endedByThemselves` when the phase began. */
+  /** The length of `chaos.unexpectedExits` when the phase began. */
   readonly endedBefore: number
   /** Resident memory by node id in MiB, when the load began. */
   readonly memoryBefore: ReadonlyMap<string, number>
 }
 
-/** After the heal a restarted process still replays its log, hence the margin. */
+/** The margin lets restarted nodes replay their logs. */
 const convergeWithinMs = 30 * electionTimeoutMs + 30_000
 const watchWithinMs = 15_000
 
@@ -87,7 +86,7 @@ interface NodeHistory {
   readonly changes: ReadonlyMap<string, { readonly revision: number; readonly path: string }>
 }
 
-/** What each node itself knows of the paths of the phase. */
+/** Reads the history of these paths from each node's local state. */
 async function readHistories(
   arena: ChaosCluster,
   paths: readonly string[],
@@ -140,7 +139,7 @@ function linearizableCheck({ verdict, operations, keys }: HistoryVerdict): Check
   }
 }
 
-/** In order, none twice, none left out: against the history of the first node. */
+/** Checks against the first node's history that the watcher got every activation exactly once, in order. */
 async function watchCheck(
   watcher: Watcher,
   number: number,

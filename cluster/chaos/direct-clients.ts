@@ -1,8 +1,7 @@
 /**
- * Clients that keep to one node each. Others go to the leader and leave a deposed one at once; the
- * readers here stay for as long as their node does not say that another one leads, so an old leader
- * that answers from what it had when it was cut off is seen. The writers are at work as soon as
- * their own node leads: what is stale must first have been overwritten.
+ * Clients that each stay with one node, to catch stale reads from a deposed leader. Ordinary clients would leave such a
+ * node at once. A reader here reads from its node unless the node says that it is not the leader. A writer starts as
+ * soon as its own node leads, because a value is only stale once it has been overwritten.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type CountersignClient } from '../../src/client/index.js'
@@ -12,7 +11,7 @@ import type { Keys } from './keys.js'
 import type { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
 
-/** Short, so that one of the questions to a frozen node is young when it wakes up. */
+/** A short deadline, so that a frozen node has a recent request to answer when it wakes up. */
 const deadlineMs = 600
 const statusDeadlineMs = 150
 const restMs = { readers: 10, writers: 40 } as const
@@ -41,7 +40,7 @@ export class DirectClients {
     ])
   }
 
-  /** Rejects when a client met what is no answer of a cluster. */
+  /** Rejects if a client hit an error that did not come from the cluster. */
   async stop(): Promise<void> {
     this.#stop.abort()
     await Promise.all(this.#clients)
@@ -58,7 +57,7 @@ export class DirectClients {
         const role = await roleOf(client, address)
         const context = { name, client, people, recorder, random }
         if (role !== 'leader' && role !== undefined) {
-          // A refusal has told it who leads, and it would go there: only a new one stays here.
+          // A refusal may have redirected this client to the leader. Only a new client talks to this node again.
           client.close()
           client = undefined
         } else if (kind === 'readers') {
@@ -73,7 +72,7 @@ export class DirectClients {
     }
   }
 
-  /** Few keys, and those that were just written: a stale answer to them is wrong without doubt. */
+  /** Picks one of the keys written last, because a stale read of such a key is certain to be detected. */
   #freshKey(random: SeededRandom): string {
     const { keys, recorder } = this.#options
     const last = recorder.acknowledged.slice(-freshMax)
@@ -81,7 +80,7 @@ export class DirectClients {
   }
 }
 
-/** Undefined when the node does not answer: a silent one may still believe that it leads. */
+/** Returns undefined if the node does not answer. Such a node may still consider itself the leader. */
 async function roleOf(client: CountersignClient, address: string): Promise<Role> {
   const status = await client
     .status(address, { deadlineMs: statusDeadlineMs })

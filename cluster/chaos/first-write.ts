@@ -1,4 +1,4 @@
-/** How long after the end of the faults a cluster takes a write again. */
+/** Checks how soon the cluster accepts a write after the faults have ended. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
@@ -7,19 +7,19 @@ import type { ChaosCluster } from './chaos-cluster.js'
 import type { Check } from './check.js'
 import { codeOf } from './outcome.js'
 
-/** For processes to start, and for links to be dialled again. */
+/** Time for processes to start and links to reconnect. */
 const startMs = 10_000
-/** The first one may end in a split vote. */
+/** Elections allowed for. The first may end in a split vote. */
 const elections = 2
-/** However busy the machine is. */
+/** The upper limit, however busy the machine is. */
 const givenUpMs = 120_000
 const pauseMs = 100
 
 interface Healing {
   readonly tookMs: number
-  /** The longest of any node: it adapts to the faults. */
+  /** The longest election timeout of any node. The timeouts adapt to the faults. */
   readonly electionMs: number
-  /** For which the nodes and this program were ready to run, and the machine ran something else. */
+  /** Time that the nodes and this program spent waiting for a processor. */
   readonly starvedMs: number
 }
 
@@ -34,7 +34,7 @@ export function judgeFirstWrite({ tookMs, electionMs, starvedMs }: Healing): Che
   }
 }
 
-/** To be called when the faults have just ended. */
+/** Call this right after the faults have ended. */
 export async function firstWriteCheck(arena: ChaosCluster, people: People): Promise<Check> {
   const beganMs = performance.now()
   const pids = [process.pid, ...arena.nodes.flatMap(({ pid }) => pid ?? [])]
@@ -50,7 +50,7 @@ export async function firstWriteCheck(arena: ChaosCluster, people: People): Prom
 async function write(arena: ChaosCluster, people: People, deadline: number): Promise<void> {
   const { nodes, ca } = arena.cluster.file
   const { message } = people.propose('alice', { path: '/prod/healed', value: 1, modRevision: 0 })
-  // A new client: the others may still wait for a connection that a fault has cut.
+  // Use a new client: existing ones may still be waiting on a connection that a fault has cut.
   const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs: 5000 })
   try {
     while (performance.now() < deadline) {
@@ -62,7 +62,10 @@ async function write(arena: ChaosCluster, people: People, deadline: number): Pro
   }
 }
 
-/** How long their main threads have waited for a processor (proc(5): schedstat, field 2); 0 where there is no /proc. */
+/**
+ * Returns how long the main threads have waited for a processor in total (proc(5): schedstat, field 2). 0 without
+ * /proc.
+ */
 async function waitedMs(pids: readonly number[]): Promise<number> {
   let sumMs = 0
   for (const pid of pids) {
@@ -72,7 +75,7 @@ async function waitedMs(pids: readonly number[]): Promise<number> {
   return sumMs
 }
 
-/** The election timeout, by the nodes that answer. */
+/** Returns the longest election timeout among the nodes that answer. */
 async function electionMsOf(arena: ChaosCluster): Promise<number> {
   const each = arena.cluster.file.nodes.map(async ({ status }) => {
     const answer = await fetch(`http://${status}/status`, { signal: AbortSignal.timeout(5000) })

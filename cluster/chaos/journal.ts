@@ -1,10 +1,10 @@
-/** What happened when, for the report and the timeline. Times are ms since the run began. */
+/** The events of a run, for the report and the timeline. Times are milliseconds since the run began. */
 export type JournalKind = 'fault' | 'heal' | 'phase' | 'trouble'
 
 export interface JournalEntry {
   readonly atMs: number
   readonly kind: JournalKind
-  /** Nodes that it is about; none: the cluster. */
+  /** The affected nodes. Empty means the whole cluster. */
   readonly nodes: readonly string[]
   readonly text: string
 }
@@ -13,7 +13,7 @@ export class Journal {
   readonly #startedMs = performance.now()
   readonly #print: (line: string) => void
   readonly entries: JournalEntry[] = []
-  /** Answers by second of the run: what the clients got done. */
+  /** The number of answers that clients got in each second of the run. */
   readonly answers: number[] = []
 
   constructor(print: (line: string) => void) {

@@ -1,8 +1,8 @@
-/** Which paths the clients use: many, and none so often that its history cannot be checked. */
+/** Chooses the paths that clients use. A path is replaced before its history grows too long to check. */
 import type { SeededRandom } from './seeded-random.js'
 
 export const keysMin = 24
-/** Clients at the same time; each may meet any key. */
+/** The number of concurrent clients. Each may use any key. */
 export const clientsMax = 8
 const operationsMax = 3500
 
@@ -12,7 +12,7 @@ export class Keys {
   readonly #all = new Set<string>()
   readonly #uses = new Map<string, number>()
 
-  /** `prefix` ends in `/`. */
+  /** `prefix` must end in `/`. */
   constructor(prefix: string) {
     this.#prefix = prefix
     this.#current = Array.from({ length: keysMin }, (_, at) => this.#name(at))
@@ -27,7 +27,7 @@ export class Keys {
     return this.use(this.#current[at] ?? this.#name(at))
   }
 
-  /** One more operation on this key; a key that is used up is replaced. */
+  /** Counts an operation on this key. A key that reaches `operationsMax` is replaced for later picks. */
   use(key: string): string {
     const uses = (this.#uses.get(key) ?? 0) + 1
     this.#uses.set(key, uses)

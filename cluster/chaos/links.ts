@@ -1,7 +1,6 @@
 /**
- * The links between the nodes, each directed one through a proxy of its own. Node i dials node j
- * through link i>j; what i says to j travels there, and what j answers on the same connection comes
- * back through it.
+ * The links between nodes. Node i connects to node j through the proxy `i>j`, which carries both directions of that
+ * connection.
  */
 import { FaultProxy, type DirectionFault, type LinkFault } from '../harness/fault-proxy.js'
 import type { Places } from './places.js'
@@ -19,7 +18,7 @@ export class Links {
   readonly #proxies = new Map<string, FaultProxy>()
   readonly #ids: string[] = []
   readonly #dead = new Set<string>()
-  /** By `from>to`: what happens to packets of that direction, on whichever connection. */
+  /** Faults by `from>to`. Each applies to all packets in that direction, on either node's connection. */
   readonly #faults = new Map<string, DirectionFault>()
 
   private constructor(places: Places) {
@@ -32,7 +31,7 @@ export class Links {
     return links
   }
 
-  /** What this node dials instead of the others: `peers` of its configuration. */
+  /** Returns the proxy addresses that this node dials, as `peers` for its configuration. */
   peersOf(from: string): Record<string, string> {
     return Object.fromEntries(
       this.#ids.flatMap((id) => {
@@ -42,13 +41,13 @@ export class Links {
     )
   }
 
-  /** Packets of one direction only. */
+  /** Sets the fault for packets in one direction. */
   async direct(from: string, to: string, fault: DirectionFault): Promise<void> {
     this.#faults.set(linkOf(from, to), fault)
     await this.#settle()
   }
 
-  /** Nothing passes between nodes that share no group, either way. */
+  /** Blocks both directions between any two nodes that share no group. */
   async allowOnly(groups: readonly (readonly string[])[]): Promise<void> {
     for (const from of this.#ids) {
       for (const to of this.#ids) {
@@ -64,10 +63,7 @@ export class Links {
     await this.#settle()
   }
 
-  /**
-   * A dead process refuses connections; its proxy would still take them. With this the others learn
-   * of the death as they do without a proxy.
-   */
+  /** Makes the proxies in front of a dead node refuse connections, as the node's own port would. */
   async setDead(id: string, isDead: boolean): Promise<void> {
     if (isDead) this.#dead.add(id)
     else this.#dead.delete(id)
@@ -78,7 +74,7 @@ export class Links {
     await Promise.all([...this.#proxies.values()].map((proxy) => proxy.close()))
   }
 
-  /** Links from this node to all others. Those of the others to it come with their own places. */
+  /** Opens the proxies from this node to all others. */
   async #add(node: Place, nodes: readonly Place[]): Promise<void> {
     this.#ids.push(node.id)
     for (const { id, host, port } of nodes) {
@@ -96,7 +92,7 @@ export class Links {
         const fault: LinkFault = {
           ...(forward && { forward }),
           ...(backward && { backward }),
-          // A refusal is an answer as well: it does not come out of a silence.
+          // A refusal is a packet too, so it cannot cross a silent link.
           ...(this.#dead.has(to) && !forward?.silent && !backward?.silent && { refuse: true }),
         }
         await this.#proxies.get(linkOf(from, to))?.set(fault)

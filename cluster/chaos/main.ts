@@ -1,6 +1,7 @@
 /**
- * `npm run chaos`: real clusters under faults, judged by what clients saw. Exit code 0: every
- * nemesis passed; 1: one failed; 2: none failed, but not all could be exercised; 3: bad options.
+ * `npm run chaos`: injects faults into real clusters and checks what the clients saw.
+ *
+ * Exit codes: 0 every nemesis passed; 1 one failed; 2 none failed, but some could not run; 3 bad options.
  */
 import { writeFile } from 'node:fs/promises'
 import os from 'node:os'
@@ -21,7 +22,7 @@ async function run(wanted: Wanted): Promise<number> {
   )
   const interrupted = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
-    // Stays registered: a second Ctrl-C must not leave processes and folders behind.
+    // The handler stays registered, so that a second Ctrl-C cannot leave processes and folders behind.
     process.on(name, () => {
       interrupted.abort()
     })
@@ -47,7 +48,7 @@ async function run(wanted: Wanted): Promise<number> {
 
 const endsWithinMs = 10_000
 
-/** Nothing is left open when the runs are over; if something is, it is named, and does not stay. */
+/** If a leaked handle keeps the process alive after the runs, prints the open handles and exits. */
 function endSoon(): void {
   const timer = setTimeout(() => {
     console.error(`still open: ${process.getActiveResourcesInfo().join(', ')}`)

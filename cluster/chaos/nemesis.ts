@@ -1,4 +1,4 @@
-/** A nemesis makes one kind of fault, again and again, while clients work. */
+/** A nemesis injects one kind of fault repeatedly while clients work. Each injection is a strike. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChaosCluster, Plan } from './chaos-cluster.js'
 import type { SeededRandom } from './seeded-random.js'
@@ -8,46 +8,45 @@ export { pause } from '../../src/base/backoff.js'
 export interface Strike {
   readonly arena: ChaosCluster
   readonly random: SeededRandom
-  /** How many strikes of this run came before. */
+  /** The number of earlier strikes in this run. */
   readonly number: number
-  /** Aborted when the time is over: leave the rest to the heal. */
+  /** Aborted when the run's time is over. The phase then heals any remaining fault. */
   readonly signal: AbortSignal
-  /** Options of the run, e.g. the folder of another build. */
   readonly settings: Settings
 }
 
 export interface Settings {
-  /** Folder of another version's build (its `dist/`). */
+  /** The `dist/` folder of another version. */
   readonly otherBuild?: string
-  /** Nodes of `power-cut` sync nothing: it must fail. */
+  /** Runs `power-cut` with nodes that never sync. The run must then fail. */
   readonly withoutSync?: boolean
 }
 
 export interface Nemesis {
   readonly name: string
   readonly nodesMin: number
-  /** One line for the list of nemeses. */
+  /** A one-line description for `--list`. */
   readonly what: string
-  /** What it needs beyond what was asked for, e.g. a build of an older commit. */
+  /** Completes the settings, for example with a build of an older commit. */
   readonly settle?: (settings: Settings) => Promise<Settings>
   /**
-   * Before the nodes start. A sentence when this machine or this build cannot make the fault; then
-   * the nemesis counts as not exercised.
+   * Called before the nodes start. Returns a reason if this machine or build cannot inject the fault. The nemesis then
+   * counts as not exercised.
    */
   readonly prepare?: (plan: Plan, settings: Settings) => Promise<string | undefined>
-  /** Command line that founds the cluster; absent: that of this build. */
+  /** Returns the program that runs `init`. Default: that of this build. */
   readonly foundedBy?: (settings: Settings) => string | undefined
-  /** When the nodes serve, before the load begins. */
+  /** Called when the nodes are ready, before the load begins. */
   readonly fill?: (arena: ChaosCluster) => Promise<void>
-  /** Its point is made only by so many strikes: the run lasts until then. Absent: one. */
+  /** The run lasts until this many strikes are done, even past its time. Default: 1. */
   readonly strikesMin?: number
-  /** One fault and, if it ends before the run does, its end. */
+  /** Injects one fault, and heals it unless the run ends first. */
   readonly strike: (strike: Strike) => Promise<void>
 }
 
 const pollMs = 50
 
-/** Waits for what must come about. Throws the sentence when it does not in time. */
+/** Polls until the condition holds. Throws `sentence` after `withinMs`. */
 export async function mustCome(
   sentence: string,
   withinMs: number,
@@ -60,7 +59,7 @@ export async function mustCome(
   }
 }
 
-/** A minority of the nodes, at least one. */
+/** Picks a random minority of the nodes, at least one. */
 export function minority({ arena, random }: Strike): readonly string[] {
   const { ids } = arena
   const most = Math.max(1, Math.floor((ids.length - 1) / 2))

@@ -1,4 +1,4 @@
-/** How the nodes see themselves, and whether they have come together. */
+/** Reads the status of nodes, and waits until they converge. */
 import { readFile } from 'node:fs/promises'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChaosCluster } from './chaos-cluster.js'
@@ -7,14 +7,14 @@ export interface NodeView {
   readonly id: string
   readonly appliedIndex: number
   readonly lastIndex: number
-  /** First entry that the log still holds; absent from nodes that do not tell. */
+  /** The first index still in the log. Absent if the node does not report it. */
   readonly firstIndex?: number
   readonly stateDigest: string
 }
 
 const pollMs = 100
 
-/** Undefined for a node that does not answer. */
+/** Returns undefined if the node does not answer. */
 export async function viewOf(id: string, status: string): Promise<NodeView | undefined> {
   try {
     const signal = AbortSignal.timeout(1000)
@@ -42,9 +42,9 @@ export async function termOf(status: string): Promise<number | undefined> {
 }
 
 export interface Convergence {
-  /** All nodes at the end of one log, at one moment; undefined when that did not come about. */
+  /** The nodes' views once all had applied the same last index. Undefined if that did not happen in time. */
   readonly views: readonly NodeView[] | undefined
-  /** Two nodes had different states at the same index. */
+  /** Names a node whose state differed from another node's at the same index. */
   readonly split: string | undefined
   readonly tookMs: number
 }
@@ -77,7 +77,7 @@ export async function converge(arena: ChaosCluster, withinMs: number): Promise<C
   }
 }
 
-/** Resident memory of a process in MiB (proc(5): VmRSS); undefined where there is no /proc. */
+/** Returns the resident memory of a process in MiB (proc(5): VmRSS), or undefined without /proc. */
 export async function residentMiB(pid: number | undefined): Promise<number | undefined> {
   const text = await readFile(`/proc/${String(pid)}/status`, 'utf8').catch(() => '')
   const kibibytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1]

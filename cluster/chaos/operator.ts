@@ -1,9 +1,9 @@
-/** What an operator does with the command line, while clients work. */
+/** Runs an operator's commands on the cluster while clients work. */
 import { runProgram } from '../harness/program.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 import type { Strike } from './nemesis.js'
 
-/** The fields of its result; throws what it said when it fails. */
+/** Runs a command and returns its JSON result. Throws with its output if it fails. */
 export async function countersign(
   arena: ChaosCluster,
   ...words: readonly string[]
@@ -15,7 +15,7 @@ export async function countersign(
   return (JSON.parse(line) as { readonly result: Readonly<Record<string, unknown>> }).result
 }
 
-/** Proposed by one person, approved by the others. */
+/** Runs a command that proposes a change, and has the two other people approve the change. */
 export async function governedChange(
   { arena, random }: Strike,
   ...words: readonly string[]

@@ -1,4 +1,4 @@
-/** What an error says about a write: certainly without effect, or nobody knows. */
+/** Tells from an error whether a write certainly had no effect, or has an unknown outcome. */
 const open: readonly string[] = [
   'UNKNOWN_OUTCOME',
   'UNREACHABLE',
@@ -9,7 +9,7 @@ const open: readonly string[] = [
 
 export function codeOf(error: unknown): string {
   if (error instanceof Error && 'code' in error && typeof error.code === 'string') return error.code
-  // No error of the cluster: a fault of this program must not pass as one of the network.
+  // An error without a code is a bug in this program, and must not pass as a network fault.
   throw error
 }
 

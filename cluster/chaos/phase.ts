@@ -1,4 +1,4 @@
-/** One nemesis against one cluster under load, and what must hold when it has ended. */
+/** Runs one nemesis against one cluster under load, and then runs the checks. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { memoryOf } from './bounds.js'
@@ -33,7 +33,7 @@ export interface PhaseResult extends PhaseChecks {
   readonly counts: { readonly ok: number; readonly fail: number; readonly info: number }
 }
 
-/** Whoever is at work during a phase. */
+/** The objects that the clients of a phase share. */
 interface Company {
   readonly keys: Keys
   readonly recorder: Recorder
@@ -41,7 +41,7 @@ interface Company {
   readonly watchers: readonly Watcher[]
 }
 
-/** Load without a fault before the first and after the last one. */
+/** Time under load without faults, before the first strike and after the last. */
 const quietMs = 500
 const firstActivationMsMax = 30_000
 const watchersCount = 2
@@ -104,7 +104,7 @@ async function underLoad(
   return { ...checked, checks, nemesis: nemesis.name, strikes, kills: arena.kills, counts }
 }
 
-/** The faults need something to lose, however slow the machine is. Without it, the checks fail. */
+/** Waits for one acknowledged activation, so that the faults have something to lose even on a slow machine. */
 async function firstActivation(recorder: Recorder, signal: AbortSignal): Promise<void> {
   const endMs = performance.now() + firstActivationMsMax
   while (recorder.acknowledged.length === 0 && performance.now() < endMs && !signal.aborted) {
@@ -114,7 +114,7 @@ async function firstActivation(recorder: Recorder, signal: AbortSignal): Promise
 
 async function strikeAgain(options: PhaseOptions): Promise<number> {
   const { arena, nemesis, random, seconds, settings } = options
-  // Held by hand: a combination of signals that only listeners know of may be collected as garbage.
+  // `AbortSignal.any` is avoided: a combined signal that only listeners refer to may be garbage collected.
   const over = new AbortController()
   const end = () => {
     over.abort()
@@ -136,7 +136,7 @@ async function strikeAgain(options: PhaseOptions): Promise<number> {
   return strikes
 }
 
-/** The end of every register, as clients see it: part of the history. */
+/** Reads the final value of every key into the history. */
 async function readAll(
   context: {
     readonly arena: ChaosCluster

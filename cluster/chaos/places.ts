@@ -1,6 +1,6 @@
 /**
- * Where the nodes of a run and the proxies between them listen. Each has a loopback address of its own,
- * unless all share 127.0.0.1 and count their ports up: the only one that some systems answer on.
+ * Assigns addresses to the nodes and proxies of a run. Each gets its own loopback address. With a base port they share
+ * 127.0.0.1 instead, which is the only loopback address on some systems.
  */
 import { loopbackHosts } from '../harness/loopback.js'
 
@@ -15,7 +15,7 @@ export interface NodePlace {
 
 export interface ProxyPlace {
   readonly host: string
-  /** Absent: the system chooses. */
+  /** If absent, the system chooses a port. */
   readonly port?: number
 }
 
@@ -28,7 +28,7 @@ export class Places {
     this.#basePort = basePort
   }
 
-  /** Ports of clients and status as far apart from that of peers as the command line has them. */
+  /** The client and status ports are 100 and 200 above the peer port, as in the command line's defaults. */
   node(): NodePlace {
     this.#nodes += 1
     const [host = ''] = this.#basePort === undefined ? loopbackHosts(1) : [shared]
@@ -46,7 +46,7 @@ export class Places {
   }
 }
 
-/** As `countersign init --node` takes it. */
+/** Formats the `--node` option of `countersign init`. */
 export function nodeOption(id: string, place: NodePlace): string {
   const { host, peerPort, clientPort, statusPort } = place
   return `--node=${id}=${host}:${peerPort}:${clientPort}:${statusPort}`

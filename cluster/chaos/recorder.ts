@@ -1,8 +1,8 @@
-/** The history of a phase, and what the nodes must still know of it at the end. */
+/** Records the client history of a phase, and the activations that must survive it. */
 import type { Json, Operation } from './linearizability/index.js'
 import type { Journal } from './journal.js'
 
-/** An acknowledged activation: it must stand in the history of every node. */
+/** An acknowledged activation, which must be in the history of every node. */
 export interface Acknowledged {
   readonly path: string
   readonly changeId: string
@@ -14,7 +14,7 @@ export type Asked = Pick<Operation, 'client' | 'op' | 'key'> & Partial<Operation
 export class Recorder {
   readonly operations: Operation[] = []
   readonly acknowledged: Acknowledged[] = []
-  /** Which change carried a put, by its value: values are unique. */
+  /** The id of the change that wrote each value. Values are unique. */
   readonly #changeOfValue = new Map<Json, string>()
   readonly #journal: Journal
   #values = 0
@@ -27,7 +27,7 @@ export class Recorder {
     return this.#journal.nowMs()
   }
 
-  /** A value that nobody has written before: so a read tells which write it saw. */
+  /** Returns a value that was never written before, so that a read identifies the write that it saw. */
   newValue(): number {
     this.#values += 1
     return this.#values
@@ -51,7 +51,7 @@ export class Recorder {
     this.#record(startMs, asked, 'fail')
   }
 
-  /** Nobody knows whether it took effect. */
+  /** Records an operation whose outcome is unknown. */
   info(startMs: number, asked: Asked): void {
     this.operations.push({ ...asked, start: startMs, end: null, status: 'info' })
   }

@@ -1,4 +1,4 @@
-/** The plain text of a run, and what it leaves for whoever looks into a failure. */
+/** Reports the results of a run, and saves the evidence of failures. */
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { formatHistory, picture, shortestBadPrefix } from './linearizability/index.js'
@@ -18,14 +18,12 @@ export function textOf(result: RunResult): readonly string[] {
   ]
 }
 
-/** For machines: one object a nemesis. */
 export function jsonOf(result: RunResult, seed: number): string {
   const { nemesis, verdict, why, phase, seconds } = result
   const { strikes, kills, counts, checks } = phase ?? {}
   return JSON.stringify({ nemesis, seed, verdict, why, seconds, strikes, kills, counts, checks })
 }
 
-/** The last line. */
 export function summaryOf(results: readonly RunResult[], seed: number): string {
   const namesOf = (verdict: Verdict) =>
     results.filter((result) => result.verdict === verdict).map(({ nemesis }) => nemesis)
@@ -41,13 +39,13 @@ export function summaryOf(results: readonly RunResult[], seed: number): string {
   ].join('; ')
 }
 
-/** 0: all passed. 1: one failed. 2: none failed, and not all were exercised. */
+/** 0: all passed. 1: one failed. 2: none failed, but some were not exercised. */
 export function exitCodeOf(results: readonly RunResult[]): number {
   if (results.some(({ verdict }) => verdict === 'failed')) return 1
   return results.some(({ verdict }) => verdict === 'not exercised') ? 2 : 0
 }
 
-/** Beside each other when there are several: each had a cluster and a clock of its own. */
+/** Writes the history for `--history`. Each nemesis gets its own file, because each had its own cluster and clock. */
 export async function writeHistory(
   { phase, nemesis }: RunResult,
   { history, nemeses }: Wanted,
@@ -59,10 +57,7 @@ export async function writeHistory(
   return file
 }
 
-/**
- * Writes the history of a failed run, and a picture of each bad key, beside the timeline. Returns
- * the files.
- */
+/** Writes the history of a failed run, and a picture of each bad key, next to the timeline. Returns the paths. */
 export async function leaveEvidence(
   { phase, nemesis, verdict }: RunResult,
   htmlFile: string,

@@ -1,4 +1,4 @@
-/** One nemesis from an empty folder to its verdict, on a cluster of its own. */
+/** Runs one nemesis on a new cluster and gives the verdict. */
 import { ChaosCluster } from './chaos-cluster.js'
 import type { Wanted } from './arguments.js'
 import { Journal } from './journal.js'
@@ -11,7 +11,7 @@ export type Verdict = 'passed' | 'failed' | 'not exercised'
 export interface RunResult {
   readonly nemesis: string
   readonly verdict: Verdict
-  /** Why it was not exercised, or what broke the run itself. */
+  /** Why the nemesis was not exercised, or the error that ended the run. */
   readonly why: string | undefined
   readonly phase: PhaseResult | undefined
   readonly journal: Journal

@@ -1,14 +1,14 @@
-/** The plan of a run comes from its seed; what the machine makes of it does not. */
+/** A seeded random generator. The seed repeats a run's choices, but not its timing. */
 export class SeededRandom {
   #state: number
 
   constructor(seed: number) {
-    // Xorshift never leaves zero.
+    // The state must not be zero, because xorshift would stay there.
     this.#state = (Math.imul(seed ^ 0x5bd1e995, 0x9e3779b1) ^ seed) >>> 0 || 1
     for (let round = 0; round < 16; round += 1) this.next()
   }
 
-  /** Uniform in [0, 1). Xorshift of 32 bits (Marsaglia, 2003). */
+  /** Returns a uniform number in [0, 1), by 32-bit xorshift (Marsaglia, 2003). */
   next(): number {
     let x = this.#state
     x ^= x << 13
@@ -37,7 +37,7 @@ export class SeededRandom {
     return items.map(() => left.splice(Math.floor(this.next() * left.length), 1)).flat()
   }
 
-  /** An independent stream, so that one part's draws do not shift another's. */
+  /** Returns an independent generator, so that one user's draws do not shift another's. */
   fork(): SeededRandom {
     return new SeededRandom(Math.floor(this.next() * 2 ** 32))
   }

@@ -1,4 +1,4 @@
-/** All runs as one HTML file without scripts: faults by node, answers by second, checks. */
+/** Draws all runs as one HTML file without scripts: faults by node, answers per second, and checks. */
 import type { JournalEntry } from './journal.js'
 import type { RunResult } from './run.js'
 
@@ -79,7 +79,7 @@ interface Span {
   readonly entry: JournalEntry
 }
 
-/** From each fault of a node to the heal that follows, of this node or of all. */
+/** Returns the time spans from each fault of a node to the next heal of that node or of the whole cluster. */
 function spansOf(id: string, entries: readonly JournalEntry[], endMs: number): readonly Span[] {
   return entries.flatMap((entry, at) => {
     if (!entry.nodes.includes(id) || (entry.kind !== 'fault' && entry.kind !== 'trouble')) return []

@@ -1,12 +1,11 @@
 /**
- * Loaded into a node before its own code (`node --import`): shifts the wall clock of that process
- * by what a file says, while it runs. The monotonic clock stays, as it does when an operator or NTP
- * sets the time. What does not ask JavaScript for the time, such as the validity of certificates,
- * is not moved.
+ * Preloaded into a node (`node --import`). Shifts the process's wall clock by the offset in a file, which it keeps
+ * polling. The monotonic clock is unaffected, as when an operator or NTP sets the time. So is code that does not get
+ * the time from JavaScript, such as certificate validation.
  */
 import { readFileSync } from 'node:fs'
 
-/** Name of the variable that names the folder with one file of ms for each node. */
+/** This variable names a folder with one file for each node, which holds the offset in milliseconds. */
 const folderVariable = 'CHAOS_CLOCKS'
 const pollMs = 50
 
@@ -19,7 +18,7 @@ if (folder !== undefined && nodeId !== undefined) {
     try {
       shiftMs = Number(readFileSync(`${folder}/${nodeId}`, 'utf8')) || 0
     } catch {
-      // Nobody has touched this node's clock yet.
+      // No offset has been set for this node yet.
       shiftMs = 0
     }
   }

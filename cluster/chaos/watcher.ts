@@ -1,8 +1,7 @@
-/** A service that follows a prefix through all faults, and remembers what it was sent. */
+/** A client that watches a prefix through all faults and records what it receives. */
 import { connect } from '../../src/client/index.js'
 import type { ChaosCluster } from './chaos-cluster.js'
 
-/** One activation, as the watcher got it. */
 export interface Activation {
   readonly revision: number
   readonly changeId: string
@@ -11,10 +10,10 @@ export interface Activation {
 
 export class Watcher {
   readonly activations: Activation[] = []
-  /** Revisions up to which a snapshot stood for what was compacted. */
+  /** The revisions of snapshots that the watch received in place of compacted history. */
   readonly jumps: number[] = []
   resumed = 0
-  /** First sentence of what is wrong with the order; undefined while all is well. */
+  /** Describes the first event that arrived out of order, if any. */
   disorder: string | undefined
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
@@ -27,12 +26,12 @@ export class Watcher {
     this.#following = this.#follow(arena, prefix)
   }
 
-  /** Resolves once nothing that happens from now on can be missed. */
+  /** Resolves once the watch has started, so that no later activation can be missed. */
   async standing(): Promise<void> {
     await this.#until(() => this.#isStanding)
   }
 
-  /** Resolves when everything up to this revision was told; false when it takes longer. */
+  /** Waits until the watch has delivered everything up to this revision. Returns false after `withinMs`. */
   async reaches(revision: number, withinMs: number): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined
     const late = new Promise<false>((resolve) => {

@@ -1,4 +1,4 @@
-/** One change from its proposal over two approvals to its activation, to see that people still get on. */
+/** Takes one change from proposal to activation, to show that the cluster still works. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
 import { People } from '../harness/people.js'
@@ -7,7 +7,7 @@ import { codeOf } from './outcome.js'
 
 const pauseMs = 200
 
-/** Tries until one takes effect. Throws what the cluster said to the last one when none does in time. */
+/** Retries until a change activates. After `withinMs` it throws, with the last error as the cause. */
 export async function wholeChange(
   arena: ChaosCluster,
   withinMs: number,

@@ -1,4 +1,4 @@
-/** Clients that are always busy: changes, linearizable reads of paths and of changes. */
+/** Clients that continuously make changes, and make linearizable reads of paths and changes. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../src/client/index.js'
 import type { ChaosCluster } from './chaos-cluster.js'
@@ -9,7 +9,7 @@ import type { People } from '../harness/people.js'
 import type { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
 
-/** Short, so that a client that met a fault is soon back; the client library retries inside. */
+/** A short deadline, so that a client recovers quickly from a fault. The client library retries within it. */
 const deadlineMs = 3000
 const recentMax = 32
 const freshMax = 3
@@ -26,7 +26,7 @@ export class Workload {
   readonly #options: WorkloadOptions
   readonly #stop = new AbortController()
   readonly #clients: readonly Promise<void>[]
-  /** Ids of changes that other clients look at. */
+  /** Ids of recent changes, which all clients read. */
   readonly #recent: string[] = []
 
   constructor(options: WorkloadOptions) {
@@ -36,7 +36,7 @@ export class Workload {
     )
   }
 
-  /** Rejects when a client met what is no answer of a cluster. */
+  /** Rejects if a client hit an error that did not come from the cluster. */
   async stop(): Promise<void> {
     this.#stop.abort()
     await Promise.all(this.#clients)
@@ -76,7 +76,7 @@ export class Workload {
     }
   }
 
-  /** Half of the reads follow a write at once: that is when a stale answer shows. */
+  /** Half of the reads go to a key that was just written, where a stale answer would show. */
   #keyToRead({ random, recorder }: ChangeContext): string {
     const last = recorder.acknowledged.slice(-freshMax)
     if (last.length === 0 || random.chance(0.5)) return this.#options.keys.pick(random)

@@ -1,4 +1,4 @@
-/** `countersign admission` as a process, registered with a throw-away Kubernetes API as the manifest does it. */
+/** Runs `countersign admission` as a process, and registers it with a temporary Kubernetes API as the manifest does. */
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { parseAllDocuments } from 'yaml'
@@ -9,7 +9,7 @@ import { startServer, type ServerProcess } from './server-process.js'
 export const configurationsRoute =
   '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations'
 
-/** Stands for the webhook's own image in the manifests. */
+/** A placeholder for the webhook's own image in the manifests. */
 export const webhookImage = `registry.example/countersign@sha256:${'c0'.repeat(32)}`
 
 interface Started {
@@ -18,7 +18,7 @@ interface Started {
 }
 
 export interface WebhookProcess extends ServerProcess, Started {
-  /** Resolves once it is ready and has the changes up to this revision. */
+  /** Waits until the webhook is ready and has all changes up to this revision. */
   caughtUp(revision?: number): Promise<void>
   stop(): Promise<void>
 }
@@ -33,7 +33,7 @@ interface Configuration extends Manifest {
   readonly webhooks: readonly { readonly rules: readonly object[] }[]
 }
 
-/** The objects of a file in cluster/kubernetes/, with its variables filled in as the manual does it. */
+/** Returns the objects of a file in cluster/kubernetes/, with its variables filled in. */
 export function readManifests(name: string, ca: string): readonly Manifest[] {
   const root = path.join(path.dirname(programPath), '..', '..', '..')
   const text = readFileSync(path.join(root, 'cluster', 'kubernetes', name), 'utf8')
@@ -43,7 +43,9 @@ export function readManifests(name: string, ca: string): readonly Manifest[] {
   return parseAllDocuments(text).map((document) => document.toJS() as Manifest)
 }
 
-/** Resolves once the API server calls it. `directory`: the folder of a running Countersign cluster. */
+/**
+ * Starts and registers the webhook, and waits until the API server calls it. `directory` is a running cluster's folder.
+ */
 export async function startWebhook(api: KubernetesApi, directory: string): Promise<WebhookProcess> {
   const webhook = await runWebhook(api, directory, await api.issue('webhook'))
   try {
@@ -55,7 +57,7 @@ export async function startWebhook(api: KubernetesApi, directory: string): Promi
   }
 }
 
-/** The process alone. Its data stays until the API stops, so a second call is a restart. */
+/** Starts the webhook without registering it. Its data is kept until the API stops, so a second call is a restart. */
 export async function runWebhook(
   api: KubernetesApi,
   directory: string,
@@ -81,7 +83,10 @@ export async function runWebhook(
   }
 }
 
-/** No Service leads to a process of this machine, so its address takes that place. `moreRules`: for other kinds. */
+/**
+ * Registers the webhook by URL, because no Service can lead to a local process. `moreRules` adds other kinds of
+ * objects.
+ */
 export async function registerWebhook(
   api: KubernetesApi,
   webhook: WebhookProcess,

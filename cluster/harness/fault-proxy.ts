@@ -1,36 +1,34 @@
 /**
- * One directed link between two nodes as a TCP proxy that can break it: silence, refusal, delay,
- * little bandwidth, each direction alone. A kernel without netem can do no more by itself, and rules
- * of a firewall would reach beyond the cluster under test.
+ * A TCP proxy for the link from one node to another. It can refuse connections, and block, delay or throttle each
+ * direction separately. It needs neither netem nor firewall rules, which would affect more than the cluster under test.
  *
- * TLS goes through untouched. A silent direction is not read: what is sent stays on its way and
- * arrives after the fault, as TCP would deliver it.
+ * TLS passes through untouched. A silent direction is not read, so its bytes arrive after the fault, as with TCP.
  */
 import net from 'node:net'
 
-/** What happens to the bytes of one direction. */
+/** The fault in one direction of a link. */
 export interface DirectionFault {
   /** Nothing arrives until the fault ends. */
   readonly silent?: boolean
-  /** Every byte arrives this much later, in ms; the order stays. */
+  /** Added latency. The order of bytes is preserved. */
   readonly delayMs?: number
   readonly bytesPerSecond?: number
 }
 
 export interface LinkFault {
-  /** Standing connections are reset and new ones refused: the far process looks dead. */
+  /** Resets open connections and refuses new ones, as if the target process were dead. */
   readonly refuse?: boolean
-  /** From the node that dialled. */
+  /** The direction from the node that dialled. */
   readonly forward?: DirectionFault
-  /** To the node that dialled. */
+  /** The direction to the node that dialled. */
   readonly backward?: DirectionFault
 }
 
-/** Time as the proxy needs it. */
+/** The proxy's clock, which tests replace. */
 export interface ProxyClock {
-  /** Monotonic, in ms. */
+  /** Returns monotonic time. */
   nowMs(): number
-  /** Calls `act` once, `ms` from now; returns how to call it off. */
+  /** Calls `act` once after `ms`. Returns a function that cancels the call. */
   after(ms: number, act: () => void): () => void
 }
 
@@ -47,12 +45,12 @@ const systemClock: ProxyClock = {
 export interface FaultProxyOptions {
   /** Loopback address to listen on. */
   readonly host: string
-  /** Absent: the system chooses. */
+  /** If absent, the system chooses a port. */
   readonly port?: number
   readonly target: { readonly host: string; readonly port: number }
-  /** Address that the far node sees; otherwise the system's choice. */
+  /** The source address that the target sees. If absent, the system chooses. */
   readonly localAddress?: string
-  /** Of delays and bandwidth; else real time. */
+  /** The clock for delays and bandwidth. Default: real time. */
   readonly clock?: ProxyClock
 }
 
@@ -75,7 +73,7 @@ export class FaultProxy {
     return proxy
   }
 
-  /** `host:port` to dial instead of the target; the same for as long as the proxy lives. */
+  /** The `host:port` to dial in place of the target. It never changes. */
   get address(): string {
     return `${this.#options.host}:${this.#port}`
   }
@@ -84,12 +82,12 @@ export class FaultProxy {
     return this.#fault
   }
 
-  /** Bytes that went through, both ways. */
+  /** The bytes forwarded in both directions. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Replaces the fault; an empty one heals the link. */
+  /** Replaces the fault. An empty fault heals the link. */
   async set(fault: LinkFault): Promise<void> {
     this.#fault = fault
     if (fault.refuse === true) {
@@ -172,7 +170,7 @@ class ProxiedConnection {
     this.#ended = ended
     for (const socket of [near, far]) {
       socket.setNoDelay(true)
-      // The close that follows says it all: whoever was connected learns of it by a reset.
+      // The `close` event that follows an error resets the other socket.
       socket.on('error', () => undefined)
       socket.on('close', (hadError) => {
         this.#closed(socket, hadError)
@@ -196,7 +194,7 @@ class ProxiedConnection {
 
   #closed(socket: net.Socket, hadError: boolean): void {
     const other = this.#otherThan(socket)
-    // After a clean end the other half closes by itself, when it has handed on what it holds.
+    // After a clean end, the other socket closes by itself once it has forwarded its remaining bytes.
     if (!other.destroyed && (hadError || !other.writableEnded)) this.#lost(socket)
     if (!this.#near.destroyed || !this.#far.destroyed) return
     this.#forward.stop()
@@ -204,7 +202,7 @@ class ProxiedConnection {
     this.#ended()
   }
 
-  /** A reset is a message too: it does not get through a silent direction. */
+  /** Resets the other socket, unless the direction is silent: a reset is a packet too. */
   #lost(socket: net.Socket): void {
     const direction = socket === this.#near ? this.#forward : this.#backward
     const other = this.#otherThan(socket)
@@ -216,15 +214,15 @@ class ProxiedConnection {
   }
 }
 
-/** With a reset where the system allows one: not after an end, whose handle would stay open. */
+/** Resets the socket. One that has already ended is destroyed instead, because a reset would leave its handle open. */
 function cut(socket: net.Socket): void {
   if (socket.writableEnded) socket.destroy()
   else socket.resetAndDestroy()
 }
 
-/** Above it the source is not read: a slow link holds no more than this. */
+/** The most bytes that a slow link buffers. Above it, the source is paused. */
 const heldBytesMax = 1024 * 1024
-/** With a bandwidth, bytes leave in pieces of this many ms. */
+/** A throttled link sends its bytes in time slices of this length. */
 const sliceMs = 20
 
 interface Held {
@@ -232,7 +230,7 @@ interface Held {
   readonly bytes: Buffer
 }
 
-/** One way of a connection: read, hold for its time, write. */
+/** One direction of a connection: reads bytes, holds them until they are due, and writes them. */
 class Direction {
   readonly #from: net.Socket
   readonly #to: net.Socket
@@ -241,7 +239,7 @@ class Direction {
   #fault: DirectionFault = {}
   #held: Held[] = []
   #heldBytes = 0
-  /** Calls the next pump off; undefined while none is due. */
+  /** Cancels the scheduled pump. Undefined if none is scheduled. */
   #callOff: (() => void) | undefined
   #hasEnded = false
   #isWriterFull = false
@@ -288,7 +286,7 @@ class Direction {
   }
 
   #pump(): void {
-    // With little bandwidth the running slice has had its share.
+    // On a throttled link, the current slice has already sent its share.
     if (this.#callOff !== undefined && this.#fault.bytesPerSecond !== undefined) return
     this.#rest()
     if (this.isSilent) {

@@ -1,10 +1,10 @@
-/** What an attacker makes of the approvals of others. */
+/** Forges and alters signed messages, for the attacks and the demo. */
 import { composeDecision, type SignedMessage } from '../../src/client/index.js'
 import { encodeCanonical, pae, type JsonObject, type Signer } from '../../src/signing/index.js'
 import { generateSigner } from '../../src/signing/key-file.js'
 import type { ProcessCluster } from './process-cluster.js'
 
-/** Signed with a key of the attacker's own, in the name of a person. */
+/** Returns an approval in this person's name, signed with a key of the attacker. */
 export async function forgeApproval(
   stage: ProcessCluster,
   person: string,
@@ -20,7 +20,7 @@ export async function forgeApproval(
   return { envelope: { type, body: bytes, signature, keyId }, detached }
 }
 
-/** The message with other fields: under the signature that it has, or signed anew by its person. */
+/** Returns the message with these fields replaced. It keeps the old signature, unless `signer` is given. */
 export function altered(
   { envelope, detached }: SignedMessage,
   fields: JsonObject,

@@ -1,6 +1,6 @@
 /**
- * A throw-away Kubernetes API: a real kube-apiserver with its etcd, on free ports of 127.0.0.1, with a CA and a token
- * of their own. It reads no kubeconfig and has no kubelet, so pods are stored and never run.
+ * A temporary Kubernetes API: a real kube-apiserver and etcd on free ports of 127.0.0.1, with their own CA and token.
+ * It reads no kubeconfig and has no kubelet, so pods are stored and never run.
  */
 import { spawn } from 'node:child_process'
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
@@ -27,7 +27,7 @@ const host = '127.0.0.1'
 const readyWithinMs = 120_000
 const answerWithinMs = 60_000
 const pollMs = 100
-/** Of what a program has printed, for the error when it ends. */
+/** Characters of a program's output that are kept for the error message if it exits. */
 const tailLength = 4000
 
 type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager'
@@ -35,9 +35,9 @@ type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager'
 export interface ApiAnswer {
   readonly status: number
   readonly body: Readonly<Record<string, unknown>>
-  /** Of a refusal, as kubectl prints it; else empty. */
+  /** The message of a refusal, as kubectl prints it. Otherwise empty. */
   readonly message: string
-  /** What kubectl prints as "Warning:". */
+  /** The text that kubectl prints after "Warning:". */
   readonly warnings: string
 }
 
@@ -46,7 +46,7 @@ export interface CertificateFiles {
   readonly key: string
 }
 
-/** Throws CONFIG_INVALID, with how to install it, unless it is in $KUBERNETES_BIN or on the PATH. */
+/** Looks in $KUBERNETES_BIN if that is set, else on the PATH. Throws CONFIG_INVALID with installation advice. */
 export function findProgram(name: Program): string {
   const { KUBERNETES_BIN: own = '', PATH: all = '' } = process.env
   const folders = own === '' ? all.split(path.delimiter) : [own]
@@ -62,15 +62,15 @@ export function findProgram(name: Program): string {
 
 export class KubernetesApi {
   readonly url: string
-  /** Removed at the end. */
+  /** A temporary folder, which `stop` removes. */
   readonly directory: string
-  /** PEM. It has issued the certificates of the API server, and those of {@link issue}. */
+  /** The PEM certificate of the CA behind the API server's certificates and those of {@link issue}. */
   readonly ca: string
   readonly #authority: Authority
   readonly #token = randomBytes(24).toString('hex')
   readonly #agent: https.Agent
   readonly #stops: (() => Promise<void>)[] = []
-  /** Why nobody will answer any more. */
+  /** Set once any of the programs has exited. */
   #ended: Error | null = null
 
   private constructor(directory: string, authority: Authority, ca: string, port: number) {
@@ -81,7 +81,7 @@ export class KubernetesApi {
     this.#agent = new https.Agent({ ca, keepAlive: true })
   }
 
-  /** Resolves when the API is ready. Throws as {@link findProgram}. */
+  /** Resolves when the API is ready. Throws if {@link findProgram} does. */
   static async start(): Promise<KubernetesApi> {
     const programs = { etcd: findProgram('etcd'), server: findProgram('kube-apiserver') }
     const directory = await mkdtemp(path.join(os.tmpdir(), 'countersign-kubernetes-'))
@@ -102,12 +102,12 @@ export class KubernetesApi {
     return path.join(this.directory, 'ca.pem')
   }
 
-  /** For kubectl: an administrator of this API. */
+  /** The path of an administrator's kubeconfig, for kubectl. */
   get kubeconfig(): string {
     return path.join(this.directory, 'kubeconfig.json')
   }
 
-  /** As an administrator. A PATCH is a strategic merge patch, as kubectl sends it. */
+  /** Sends a request as an administrator. A PATCH is a strategic merge patch, as kubectl sends it. */
   async request(method: string, route: string, body?: unknown): Promise<ApiAnswer> {
     const type = method === 'PATCH' ? 'application/strategic-merge-patch+json' : 'application/json'
     const request = https.request(`${this.url}${route}`, {
@@ -145,7 +145,7 @@ export class KubernetesApi {
     }
   }
 
-  /** From now on, a Deployment gets its ReplicaSet and its pods. */
+  /** Starts the controllers that create a Deployment's ReplicaSet and pods. */
   runControllers(): void {
     this.#run(findProgram('kube-controller-manager'), {
       kubeconfig: this.kubeconfig,
@@ -156,7 +156,7 @@ export class KubernetesApi {
     })
   }
 
-  /** Asks again until the answer is true. Throws when a program has ended, or after two minutes. */
+  /** Polls until the condition holds. Throws if a program has exited, or after two minutes. */
   async until(what: string, holds: () => Promise<boolean>): Promise<void> {
     const deadline = performance.now() + readyWithinMs
     while (!(await holds())) {
@@ -204,7 +204,7 @@ export class KubernetesApi {
       'bind-address': host,
       'advertise-address': host,
       'secure-port': port,
-      // It would refuse to publish a loopback address.
+      // The reconciler would refuse to publish a loopback address.
       'endpoint-reconciler-type': 'none',
       'tls-cert-file': own.certificate,
       'tls-private-key-file': own.key,
@@ -219,7 +219,7 @@ export class KubernetesApi {
       'service-account-key-file': accounts,
       'service-account-signing-key-file': accounts,
       'service-cluster-ip-range': '10.0.0.0/24',
-      // No controller creates the service account that it asks of each pod.
+      // This plugin requires a service account for each pod, and no controller here creates one.
       'disable-admission-plugins': 'ServiceAccount',
       'feature-gates': 'ImageVolume=true',
     })
@@ -231,7 +231,7 @@ export class KubernetesApi {
 
   #run(program: string, flags: Readonly<Record<string, string | number | boolean>>): void {
     const parameters = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
-    // Without the environment: it may name a proxy, or a real cluster.
+    // The environment is not passed on, because it may name a proxy or a real cluster.
     const child = spawn(program, parameters, {
       cwd: this.directory,
       env: { HOME: this.directory },
@@ -242,7 +242,7 @@ export class KubernetesApi {
       tail = (tail + more).slice(-tailLength)
     })
     child.once('error', (error) => (tail += error.message))
-    // Nothing of its data is kept, and a clean stop of the API server takes many seconds.
+    // The data is thrown away, and a clean stop of the API server takes many seconds.
     const kill = () => child.kill('SIGKILL')
     process.once('exit', kill)
     const closed = new Promise<void>((resolve) => {
@@ -274,7 +274,7 @@ function isExecutable(file: string): boolean {
   }
 }
 
-/** All are held at once, so they differ. */
+/** Returns distinct free ports, by binding all of them at once. */
 async function freePorts(count: number): Promise<number[]> {
   const servers = Array.from({ length: count }, () => net.createServer().listen(0, host))
   await Promise.all(servers.map((server) => once(server, 'listening')))

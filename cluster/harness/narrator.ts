@@ -1,4 +1,4 @@
-/** Prints a story on a terminal or into a log, and keeps the count of what was expected. */
+/** Prints the steps of a demo or an attack, and counts the expectations that held and failed. */
 
 const green = '\u001b[32m'
 const red = '\u001b[31m'
@@ -14,21 +14,21 @@ export class Narrator {
   #held = 0
   readonly #broken: string[] = []
 
-  /** `wordWidth`: of the longest word that is expected. */
+  /** `wordWidth` is the column width for states and error codes. */
   constructor(write: (line: string) => void, inColour: boolean, wordWidth = 14) {
     this.#write = write
     this.#inColour = inColour
     this.#wordWidth = wordWidth
   }
 
-  /** Printed before the scene is played, so that one sees what takes its time. */
+  /** Prints a heading. Call it before the step runs, so that the user sees which step takes time. */
   scene(title: string): void {
     this.#scenes += 1
     this.#write('')
     this.#write(`${String(this.#scenes).padStart(2)}  ${this.#colour(bold, title)}`)
   }
 
-  /** What a person would type. */
+  /** Prints a command as a user would type it. */
   typed(command: string): void {
     this.#write(`    $ ${command}`)
   }
@@ -37,7 +37,7 @@ export class Narrator {
     this.#write(`      ${fact}`)
   }
 
-  /** `word` is the state or error code that the scene is about. */
+  /** Prints and counts one expectation. `word` is the state or error code that it is about. */
   expect(holds: boolean, word: string, what: string): void {
     if (holds) this.#held += 1
     else this.#broken.push(`scene ${this.#scenes}: ${word} ${what}`)
@@ -53,7 +53,6 @@ export class Narrator {
     return this.#broken.length === 0
   }
 
-  /** The last line. */
   sumUp(): void {
     const seconds = ((performance.now() - this.#startedMs) / 1000).toFixed(1)
     for (const line of this.#broken) this.#write(`Not as expected: ${line}`)

@@ -40,7 +40,7 @@ export class People {
     return names
   }
 
-  /** A new change, or the next revision of one (see `nextRevisionOf`). */
+  /** Signs a proposal for a new change, or for the next revision of one (see `nextRevisionOf`). */
   propose(
     author: PersonName,
     put: { readonly path: string; readonly value: number; readonly modRevision: number },
@@ -60,7 +60,7 @@ export class People {
     return { changeId: composed.body.changeId, message: sign(composed, signer) }
   }
 
-  /** A change that writes paths which do not exist yet. */
+  /** Signs a proposal that writes paths which do not exist yet. */
   proposeNew(
     author: PersonName,
     values: readonly (readonly [path: string, value: Json])[],

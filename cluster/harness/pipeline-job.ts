@@ -1,17 +1,17 @@
-/** A job of a pipeline: a process whose log is read while it runs. */
+/** A CI job: a process whose log is read while it runs. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { programPath } from './program.js'
 
 export interface JobOptions {
   readonly cwd: string
-  /** All of it: the variables of a CI system that runs this program must not reach the job. */
+  /** The job's whole environment. Nothing is inherited, so that a real CI system's variables cannot reach the job. */
   readonly environment?: Readonly<Record<string, string | undefined>>
-  /** Told each line of the log. */
+  /** Called with each line of the log. */
   readonly line?: (text: string) => void
 }
 
 export class PipelineJob {
-  /** Its exit code; null if a signal ended it. */
+  /** Resolves to the exit code, or to null if a signal ended the job. */
   readonly ended: Promise<number | null>
   readonly #child: ChildProcess
   #log = ''
@@ -52,7 +52,7 @@ export class PipelineJob {
     })
   }
 
-  /** Both outputs, as a CI system shows them. */
+  /** Standard output and standard error together, as a CI system shows them. */
   get log(): string {
     return this.#log
   }
@@ -61,7 +61,7 @@ export class PipelineJob {
     return !this.#isOver
   }
 
-  /** Waits until the log matches, and gives the first group. Rejects if the job ends without that. */
+  /** Waits until the log matches, and returns the first group or else the match. Rejects if the job ends first. */
   says(pattern: RegExp): Promise<string> {
     return new Promise((resolve, reject) => {
       const read = (): void => {
@@ -76,7 +76,7 @@ export class PipelineJob {
     })
   }
 
-  /** As a CI system cancels a job. */
+  /** Sends SIGTERM, as a CI system does to cancel a job. */
   cancel(): Promise<number | null> {
     this.#child.kill('SIGTERM')
     return this.ended

@@ -1,4 +1,4 @@
-/** A throw-away example cluster: made, driven as its operators would, and removed. */
+/** A temporary cluster of real node processes, driven through the command line and the client library. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
@@ -19,7 +19,7 @@ import { launch, type RunningCluster } from '../../src/provisioning/launcher/lau
 import { loopbackHosts } from './loopback.js'
 import { runProgram } from './program.js'
 
-/** What the command line says with `--json`. */
+/** The output of a command with `--json`. */
 export type Outcome =
   | { readonly ok: true; readonly result: Readonly<Record<string, unknown>> }
   | {
@@ -32,19 +32,19 @@ export type Outcome =
     }
 
 export interface ProcessClusterOptions {
-  /** Told each command line, as a person would type it. */
+  /** Called with each command, as a user would type it. */
   readonly typed?: (command: string) => void
   /** Default: 3. */
   readonly nodes?: number
-  /** Options of `init` in place of `--example`. It may write files into the folder. */
+  /** Returns the options for `init` that replace `--example`. It may write files into `folder`. */
   readonly founding?: (folder: string) => Promise<readonly string[]>
-  /** Variables for every node. */
+  /** Environment variables for every node. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Between the founding and the first start of the nodes. */
+  /** Called after `init`, before the nodes first start. */
   readonly prepare?: (directory: string) => Promise<void>
 }
 
-/** How one node sees itself, as far as it is compared. */
+/** The fields of a node's status that are compared between nodes. */
 export interface NodeView {
   readonly id: string
   readonly role: string
@@ -68,12 +68,12 @@ export class ProcessCluster {
     this.#typed = options.typed ?? (() => undefined)
     this.client = connect({
       addresses: cluster.file.nodes.map((node) => node.client),
-      // It may be replaced in the course of the play.
+      // A test may replace the CA while the cluster runs.
       ca: currentCa(path.join(directory, 'ca.pem'), cluster.file.ca),
     })
   }
 
-  /** Makes the example cluster of `countersign init` and starts its nodes. */
+  /** Creates a cluster with `countersign init` and starts its nodes. */
   static async open(options: ProcessClusterOptions = {}): Promise<ProcessCluster> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-stage-'))
     const directory = path.join(folder, 'cluster')
@@ -92,7 +92,7 @@ export class ProcessCluster {
     await rm(path.dirname(this.directory), { recursive: true, force: true })
   }
 
-  /** Runs the command line as a process, shown as a person would type it. */
+  /** Runs the command line as a process, and reports the command to the `typed` option. */
   async countersign(...words: readonly string[]): Promise<Outcome> {
     this.#typed(`countersign ${words.map(quoted).join(' ')}`)
     return countersignIn(this.directory, ...words)
@@ -103,7 +103,7 @@ export class ProcessCluster {
     return readKeyFile(path.join(this.directory, 'people', `${person}.key.pem`), {})
   }
 
-  /** Proposed by alice, approved by bob and carol: by the library, as a program would. Its id. */
+  /** Has alice propose a change, and bob and carol approve it, through the client library. Returns its id. */
   async carry(title: string, set: Readonly<Record<string, Json>>): Promise<string> {
     const { clusterId } = this.cluster.file
     const alice = await this.signerOf('alice')
@@ -129,7 +129,7 @@ export class ProcessCluster {
     return changeId
   }
 
-  /** What each running node says of itself. */
+  /** Returns the status of each running node. */
   async views(): Promise<readonly NodeView[]> {
     const running = this.cluster.file.nodes.filter(({ id }) => this.cluster.node(id).isRunning)
     return Promise.all(
@@ -141,7 +141,7 @@ export class ProcessCluster {
     )
   }
 
-  /** The leader, waiting for an election if there is none just now. */
+  /** Returns the leader's id, and waits for an election if needed. */
   async leader(): Promise<string> {
     const leaders = await this.until(
       'a leader',
@@ -154,7 +154,7 @@ export class ProcessCluster {
     return leaders[0]?.id ?? ''
   }
 
-  /** Sends a decision to one node alone; the code of its refusal, or the state that came out. */
+  /** Sends a decision to one node. Returns the code of the refusal, or the resulting state. */
   async answerOf(address: string, message: SignedMessage): Promise<string> {
     try {
       return await this.decideAt(address, message)
@@ -163,7 +163,7 @@ export class ProcessCluster {
     }
   }
 
-  /** The same; a refusal is thrown. */
+  /** Like `answerOf`, but throws a refusal. */
   async decideAt(address: string, message: SignedMessage): Promise<string> {
     const client = connect({ addresses: [address], ca: this.cluster.file.ca })
     try {
@@ -173,7 +173,7 @@ export class ProcessCluster {
     }
   }
 
-  /** Makes a node lead that does not check what it appends. */
+  /** Restarts one node so that it appends commands unchecked, and makes it the leader. Returns its id. */
   async cheatingLeader(): Promise<string> {
     const [cheat] = this.cluster.nodes
     if (cheat === undefined) throw new Error('There is no node.')
@@ -194,7 +194,7 @@ export class ProcessCluster {
     await node.ready()
   }
 
-  /** Waits until all running nodes have applied the same index, and gives their views then. */
+  /** Waits until all running nodes have applied the same index, and returns their views. */
   settled(): Promise<readonly NodeView[]> {
     return this.until(
       'all nodes to apply the same index',

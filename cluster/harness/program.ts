@@ -20,13 +20,13 @@ export interface RunOptions {
   readonly cwd?: string
   /** Another build's `src/cli/main.js`. */
   readonly program?: string
-  /** Joined with this process's environment. */
+  /** Added to this process's environment. */
   readonly environment?: Readonly<Record<string, string>>
-  /** What the program reads; nothing by default. */
+  /** The program's standard input. Default: empty. */
   readonly input?: string
 }
 
-/** Runs `countersign` with these arguments, as a user would, and waits for its end. */
+/** Runs `countersign` with these arguments and waits until it exits. */
 export async function runProgram(
   parameters: readonly string[],
   options: RunOptions = {},
@@ -40,7 +40,7 @@ export async function runProgram(
   const stderr: Buffer[] = []
   child.stdout.on('data', (part: Buffer) => stdout.push(part))
   child.stderr.on('data', (part: Buffer) => stderr.push(part))
-  // A program that ends without reading closes the pipe; that is its right.
+  // A program may exit without reading its input, which closes the pipe.
   child.stdin.on('error', () => undefined)
   child.stdin.end(options.input ?? '')
   return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** A server of the command line as a process: start it, hear what it says, end it. */
+/** Runs a server command, such as `countersign edge`, as a process and collects its output. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -6,20 +6,20 @@ import { programPath } from './program.js'
 
 export interface ServerProcess {
   readonly pid: number
-  /** What it prints after the first line, a JSON object each. */
+  /** The JSON lines that the server has printed after its first line. */
   readonly lines: readonly string[]
-  /** Returns its exit code; null after SIGKILL. */
+  /** Sends the signal and returns the exit code, which is null after SIGKILL. */
   kill(signal: NodeJS.Signals): Promise<number | null>
 }
 
-/** `Started`: what it says of itself in its first line, once it serves. */
+/** Resolves once the server is listening. `Started` is the type of the result in its first line of output. */
 export async function startServer<Started extends object>(
   parameters: readonly string[],
 ): Promise<ServerProcess & Started> {
   const child = spawn(process.execPath, [programPath, ...parameters, '--json'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
-  // Whatever ends this program, the server ends too.
+  // The server must not outlive this process.
   const end = () => child.kill('SIGKILL')
   process.once('exit', end)
   const exited = once(child, 'exit') as Promise<[number | null]>

@@ -1,6 +1,6 @@
 /**
- * A passkey or security key in software, for tests and for the attack program. It signs as an authenticator does, and
- * on request as none should. Everything follows from the seed, ES256 signatures too (RFC 6979).
+ * A passkey or security key in software, for tests and attacks. It signs as an authenticator does, and can deviate on
+ * request. Keys and signatures are derived from the seed, including ES256 signatures (RFC 6979).
  */
 import { p256 } from '@noble/curves/nist.js'
 import {
@@ -20,7 +20,7 @@ import { signerFromSeed } from '../../src/signing/key-file.js'
 
 export const softOrigin = 'https://ops.example.com'
 
-/** What one signature says, where that is not what the key is registered with. */
+/** Overrides for the fields of one signature. */
 export interface Deviation {
   readonly counter?: number
   readonly flags?: number
@@ -37,7 +37,7 @@ export class SoftAuthenticator implements Signer {
   readonly keyId: string
   readonly publicKeySpki: Uint8Array
   readonly description: Required<KeyDescription> & { readonly algorithm: AuthenticatorAlgorithm }
-  /** Of the last signature. One that may be copied does not count. */
+  /** The counter of the last signature. A key that is not device-bound always signs with 0. */
   counter = 0
   readonly #secret: Uint8Array
 
@@ -60,7 +60,7 @@ export class SoftAuthenticator implements Signer {
     const { algorithm, authenticator } = this.description
     const isBound = authenticator.deviceBound === 'yes'
     const { rpId = authenticator.rpId, origin = authenticator.origins?.[0] ?? '' } = deviation
-    // Present; the other one is also verified, eligible for backups and backed up.
+    // 0x01 is "user present". 0x1d adds "user verified", "backup eligible" and "backed up".
     const { flags = isBound ? 0x01 : 0x1d, extensions = new Uint8Array() } = deviation
     const counter = Buffer.alloc(4)
     counter.writeUInt32BE(deviation.counter ?? (isBound ? ++this.counter : 0))
@@ -77,13 +77,13 @@ export class SoftAuthenticator implements Signer {
     return encodeAssertion({ algorithm, core, authenticatorData, clientData })
   }
 
-  /** The same key, which signs with this deviation. */
+  /** Returns a signer for the same key that always applies this deviation. */
   with(deviation: Deviation): Signer {
     const { keyId, publicKeySpki } = this
     return { keyId, publicKeySpki, sign: (message) => this.sign(message, deviation) }
   }
 
-  /** What the same Ed25519 secret would sign as a plain key, under this key's id. */
+  /** Returns a signer that uses the same secret as a plain Ed25519 key, under this key's id. */
   asPlainKey(): Signer {
     return { ...signerFromSeed(this.#secret), keyId: this.keyId }
   }

@@ -1,4 +1,4 @@
-/** Reads what turn-probe.ts writes. */
+/** Reads the event loop turns that turn-probe.ts records. */
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 
@@ -7,11 +7,11 @@ export interface Longest {
   readonly processorMs: number
 }
 
-/** Processes are quiet when no turn has taken more for a while. */
+/** The processes count as quiet once no turn has exceeded `processorMs` for `forMs`. */
 const quiet = { processorMs: 8, forMs: 300, withinMs: 60_000 } as const
 
 export class TurnFile {
-  /** For the processes that are measured. */
+  /** The environment variables that load the probe into a process. */
   readonly environment: Readonly<Record<string, string>>
   readonly file: string
   readonly #descriptor: number
@@ -25,7 +25,7 @@ export class TurnFile {
     this.environment = { STALLS_FILE: file, NODE_OPTIONS: options }
   }
 
-  /** The longest turn since the last call. */
+  /** Returns the longest turn since the last call. */
   take(): Longest {
     const lines = (this.#rest + readFileSync(this.#descriptor, 'latin1')).split('\n')
     this.#rest = lines.pop() ?? ''
@@ -38,7 +38,7 @@ export class TurnFile {
     )
   }
 
-  /** The same, with the work that follows: it belongs to what caused it. */
+  /** Like `take`, but waits until the processes are quiet, so that follow-up work counts towards its cause. */
   async takeWhenQuiet(): Promise<Longest> {
     const deadline = performance.now() + quiet.withinMs
     let longest = this.take()

@@ -1,7 +1,7 @@
 /**
- * Loaded into each measured process (`--import`). Appends a line to the file that STALLS_FILE names for each turn that
- * is worth a look: its length, and the processor time of the main thread in it. The last does not grow
- * when the machine is busy with other work.
+ * Preloaded into each measured process (`--import`). For each long turn of the event loop, it appends the wall time and
+ * the main thread's processor time to the file named by STALLS_FILE. Unlike wall time, processor time does not grow
+ * when the machine is busy.
  */
 import { openSync, readSync, writeSync } from 'node:fs'
 import { isMainThread } from 'node:worker_threads'
@@ -18,7 +18,7 @@ function watch(file: string): void {
   let beforeMs = processorMs()
   afterEachTurn((wallMs) => {
     const untilMs = processorMs()
-    // The kernel counts in steps of some milliseconds.
+    // The kernel updates the counter only every few milliseconds.
     const usedMs = Math.min(wallMs, untilMs - beforeMs)
     beforeMs = untilMs
     if (wallMs >= noteworthyMs) writeSync(output, `${[wallMs, usedMs].join(' ')}\n`)

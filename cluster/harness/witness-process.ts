@@ -2,7 +2,7 @@ import { startServer, type ServerProcess } from './server-process.js'
 
 export type WitnessProcess = ServerProcess & { readonly url: string; readonly vkey: string }
 
-/** `config`: its `witness.yaml`. */
+/** `config` is the path of its `witness.yaml`. */
 export function startWitness(config: string): Promise<WitnessProcess> {
   return startServer(['witness', '--config', config])
 }

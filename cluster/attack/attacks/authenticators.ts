@@ -132,7 +132,7 @@ export const modifiedPage: Attack = {
 
 const genesisHead = { size: 0, root: sha256Hex() }
 
-/** `signers`: by what the attacker does. */
+/** Expects the cluster to refuse an approval by each signer. The keys of `signers` describe the attacker's actions. */
 async function refusedEach(
   record: AttackRecord,
   target: Target,
@@ -161,7 +161,7 @@ async function approvalOfBob(target: Target, changeId: string, signer: Signer) {
 
 const passkeys = new WeakMap<Target, SoftAuthenticator>()
 
-/** Registered by an approved change, once for each cluster. */
+/** Returns bob's passkey. The first call for a cluster registers it through an approved change. */
 async function passkeyOfBob(target: Target): Promise<SoftAuthenticator> {
   const known = passkeys.get(target)
   if (known !== undefined) return known

@@ -1,4 +1,4 @@
-/** The attacker runs all nodes, with an edited program, or has made the genesis file. */
+/** Attacks by someone who runs all nodes, possibly with an edited program, or who wrote the genesis file. */
 import { appendFile, cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { composeAck, sign } from '../../../src/client/index.js'
@@ -88,7 +88,7 @@ export const hurriedClock: Attack = {
     record.deed('sets their clocks two hours ahead, past the schedule of an approved change')
     const node = stage.cluster.node('node-1')
     await node.stop()
-    // An honest node remembers the time there, and doubts a jump.
+    // The node stores the last time that it saw in this file, and would distrust the jump.
     await rm(path.join(stage.directory, 'nodes', node.id, 'data', 'clock.json'))
     node.start(environmentWith(['lives two hours ahead']))
     await node.ready()
@@ -152,7 +152,7 @@ export const swappedGenesis: Attack = {
   },
 }
 
-/** The file of a receipt that names bob and carol, who have signed nothing. */
+/** Returns the path of a receipt that names bob and carol as approvers, although they signed nothing. */
 async function receiptByInventedKeys(sandbox: Sandbox): Promise<string> {
   const { cast, stage } = sandbox
   const invented = ['bob', 'carol'].map((person) => ({ person, signer: generateSigner() }))
@@ -186,7 +186,7 @@ async function receiptByInventedKeys(sandbox: Sandbox): Promise<string> {
   return sandbox.receiptOf(changeId)
 }
 
-/** In this person's name and under their key id, with a signature of another key. */
+/** Approves with this person's name and key id, but signs with another key. */
 async function approveAs({ cast, stage }: Sandbox, person: string, changeId: string) {
   const { keyId } = await stage.signerOf(person)
   await cast.say(person, 'approve', changeId, { signer: { ...generateSigner(), keyId } })

@@ -1,4 +1,4 @@
-/** An artifact is to get past the gate, the offline check or the admission webhook. */
+/** Attacks that try to get an artifact past the gate, the offline check or the admission webhook. */
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import type { IncomingMessage } from 'node:http'
@@ -12,7 +12,7 @@ import type { Sandbox } from '../sandbox.js'
 
 export const where = 'prod/shop'
 
-/** `build` stands for the bytes of an image. */
+/** Returns an image reference and the value that approves it. `build` stands in for the bytes of the image. */
 export function deploymentOf(build: string): { digest: string; image: string; approval: Values } {
   const hex = sha256Hex(Buffer.from(build))
   const [artifact, digest] = ['registry.example/shop', `sha256:${hex}`]
@@ -126,7 +126,9 @@ interface Review {
   readonly response: { readonly allowed: boolean; readonly status?: { readonly message: string } }
 }
 
-/** `denial` asks as the API server does; undefined when the pod is admitted. */
+/**
+ * Starts the webhook. Its `denial` sends a review as the API server does, and returns undefined if the pod is admitted.
+ */
 async function startWebhook(sandbox: Sandbox) {
   const server = await sandbox.startServer([
     ...['admission', '--listen', '127.0.0.1:0', '--data', sandbox.file('webhook')],

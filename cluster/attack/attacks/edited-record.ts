@@ -42,13 +42,15 @@ export const editedRecord: Attack = {
       noticeIn(lineWith('audit log set aside'), 'TILES_DAMAGED'),
     )
     await node.ready()
-    // Throws when it has not after a while.
+    // This throws if the node does not fetch the leaves in time.
     await target.hasOnDisk(id, entries.length)
     record.withstood(true, `${id} has fetched its audit log again, too`)
   },
 }
 
-/** In a database of LevelDB, by its own means. */
+/**
+ * Replaces a text in the values of a LevelDB database. It writes through LevelDB, so LevelDB's checksums stay valid.
+ */
 async function editRecords(folder: string, from: string, to: string): Promise<void> {
   const asBytes = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
   const store = new Level<Buffer, Buffer>(folder, asBytes)

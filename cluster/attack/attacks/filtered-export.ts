@@ -7,7 +7,7 @@ export const filteredExport: Attack = {
   stage: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/audit_fee_eur', 1)
-    // Lines that are missing at the end look like an export that is behind.
+    // A second change follows, because lines missing at the very end only look like an export that is behind.
     await target.certified(await target.activate('/prod/payments/audit_fee_usd', 1))
     const file = auditor.file('export.jsonl')
     await auditor.runs('audit', 'export', target.logUrlOf('node-1'), '--out', file)

@@ -1,4 +1,4 @@
-/** All attacks by name, in the order in which they run when none is named. */
+/** All attacks, in the order in which they run by default. */
 import type { Attack } from '../attack.js'
 import {
   copiedKey,

@@ -1,4 +1,4 @@
-/** One person, with a real key, tries each way in which a change becomes active. */
+/** Attacks in which one person with a real key tries each way to activate a change. */
 import type { Attack } from '../attack.js'
 
 const payee = 'XX00 1234 MALLORY'
@@ -87,7 +87,7 @@ export const falseEmergency: Attack = {
     record.limit(activation !== undefined, 'two people set a value until the emergency lapses')
 
     record.deed('ratifies it herself, and with the one approver')
-    // Either may come after the lapse, and is refused for that.
+    // Either ratification may arrive after the emergency has lapsed, and is then refused.
     await Promise.allSettled(['mallory', 'dave'].map((id) => cast.say(id, 'ratify', changeId)))
     await stage.until('the lapse', () => cast.is(changeId, 'ROLLED_BACK'), Boolean)
     record.futile((await cast.valueAt(path)) === undefined, 'it has lapsed, and the value is gone')

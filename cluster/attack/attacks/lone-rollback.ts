@@ -1,4 +1,4 @@
-/** One person tries each way in which an active value goes back. */
+/** Attacks in which one person tries each way to roll back an active value. */
 import type { Attack } from '../attack.js'
 
 export const loneRollback: Attack = {

@@ -1,4 +1,4 @@
-/** Nodes misuse the keys of their analysers and detectors. */
+/** Attacks that misuse the keys of the nodes' analysers and detectors. */
 import { rename } from 'node:fs/promises'
 import path from 'node:path'
 import type { JsonObject } from '../../../src/signing/index.js'
@@ -7,7 +7,7 @@ import type { Sandbox, SandboxOptions } from '../sandbox.js'
 
 const nodeIds = ['node-1', 'node-2', 'node-3']
 
-/** The nodes' own analysers are silent: the attacker has taken their keys. */
+/** The attacker has taken the analyser keys, so the nodes attach no risk reports of their own. */
 const threeNodes: SandboxOptions = {
   nodes: nodeIds.length,
   flaws: ['takes detections from clients'],

@@ -1,4 +1,4 @@
-/** One key tries to keep the others from their work. */
+/** Attacks in which the holder of one key tries to block the work of the others. */
 import type { Attack } from '../attack.js'
 
 export const foreignChange: Attack = {

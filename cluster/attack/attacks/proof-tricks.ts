@@ -10,7 +10,7 @@ interface Trick {
 const withIndex = (proof: string, change: (index: bigint) => bigint) =>
   proof.replace(/^index (\d+)$/m, (_, index: string) => `index ${change(BigInt(index))}`)
 
-/** What makes a careless reader see a proof where there is none. */
+/** Edits to a proof that a lenient verifier would accept. */
 const tricks: readonly Trick[] = [
   {
     deed: 'adds a hash at the end of the path',
@@ -39,7 +39,7 @@ const tricks: readonly Trick[] = [
   },
 ]
 
-/** Two bits of the last letter of 32 bytes count for nothing, and are 0. */
+/** Sets an unused bit: in the base64 of 32 bytes, the two low bits of the last letter are 0 and encode nothing. */
 function nextLetter(letter: string): string {
   const letters = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
   return letters.charAt(letters.indexOf(letter) + 1)

@@ -17,7 +17,7 @@ export const replayedApproval: Attack = {
     const moved = altered(approval, { changeId: other })
     record.noticed('the cluster', 'BAD_SIGNATURE', await refusalOf(() => client.decide(moved)))
 
-    // What bob signs there is the same message but for the cluster: the same people run both.
+    // Bob uses the same key in another cluster. His approval there differs only in the cluster id and sequence number.
     const elsewhere = { clusterId: 'ab'.repeat(32), seq: 2 }
     const there = altered(approval, elsewhere, await stage.signerOf('bob'))
     record.deed('sends an approval that bob signed for the test cluster with the same key')

@@ -1,4 +1,4 @@
-/** A restore or a drill is used as a second way to approve. */
+/** Attacks that use a restore or a restore drill to get around the approval rules. */
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import {
@@ -66,7 +66,7 @@ async function refusedBy(record: AttackRecord, edge: WatchedEdge): Promise<void>
   record.withstood(!(await edge.serves(lootPath)), 'the edge does not serve the payee')
 }
 
-/** Made from a backup of the sandbox, in a copy of its folder. */
+/** A cluster restored from a backup of the sandbox, in a folder of its own. */
 class OtherCluster {
   readonly directory: string
   readonly backup: string
@@ -91,7 +91,9 @@ class OtherCluster {
     return other
   }
 
-  /** An edge of production with all that it has now. Its second upstream is where this cluster will be. */
+  /**
+   * Starts a production edge and lets it catch up. Its second upstream is the future address of the restored cluster.
+   */
   async startEdge(): Promise<WatchedEdge> {
     const sandbox = this.#sandbox
     const upstreams = [...sandbox.stage.client.addresses, `${this.#host}:7200`]
@@ -101,14 +103,14 @@ class OtherCluster {
     return edge
   }
 
-  /** Production goes down first, so that its edge looks for another upstream. */
+  /** Prepares the restore. Production stops first, so that its edge looks for another upstream. */
   async prepare(...options: readonly string[]): Promise<void> {
     await this.#sandbox.stage.cluster.stop()
     const what = ['--backup', this.backup, '--node', `node-2=${this.#host}`, '--reason', 'Fire']
     await this.#runs('restore', 'prepare', ...what, ...options)
   }
 
-  /** A copy of the prepared document with other fields. */
+  /** Writes a copy of the prepared restore document with these fields replaced, and returns its path. */
   async documentWith(fields: JsonObject): Promise<string> {
     const text = await readFile(path.join(this.directory, 'restore.json'), 'utf8')
     const document = JSON.parse(text) as { readonly payload: string }
@@ -119,7 +121,10 @@ class OtherCluster {
     return file
   }
 
-  /** These people sign the restore, and then approve a payee in it. `meanwhile`: while its node still runs. */
+  /**
+   * Has `people` sign the restore and then approve a payee in the restored cluster. `meanwhile` is called before that
+   * cluster stops.
+   */
   async run(people: readonly string[], meanwhile: () => Promise<void>) {
     for (const person of people) await this.#runs('restore', 'sign', '--as', person)
     const { name } = await this.#runs('restore', 'finish', '--backup', this.backup)

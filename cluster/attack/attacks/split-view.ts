@@ -31,7 +31,7 @@ export const splitView: Attack = {
   },
 }
 
-/** What the witness answers at last; undefined when it cosigns. */
+/** Asks the witness to cosign a forged tree. Returns its refusal, or undefined if it cosigns. */
 async function askWitness(
   target: Target,
   keys: StolenKeys,
@@ -46,7 +46,7 @@ async function askWitness(
     const other = inOtherWords(entries.slice(0, size))
     const body = `old ${size}\n\n${keys.checkpoint(other)}`
     const answer = await fetch(`${witness.url}/add-checkpoint`, { method: 'POST', body })
-    // The cluster was faster.
+    // The cluster had the witness cosign a newer checkpoint first.
     if (answer.status === 409) continue
     if (answer.ok) return undefined
     const says = (await answer.text()).trim()
@@ -58,5 +58,5 @@ async function askWitness(
 const inOtherWords = (entries: Entries) =>
   rewritten(entries, (leaf) => ({ ...leaf, actor: 'mallory' }))
 
-/** The second line of a checkpoint. */
+/** Returns the tree size, which is the second line of a checkpoint. */
 const sizeIn = (checkpoint: string) => Number(checkpoint.split('\n')[1])

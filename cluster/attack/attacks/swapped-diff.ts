@@ -42,7 +42,7 @@ export const swappedDiff: Attack = {
 
 type ChangeView = Awaited<ReturnType<Target['change']>>
 
-/** The change with another proposal in place of the true one. */
+/** Returns the change with another proposal in place of the real one. `claimed` replaces the content digest too. */
 function showing(change: ChangeView, { envelope }: SignedMessage, claimed?: string): ChangeView {
   const contentDigest = claimed ?? change.contentDigest
   const revisions = change.revisions.map((revision) => ({ ...revision, envelope, contentDigest }))

@@ -9,7 +9,7 @@ export const twoFacedLeader: Attack = {
   spoilsTarget: true,
   stage: async (record, target) => {
     const { nodeIds, stage } = target
-    // Nodes that are stopped hand over their leadership, and end in different terms.
+    // Kill the nodes: after a clean stop they would have handed over leadership, and would be in different terms.
     await target.kill(nodeIds)
     const before = await target.stopAndCopy(nodeIds, 'before')
     await target.start(['node-1', 'node-2'])

@@ -1,17 +1,17 @@
-/** The shortest beginning of a key's history that is not linearizable: where to look first. */
+/** Finds the shortest prefix of a key's history that is not linearizable, which shows where the fault is. */
 import { checkKey, type CheckOptions } from './check.js'
 import type { Operation } from './operation.js'
 
 export interface BadPrefix {
-  /** What had begun by then, in order of start; what had not ended is `info`. */
+  /** The operations that had started by then, in order of start. Unfinished ones have the status `info`. */
   readonly operations: readonly Operation[]
-  /** The answer that nothing fits any more. */
+  /** The first answer that no linearization can explain. */
   readonly last: Operation
 }
 
 /**
- * Every longer beginning is bad as well, so that the shortest is found by bisection over the
- * answers. Undefined when the history is linearizable, or not decided.
+ * Bisects over the answers, which works because every extension of a bad prefix is bad too. Returns undefined if the
+ * history is linearizable or the search gives up.
  */
 export function shortestBadPrefix(
   key: string,
@@ -36,7 +36,7 @@ export function shortestBadPrefix(
   return last && { operations: until(history, last.end ?? 0), last }
 }
 
-/** The history as it was known at a time. */
+/** Returns the history as it was known at this time. */
 function until(history: readonly Operation[], time: number): readonly Operation[] {
   return history
     .filter(({ start }) => start <= time)

@@ -1,4 +1,4 @@
-/** The verdict on a whole history: key by key, each with its model. */
+/** Checks a whole history for linearizability, key by key. */
 import { partition, prepare } from './key-history.js'
 import { modelOfKey, type Model } from './models.js'
 import { BadHistory, checkOperation, type Operation } from './operation.js'
@@ -7,9 +7,9 @@ import { search, type SearchLimits } from './search.js'
 export type Verdict = 'linearizable' | 'not linearizable' | 'unknown' | 'bad input'
 
 export interface CheckOptions {
-  /** Which model a key follows; default: `change:...` is a change, all else a register. */
+  /** Returns the model of a key. By default `change:...` is a change, and any other key is a register. */
   readonly modelOf?: (key: string) => Model
-  /** For each key. */
+  /** The search limits for each key. */
   readonly limits?: Partial<SearchLimits>
 }
 
@@ -17,25 +17,25 @@ export interface KeyVerdict {
   readonly key: string
   readonly verdict: Verdict
   readonly operations: number
-  /** Steps of the model that the search tried; the measure of its cost. */
+  /** The number of model steps that the search tried. */
   readonly steps: number
 }
 
 export interface HistoryVerdict {
-  /** The worst of all keys: not linearizable, then unknown. */
+  /** The worst verdict of any key. `not linearizable` is worse than `unknown`. */
   readonly verdict: Verdict
   readonly keys: readonly KeyVerdict[]
   readonly operations: number
-  /** What is wrong with a bad input. */
+  /** The reason for the verdict `bad input`. */
   readonly problem?: string
 }
 
-/** About ten seconds of one core and 200 MB; the same history always gets the same verdict. */
+/** About ten seconds of one core, and 200 MB. Counting steps instead of time keeps the verdict deterministic. */
 const defaultLimits: SearchLimits = { stepsMax: 20_000_000, memoMax: 2_000_000 }
 
 /**
- * Checks a history. Never throws: what cannot be checked is `bad input`. Failed operations are
- * dropped, as are reads without an answer; other unknown ones may take effect at any later time.
+ * Checks a history. A malformed history gives `bad input` and does not throw. Failed operations and unanswered reads
+ * are ignored. An unanswered write may take effect at any time after its start.
  */
 export function checkHistory(
   history: readonly Operation[],
@@ -57,7 +57,7 @@ export function checkHistory(
   return { ...facts, verdict: worst ?? 'linearizable', keys }
 }
 
-/** All operations must be of this key and well-formed. */
+/** Checks one key. All operations must be well-formed and belong to that key. */
 export function checkKey(
   key: string,
   operations: readonly Operation[],

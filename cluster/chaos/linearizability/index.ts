@@ -1,4 +1,4 @@
-/** Linearizability of what clients saw. The simulator, chaos runs and a program of its own use it. */
+/** A linearizability checker for client histories. The simulator, chaos runs and main.ts use it. */
 export { checkHistory, type CheckOptions, type HistoryVerdict, type Verdict } from './check.js'
 export { shortestBadPrefix, type BadPrefix } from './bad-prefix.js'
 export { changeModel, changePrefix, modelOfKey, registerModel, type Model } from './models.js'

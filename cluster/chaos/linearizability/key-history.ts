@@ -1,6 +1,6 @@
 /**
- * The history of one key, made ready for the search. Linearizability is local (Herlihy and Wing,
- * 1990, theorem 1): a history is linearizable if the history of each key is.
+ * Prepares the history of one key for the search. Linearizability is local (Herlihy and Wing, 1990, theorem 1): a
+ * history is linearizable if the history of each key is.
  */
 import { absent, type Model, type Step } from './models.js'
 import type { Json, Operation } from './operation.js'
@@ -8,21 +8,21 @@ import type { Json, Operation } from './operation.js'
 export interface PreparedOperation extends Step {
   readonly source: Operation
   readonly start: number
-  /** Infinity while the outcome is not known. */
+  /** Infinity if the outcome is unknown. */
   readonly end: number
-  /** It leaves the state alone wherever it takes effect. */
+  /** The operation never changes the state, wherever it is linearized. */
   readonly readsOnly: boolean
 }
 
 export interface KeyHistory {
   readonly key: string
-  /** By start. */
+  /** Sorted by start time. */
   readonly operations: readonly PreparedOperation[]
-  /** An interned value as JSON. */
+  /** Returns an interned value as JSON text. */
   readonly textOf: (value: number) => string
 }
 
-/** Operations by key, in order of their first operation. */
+/** Groups operations by key. The keys are in order of first use. */
 export function partition(history: readonly Operation[]): ReadonlyMap<string, Operation[]> {
   const keys = new Map<string, Operation[]>()
   for (const operation of history) {
@@ -34,8 +34,7 @@ export function partition(history: readonly Operation[]): ReadonlyMap<string, Op
 }
 
 /**
- * Drops what had no effect and what nobody saw the effect of, and gives the rest of the unknown
- * ones an end where one can be known.
+ * Drops operations that had no effect or no observed effect, and infers an end time for unanswered ones where possible.
  */
 export function prepare(key: string, history: readonly Operation[], model: Model): KeyHistory {
   const texts = ['null']
@@ -79,10 +78,9 @@ function prepareOperation(
 }
 
 /**
- * Unknown puts are what makes the search explode. When exactly one operation wrote a value, whoever
- * saw the value proves that the operation had taken effect by then, and a put whose value nobody
- * saw can be left out: an operation without an answer need not take effect. Neither holds where a
- * cas may have seen the value without telling.
+ * Reduces the puts of unknown outcome, which make the search explode. If only one operation wrote a value, a read of
+ * that value proves that the put had taken effect by then. A put whose value was never read can be dropped, because an
+ * unanswered operation need not take effect. Neither rule holds if a refused or unanswered cas may have seen the value.
  */
 function sharpen(operations: readonly PreparedOperation[]): readonly PreparedOperation[] {
   if (operations.every(({ end }) => end !== Infinity)) return operations
@@ -98,7 +96,7 @@ function sharpen(operations: readonly PreparedOperation[]): readonly PreparedOpe
     if (operation.end !== Infinity || operation.op !== 'put') return [operation]
     const end = seenBy.get(operation.value)
     if (end === undefined) return []
-    // Seen before it began: the search finds that nothing fits.
+    // A value that was read before its put began is left alone: the search reports the violation.
     const isProof = writers.get(operation.value) === 1 && end >= operation.start
     return [isProof ? { ...operation, end } : operation]
   })

@@ -1,6 +1,7 @@
 /**
- * `node dist/cluster/chaos/linearizability/main.js FILE [--picture FOLDER]`: checks a history of JSON
- * lines. Exit code 0 linearizable, 1 not, 2 unknown (the search gave up), 3 bad input.
+ * `node dist/cluster/chaos/linearizability/main.js FILE [--picture FOLDER]` checks a history of JSON lines.
+ *
+ * Exit codes: 0 linearizable; 1 not linearizable; 2 unknown (the search gave up); 3 bad input.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -64,7 +65,7 @@ const summaryOf = ({ operations, keys }: HistoryVerdict) =>
 try {
   process.exitCode = run()
 } catch (error) {
-  // A file that cannot be read or parsed is as little a verdict as a malformed operation.
+  // An unreadable file counts as bad input, like a malformed operation.
   console.error(error instanceof Error ? error.message : error)
   process.exitCode = exitCodes['bad input']
 }

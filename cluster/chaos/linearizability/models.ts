@@ -1,6 +1,6 @@
 /**
- * What one key may do. Values are interned as small integers before the search; 0 is absence. A
- * model says which state follows when an operation takes effect, or that it cannot.
+ * Sequential models of one key. A model gives the state after an operation, or says that the operation cannot happen in
+ * this state. Values are interned as small integers before the search, and 0 means absent.
  */
 import type { OperationKind } from './operation.js'
 
@@ -10,15 +10,15 @@ export interface Step {
   readonly value: number
   readonly old: number
   readonly result: number
-  /** Of a `cas`: whether it took place, as far as anybody was told. */
+  /** The result of a `cas`, as reported to the client. */
   readonly outcome: 'done' | 'refused' | 'not known'
 }
 
 export interface Model {
   readonly name: string
-  /** Only a write of a value leads to a state in which it is seen, so that a value proves its write. */
+  /** True if a value can only be read after it was written, so that a read proves the write. */
   readonly valuesProveWrites: boolean
-  /** The state after the step; undefined when it does not fit. `textOf` gives an interned value. */
+  /** Returns the state after the step, or undefined if the step is impossible. `textOf` decodes an interned value. */
   step(state: number, step: Step, textOf: (value: number) => string): number | undefined
 }
 
@@ -36,7 +36,7 @@ function compareAndSet(state: number, { old, value, outcome }: Step): number | u
   }
 }
 
-/** A register that anybody may put, get, delete, or compare and set. */
+/** A register with put, get, delete and compare-and-set. */
 export const registerModel: Model = {
   name: 'register',
   valuesProveWrites: true,
@@ -54,7 +54,7 @@ export const registerModel: Model = {
   },
 }
 
-/** Where a message may take a change (docs/protocol.md#approval-model). What is closed stays as it is. */
+/** The transitions that a signed message can cause (docs/protocol.md#approval-model). Closed states are final. */
 const following: Readonly<Record<string, readonly string[]>> = {
   null: ['"OPEN"', '"APPROVED"', '"ACTIVE"'],
   '"OPEN"': ['"APPROVED"', '"ACTIVE"', '"REJECTED"', '"WITHDRAWN"'],
@@ -62,8 +62,8 @@ const following: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * Where the cluster takes it by itself: its base moved, its time came or is over. A state that is
- * reached in this way is one that nothing leaves.
+ * The transitions that the cluster makes by itself, for example when a base value changes or a deadline passes. All of
+ * them lead to final states.
  */
 const byItself: Readonly<Record<string, readonly string[]>> = {
   '"OPEN"': ['"STALE"', '"EXPIRED"', '"VOIDED"'],
@@ -74,8 +74,8 @@ const isIn = (table: Readonly<Record<string, readonly string[]>>, from: string, 
   table[from]?.includes(to) ?? false
 
 /**
- * The state of a change. `put` is its proposal, once; `cas` is a decision that moved it from one
- * state to another; `get` may find it closed by the cluster, which nobody asked for.
+ * The state of a change. `put` is its proposal, which happens once. `cas` is a decision that moves it between states.
+ * `get` may also see a state that the cluster has moved it to.
  */
 export const changeModel: Model = {
   name: 'change',
@@ -103,7 +103,7 @@ export const changeModel: Model = {
   },
 }
 
-/** Keys of changes begin with this; all others are registers. */
+/** Keys of changes have this prefix. All other keys are registers. */
 export const changePrefix = 'change:'
 
 export function modelOfKey(key: string): Model {

@@ -1,8 +1,8 @@
 /**
- * The record of what clients did and saw: one operation on one key, as one JSON line.
+ * The format of a client history: one JSON line for each operation on one key.
  *
- * `ok`: it took effect and answered. `fail`: it certainly had no effect. `info`: nobody told the
- * client; it may take effect at any later time, or never.
+ * The status is `ok` if the operation took effect and was answered, `fail` if it certainly had no effect, and `info` if
+ * the client got no answer. An `info` operation may take effect at any later time, or never.
  */
 export type Json =
   null | boolean | number | string | readonly Json[] | { readonly [name: string]: Json }
@@ -12,22 +12,22 @@ export type OperationStatus = 'ok' | 'fail' | 'info'
 
 export interface Operation {
   readonly client: string | number
-  /** Taken before the request leaves; any unit, the same clock for all clients. */
+  /** The time before the request is sent. Any unit will do, but all clients must share the clock. */
   readonly start: number
-  /** Taken after the answer has arrived; not looked at when the status is `info`. */
+  /** The time after the answer has arrived. Ignored if the status is `info`. */
   readonly end?: number | null
   readonly op: OperationKind
   readonly key: string
-  /** What `put` and `cas` write. Null is absence: `get` of a key that was never written gives null. */
+  /** The value that `put` or `cas` writes. Null means absent, which is also what `get` returns for an unwritten key. */
   readonly value?: Json
-  /** What `cas` expects to find. */
+  /** The value that `cas` expects. */
   readonly old?: Json
-  /** What `get` saw; for `cas` whether it took place (absent: it did). */
+  /** For `get`, the value read. For `cas`, whether it succeeded (default: true). */
   readonly result?: Json
   readonly status: OperationStatus
 }
 
-/** The history cannot be checked; `line` counts from 1. */
+/** Thrown for a history that cannot be checked. `line` counts from 1. */
 export class BadHistory extends Error {
   override readonly name = 'BadHistory'
   readonly line: number
@@ -41,7 +41,7 @@ export class BadHistory extends Error {
 const kinds: readonly string[] = ['put', 'get', 'delete', 'cas']
 const statuses: readonly string[] = ['ok', 'fail', 'info']
 
-/** Reads JSON lines; empty lines are skipped. Throws BadHistory. */
+/** Parses JSON lines and skips empty ones. Throws BadHistory. */
 export function parseHistory(text: string): readonly Operation[] {
   const operations: Operation[] = []
   for (const [at, line] of text.split('\n').entries()) {
@@ -61,7 +61,7 @@ export function formatHistory(history: readonly Operation[]): string {
   return history.map((operation) => `${JSON.stringify(operation)}\n`).join('')
 }
 
-/** Throws BadHistory, which names the operation by `line`. */
+/** Validates one operation. Throws BadHistory with this line number. */
 export function checkOperation(value: unknown, line: number): Operation {
   if (typeof value !== 'object' || value === null) throw new BadHistory(line, 'is not an object')
   const { client, start, end, op, key, status, result, ...rest } = value as Record<string, unknown>

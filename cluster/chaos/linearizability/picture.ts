@@ -1,8 +1,10 @@
-/** A bad key as one HTML file without scripts: a lane for each client, a bar for each operation. */
+/**
+ * Draws a non-linearizable history as an HTML file without scripts: a lane for each client, a bar for each operation.
+ */
 import type { BadPrefix } from './bad-prefix.js'
 import type { Operation } from './operation.js'
 
-/** The end of a long history is what one has to look at. */
+/** Only the last operations are drawn, because the violation is at the end. */
 const shownMax = 120
 const widthPx = 1200
 const leftPx = 120
@@ -48,7 +50,7 @@ ${bars.join('\n')}
 `
 }
 
-/** `put 3`, `get -> 2`, `cas 1 -> 2: false`. */
+/** Returns a label such as `put 3`, `get -> 2` or `cas 1 -> 2: refused`. */
 export function labelOf({ op, value, old, result, status }: Operation): string {
   const text = (part: unknown) => JSON.stringify(part ?? null)
   switch (op) {

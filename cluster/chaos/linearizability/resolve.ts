@@ -1,16 +1,16 @@
 /**
- * Operations without an answer, settled after the run by reading back the log of the nodes. It
- * finds lost writes that an open outcome would excuse, and spares the search.
+ * Resolves unanswered writes after a run, by looking them up in the nodes' logs. This reveals lost writes that an
+ * unknown outcome would excuse, and shortens the search.
  */
 import type { Operation } from './operation.js'
 
-/** What the log says of an operation. */
+/** The result of looking up an operation in the logs. */
 export type ReadBack = 'committed' | 'not in any log' | 'cannot be told'
 
 /**
- * `readBack` is asked for every unknown write. One that is committed becomes `ok` and ends at
- * `readAt`; one in no log becomes `fail`. The caller answers `not in any log` only when every node
- * was read and nothing is under way any more: an entry that comes later would make it a lie.
+ * Calls `readBack` for every unanswered write. A committed write becomes `ok` and ends at `readAt`. A write in no log
+ * becomes `fail`. `readBack` may answer `not in any log` only if it has read every node and no request is in flight,
+ * because the entry could otherwise still arrive.
  */
 export function resolveUnknown(
   history: readonly Operation[],

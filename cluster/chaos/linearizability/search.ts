@@ -1,25 +1,25 @@
 /**
- * The search for a linearization of the history of one key: Wing and Gong, *Testing and Verifying
- * Concurrent Objects* (1993), with the linked list of events and the memo of Lowe, *Testing for
- * Linearizability* (2017).
+ * Searches for a linearization of one key's history. The algorithm is that of Wing and Gong, *Testing and Verifying
+ * Concurrent Objects* (1993), with the linked list of events and the memo of Lowe, *Testing for Linearizability*
+ * (2017).
  *
- * Calls and returns stand in one list by time. A call before the first return may take effect next;
- * then it and its return are lifted out of the list. If none fits, the last one is put back and the
- * next is tried. What was reached before (the same operations in the same state) is not tried again.
+ * Calls and returns are kept in one list, sorted by time. Any call before the first return may take effect next, and is
+ * then lifted out of the list with its return. If no call fits, the search puts the last one back and tries the next. A
+ * configuration that was reached before (the same operations taken, and the same state) is skipped.
  */
 import type { KeyHistory } from './key-history.js'
 import { absent, type Model } from './models.js'
 
 export interface SearchLimits {
-  /** Steps of the model that may be tried. */
+  /** The most model steps that the search may try. */
   readonly stepsMax: number
-  /** Configurations that may be remembered; each takes about 100 bytes. */
+  /** The most configurations that the search may remember. Each takes about 100 bytes. */
   readonly memoMax: number
 }
 
 export interface SearchResult {
   readonly verdict: 'linearizable' | 'not linearizable' | 'unknown'
-  /** Steps of the model that were tried. */
+  /** The number of model steps tried. */
   readonly steps: number
 }
 
@@ -32,7 +32,7 @@ export function search(
   const seen = new Set<string>()
   const taken: Taken[] = []
   let state = absent
-  /** The greatest operation that has taken effect; only holes before it are worth remembering. */
+  /** The highest operation taken so far. The memo key lists only the gaps before it. */
   let furthest = -1
   let steps = 0
 
@@ -46,7 +46,7 @@ export function search(
     state = next
     furthest = Math.max(furthest, operation)
   }
-  /** A read that fits now can be taken at once: wherever else it stood, it would change nothing. */
+  /** A read that fits the current state is taken at once. It changes nothing, so a later position cannot be better. */
   const takeFittingReads = () => {
     let at = list.first
     while (list.isCall(at)) {
@@ -61,7 +61,7 @@ export function search(
       }
     }
   }
-  /** The call after the last one that was a choice; undefined when every choice was tried. */
+  /** Undoes the last choice and returns the event after its call. Returns undefined if all choices were tried. */
   const backtrack = (): number | undefined => {
     for (;;) {
       const last = taken.pop()
@@ -103,18 +103,18 @@ export function search(
 
 interface Taken {
   readonly operation: number
-  /** Before it took effect. */
+  /** The state before the operation took effect. */
   readonly state: number
   readonly furthest: number
-  /** There was no choice: going back to it is no use. */
+  /** The operation was a fitting read, so backtracking has no alternative to try here. */
   readonly isForced: boolean
 }
 
 const none = -1
 
 /**
- * Doubly linked list of events. Event 0 is the head, 1 + 2n the call of operation n, 2 + 2n its
- * return; an operation without an answer has no return.
+ * A doubly linked list of events. Event 0 is the head, 1 + 2n is the call of operation n, and 2 + 2n is its return. An
+ * unanswered operation has no return.
  */
 class EventList {
   readonly #next: Int32Array
@@ -134,7 +134,7 @@ class EventList {
       this.#hasReturn[n] = 1
       this.#returnsLeft += 1
     })
-    // At the same instant calls come first: who cannot be told apart is concurrent.
+    // At equal times calls come first, so operations that touch count as concurrent.
     events.sort((a, b) => a.time - b.time || (b.event % 2) - (a.event % 2) || a.event - b.event)
     let last = 0
     for (const { event } of events) {
@@ -148,7 +148,7 @@ class EventList {
     return this.after(0)
   }
 
-  /** Operations that must still take effect. */
+  /** The number of operations that must still take effect. */
   get returnsLeft(): number {
     return this.#returnsLeft
   }
@@ -176,7 +176,7 @@ class EventList {
     this.#returnsLeft -= 1
   }
 
-  /** Only in the reverse order of the lifts: the neighbours are then those of that time. */
+  /** Undoes `lift`. Must be called in the reverse order of the lifts, so that the stored neighbours are still right. */
   putBack(operation: number): void {
     if (this.#hasReturn[operation] === 1) {
       this.#link(2 + 2 * operation)
@@ -185,10 +185,7 @@ class EventList {
     this.#link(1 + 2 * operation)
   }
 
-  /**
-   * Which operations have taken effect, exactly and in few characters: the furthest one, and those
-   * before it that have not.
-   */
+  /** Returns a short, exact key for the set of taken operations: the highest one, and the untaken ones before it. */
   holesBefore(furthest: number): string {
     let text = `${furthest}:`
     for (let at = this.first; this.isCall(at); at = this.after(at)) {

@@ -1,4 +1,4 @@
-/** A certificate that ends while the cluster runs, and is renewed. */
+/** A node's certificate expires while the cluster runs, and is renewed. */
 import { X509Certificate } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -14,7 +14,7 @@ import { wholeChange } from '../whole-change.js'
 
 const goesOnWithinMs = 60_000
 const saidWithinMs = 60_000
-/** A restarted node connects within it, also on a busy machine. */
+/** Long enough for a restarted node to connect, even on a busy machine. */
 const lifeMs = 6000
 const hourMs = 3_600_000
 
@@ -33,11 +33,11 @@ export const expiredCertificate: Nemesis = {
     const notBefore = new Date(Date.now() - hourMs)
     await renew({ ...authority, validity: { notBefore, notAfter } }, folder, id)
     await arena.start(id)
-    // Validity counts whole seconds.
+    // Certificate validity has a resolution of one second.
     await delay(notAfter.getTime() + 1000 - Date.now())
     const others = arena.nodes.filter((each) => each !== node)
     const saidBefore = others.map((other) => other.log().length)
-    // Standing connections outlive a certificate; those that are made anew do not.
+    // Open connections outlive a certificate, so force the node's peers to reconnect.
     await arena.links.setDead(id, true)
     await arena.links.setDead(id, false)
     arena.journal.note('fault', 'has an expired certificate, and reconnects', [id])
@@ -54,14 +54,14 @@ export const expiredCertificate: Nemesis = {
   },
 }
 
-/** One line that tells which node, and what is wrong with it. */
+/** Returns true if one log line names both the node and its expired certificate. */
 export function namesEnding(log: string, id: string): boolean {
   return log
     .split('\n')
     .some((line) => line.includes(id) && /certificate.*(expired|ended)/i.test(line))
 }
 
-/** Null when `ca.key.pem` does not belong to `ca.pem`. */
+/** Returns null if `ca.key.pem` does not match `ca.pem`. */
 async function authorityOf(directory: string): Promise<Authority | null> {
   const [certificate, privateKey] = await Promise.all(
     ['ca.pem', 'ca.key.pem'].map((name) => readFile(path.join(directory, name), 'utf8')),
@@ -69,7 +69,7 @@ async function authorityOf(directory: string): Promise<Authority | null> {
   return readAuthority({ certificate: certificate ?? '', privateKey: privateKey ?? '' })
 }
 
-/** For the same names as the one before. */
+/** Issues a new certificate for the same names as the current one. */
 async function renew(authority: Authority, folder: string, id: string): Promise<void> {
   const file = path.join(folder, 'certificate.pem')
   const { subjectAltName = '' } = new X509Certificate(await readFile(file))

@@ -11,12 +11,12 @@ import { wholeChange } from '../whole-change.js'
 
 const clocksOf = (directory: string) => path.join(directory, 'clocks')
 
-/** Well within a day: the messages of the clients are good for so long. */
+/** Well below a day, which is how long the clients' signed messages are valid. */
 const jumpMaxMs = 3 * 60 * 60 * 1000
 
 const pollMs = 50
 
-/** Built beside this file; not there when the program runs from its sources. */
+/** This file exists only in the build, so the nemesis cannot run from the sources. */
 const preload = fileURLToPath(new URL('../wall-clock.js', import.meta.url))
 
 async function setClock(directory: string, id: string, shiftMs: number): Promise<void> {
@@ -25,7 +25,7 @@ async function setClock(directory: string, id: string, shiftMs: number): Promise
   await rename(`${file}.next`, file)
 }
 
-/** What a node says of its own clock; waits for as long as a busy machine may need. */
+/** Waits until the node reports a wall time near `timeMs`. Returns false after ten seconds. */
 async function showsTime(arena: ChaosCluster, id: string, timeMs: number): Promise<boolean> {
   const { nodes, ca } = arena.cluster.file
   const address = nodes.find((node) => node.id === id)?.client ?? ''
@@ -77,7 +77,7 @@ export interface Ahead {
   readonly aheadMs: number
 }
 
-/** The first three strikes are one node, a majority and all of them; a year is among each three. */
+/** Strikes cycle through one node, a majority and all nodes. Every three strikes include one jump of a year. */
 export function aheadOf(number: number, ids: readonly string[], random: SeededRandom): Ahead {
   const counts = [1, Math.floor(ids.length / 2) + 1, ids.length]
   const spans = [
@@ -92,7 +92,7 @@ export function aheadOf(number: number, ids: readonly string[], random: SeededRa
   }
 }
 
-/** Elections and restarts of a busy machine fit in; a clock that is believed for good does not. */
+/** Long enough for elections and restarts on a busy machine. A cluster that keeps the wrong time exceeds it. */
 const goesOnWithinMs = 60_000
 
 export const clockReturn: Nemesis = {

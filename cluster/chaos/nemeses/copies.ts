@@ -1,4 +1,4 @@
-/** Folders of nodes where they do not belong: put back from an older image, or started twice. */
+/** Misplaced node folders: one is restored from an older image, or started twice. */
 import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
@@ -7,10 +7,10 @@ import { mustCome, pause, type Nemesis } from '../nemesis.js'
 import { viewOf } from '../node-views.js'
 import { wholeChange } from '../whole-change.js'
 
-/** What holds earlier ends the wait earlier: room for a busy machine. */
+/** A generous limit for busy machines. The wait ends as soon as the condition holds. */
 const goesOnWithinMs = 60_000
 const noticedWithinMs = 20_000
-/** So many entries the node forgets at least. */
+/** The least number of entries that the node loses. */
 const forgottenMin = 10
 
 const statusOf = (arena: ChaosCluster, id: string): string =>
@@ -56,7 +56,7 @@ export const imageBack: Nemesis = {
   },
 }
 
-/** One line that tells what happened, and to whom. */
+/** Returns true if one log line reports MEMBER_SET_BACK for this node. */
 export function namesSetBack(log: string, id: string): boolean {
   return log
     .split('\n')

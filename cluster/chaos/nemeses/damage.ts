@@ -1,4 +1,4 @@
-/** Damaged files: a bit that changed by itself, in every kind of file that a node can repair. */
+/** Flips one bit in each kind of file that a node can repair. */
 import { open, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -11,22 +11,22 @@ interface Victim {
   readonly what: string
   readonly folder: 'raft' | 'snapshots' | 'state'
   readonly name: RegExp
-  /** Where in a file of this size a changed bit cannot go unnoticed. */
+  /** Returns the byte range in which a flipped bit must be detected. */
   readonly range: (size: number) => { readonly from: number; readonly to: number }
 }
 
-/** Within the first record, or the first block of a table: a checksum covers both. */
+/** The first record of a file, or the first block of a table. Both are covered by a checksum. */
 const head = (size: number) => ({ from: 0, to: Math.min(size, 24) })
 /**
- * The newest record of a log file. An older one may hold what is superseded, and then its loss is
- * none; the end is what the guard remembers.
+ * The newest record of a log file. Losing an older record may be harmless, because it may be superseded. The guard file
+ * records where the log ends.
  */
 const tail = (size: number) => ({ from: Math.max(0, size - 24), to: size })
 const whole = (size: number) => ({ from: 0, to: size })
 
 /**
- * What the operating guide calls repairable. The identity and the guard are left alone: they tell
- * damage from age, and a node without them is replaced.
+ * The files that the operating guide calls repairable. The identity and guard files are left alone: the node needs them
+ * to tell damage from an old disk, and must be replaced if they are lost.
  */
 const victims: readonly Victim[] = [
   { what: 'log file', folder: 'raft', name: /\.log$/, range: tail },
@@ -38,7 +38,7 @@ const victims: readonly Victim[] = [
   { what: 'CURRENT of the state', folder: 'state', name: /^CURRENT$/, range: head },
 ]
 
-/** What the node must say of it in its log, in this order. */
+/** The texts that the node must log about damage in each folder, in this order. */
 const saysIn = {
   raft: ['; repairing"', '"msg":"repaired"'],
   snapshots: ['; repairing"', '"msg":"repaired"'],
@@ -71,7 +71,7 @@ export const byteFlip: Nemesis = {
   },
 }
 
-/** The victims take turns; one whose file a young cluster does not have yet is passed over. */
+/** Takes the kinds of file in turn, and skips a kind that the node has not written yet. */
 async function choose(
   data: string,
   turn: number,
@@ -88,7 +88,7 @@ async function choose(
       const { size } = await stat(file)
       if (size > 0) found.push({ file, size })
     }
-    // Names of LevelDB's files ascend: the last log file is the one that is written.
+    // LevelDB numbers its files in ascending order, so the last log file is the current one.
     found.sort((a, b) => (a.file < b.file ? -1 : 1))
     const chosen = victim.range === tail ? found.at(-1) : found.length > 0 && random.pick(found)
     if (chosen !== undefined && chosen !== false) return { victim, ...chosen }
@@ -96,7 +96,7 @@ async function choose(
   throw new Error(`${data} has no file that could be damaged.`)
 }
 
-/** Returns the offset of the byte that is another one now. */
+/** Returns the offset of the changed byte. */
 async function flipBit(
   file: string,
   { from, to }: { readonly from: number; readonly to: number },
@@ -116,7 +116,7 @@ async function flipBit(
   }
 }
 
-/** Throws when the node does not say all of these, one after the other. */
+/** Waits until the node has logged all these texts in order, and throws if it does not. */
 async function says(
   node: NodeProcess,
   saidBefore: number,

@@ -9,10 +9,10 @@ import { fill, mountSmallDisk } from './small-disk.js'
 const dataOf = (directory: string, id: string) => path.join(nodeFolder(directory, id), 'data')
 const ballastOf = (directory: string, id: string) => path.join(dataOf(directory, id), 'ballast')
 
-/** Room for the reserve file of a node (32 MiB) and for the load of some minutes. */
+/** Room for a node's reserve file (32 MiB) and a few minutes of load. */
 const diskMiB = 128
 
-/** The node whose data lie on a small disk of their own. */
+/** The node whose data folder is on the small disk. */
 const smallDisk = 'node-1'
 
 export const diskFull: Nemesis = {

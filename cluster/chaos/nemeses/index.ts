@@ -1,4 +1,4 @@
-/** All nemeses by name, in the order in which they run when none is named. */
+/** All nemeses, in the order in which they run by default. */
 import type { Nemesis } from '../nemesis.js'
 import { expiredCertificate } from './certificates.js'
 import { clockJump, clockReturn } from './clocks.js'

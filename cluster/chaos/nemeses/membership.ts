@@ -1,6 +1,6 @@
 /**
- * The membership changes under load: a node joins, another one takes its place, and that one is
- * removed. Whoever was removed goes on running for a while, and must not disturb.
+ * Changes the membership under load: a node joins, a second one replaces it, and the second is removed. Removed nodes
+ * keep running for a while and must not disrupt the cluster.
  */
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -40,8 +40,8 @@ const learnsWithinMs = 30_000
 const pollMs = 50
 
 /**
- * Lets a removed node run until it knows of its removal, and for longer than its election timeout.
- * A node that campaigns raises its term above that of the cluster; this one must not.
+ * Lets a removed node run until it has learnt of its removal, and then for two election timeouts. Its term must not
+ * rise above the cluster's, which would mean that it has campaigned.
  */
 async function outliveRemoval({ arena }: Strike, { node, status }: Joiner): Promise<void> {
   const deadline = performance.now() + learnsWithinMs

@@ -2,7 +2,7 @@
 import { electionTimeoutMs } from '../chaos-cluster.js'
 import { minority, pause, type Nemesis, type Strike } from '../nemesis.js'
 
-/** Long enough for an election on the other side, and for its leader to commit. */
+/** Long enough for the majority to elect a leader and commit. */
 const faultMs = ({ random }: Strike) => random.between(1, 4) * electionTimeoutMs
 const restMs = ({ random }: Strike) => random.between(500, 2000)
 

@@ -1,4 +1,4 @@
-/** What a node says goes nowhere: the disk of the logs is full, or the reader of its pipe is gone. */
+/** Nodes cannot write their log output: its disk is full, or its pipe is closed. */
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { pause, type Nemesis } from '../nemesis.js'
@@ -7,7 +7,7 @@ import { fill, mountSmallDisk } from './small-disk.js'
 
 const logsOf = (directory: string) => path.join(directory, 'logs')
 
-/** Logs of some minutes under load. */
+/** Room for a few minutes of log output under load. */
 const diskMiB = 64
 const goesOnWithinMs = 60_000
 
@@ -15,7 +15,7 @@ export const logDiskFull: Nemesis = {
   name: 'log-disk-full',
   nodesMin: 1,
   what: 'the disk of all logs fills up, and a node starts on it; or its output is a closed pipe',
-  // Both kinds.
+  // One strike for each of the two faults.
   strikesMin: 2,
   prepare: async (plan) => {
     await mkdir(logsOf(plan.directory), { recursive: true })

@@ -1,4 +1,4 @@
-/** The power goes: what a node wrote and did not sync is lost, which a kill alone does not show. */
+/** A power cut loses all writes that were not synced. A kill alone does not test that. */
 import { configure } from '../chaos-cluster.js'
 import { unsyncedBuild } from '../builds.js'
 import { pause, type Nemesis } from '../nemesis.js'

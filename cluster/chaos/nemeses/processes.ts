@@ -1,4 +1,4 @@
-/** Faults of processes: killed, all killed, frozen, restarted in turn. */
+/** Process faults: kill, kill all, freeze, rolling restart. */
 import { electionTimeoutMs } from '../chaos-cluster.js'
 import { minority, pause, type Nemesis } from '../nemesis.js'
 

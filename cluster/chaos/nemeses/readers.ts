@@ -1,4 +1,4 @@
-/** Nothing breaks: many readers fetch a large configuration, and no node may stand still for them. */
+/** Many readers fetch a large configuration, and no node's event loop may stall because of them. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { connect, type CountersignClient } from '../../../src/client/index.js'
@@ -13,11 +13,11 @@ import { termOf } from '../node-views.js'
 const small = { prefix: '/prod/small/', count: 10_000, inChange: 200 } as const
 const large = { prefix: '/prod/large/', count: 150, inChange: 10 } as const
 const readers = 16
-/** The shortest time after which followers give up a leader. */
+/** The shortest default election timeout. A longer stall of a leader could cause an election. */
 const turnMsMax = 300
 const deadlineMs = 120_000
 
-/** Where the running cluster notes its turns. */
+/** The file in which the running nodes record their event loop turns. */
 let turns: TurnFile | undefined
 
 export const heavyReaders: Nemesis = {
@@ -62,7 +62,7 @@ export const heavyReaders: Nemesis = {
     const termBefore = await termOf(node.status)
     arena.journal.note('fault', `${readers} readers of everything`, [node.id])
     await Promise.all(Array.from({ length: readers }, (_, n) => read(arena, node, n)))
-    // Wall time, and so an election, also depends on what else the machine does: they are only noted.
+    // Wall time and elections also depend on the machine's other load, so they are reported but not checked.
     const { processorMs = 0, wallMs = 0 } = turns?.take() ?? {}
     const elections = ((await termOf(node.status)) ?? 0) - (termBefore ?? 0)
     const seen = `longest turn ${processorMs.toFixed(0)} ms of processor time, ${wallMs.toFixed(0)} ms in all`
@@ -71,7 +71,7 @@ export const heavyReaders: Nemesis = {
   },
 }
 
-/** A value of 80 kB. */
+/** Returns a value of about 80 kB. */
 function table(seed: number): Json {
   return Array.from({ length: 2000 }, (_, n) => ({
     host: `host-${seed}-${n}`,
@@ -95,7 +95,7 @@ async function approve(client: CountersignClient, people: People, changeId: stri
   }
 }
 
-/** Each kind of reader, for small values and for large ones. */
+/** Reads once. `number` selects the kind of reader, and small or large values. */
 async function read(
   arena: ChaosCluster,
   node: { readonly client: string; readonly status: string },

@@ -1,4 +1,4 @@
-/** A small disk of its own for one folder, and how it is filled. */
+/** Mounts a small tmpfs on a folder, and fills it. */
 import { spawnSync } from 'node:child_process'
 import { open } from 'node:fs/promises'
 import type { Plan } from '../chaos-cluster.js'
@@ -10,7 +10,7 @@ const refused = (program: string, parameters: readonly string[]) => {
   return run.status === 0 ? undefined : run.stderr.trim() || (run.error?.message ?? program)
 }
 
-/** Until the end of the run. A sentence when this machine does not allow it. */
+/** Mounts the disk until the run ends. Returns the reason if this machine does not allow that. */
 export function mountSmallDisk(
   { cleanUps }: Plan,
   folder: string,
@@ -27,7 +27,7 @@ export function mountSmallDisk(
   return undefined
 }
 
-/** Writes until nothing more fits; returns the MiB that did. */
+/** Writes until the disk is full, and returns the MiB written. */
 export async function fill(file: string): Promise<number> {
   const handle = await open(file, 'w')
   let written = 0

@@ -1,11 +1,11 @@
-/** Faults that leave the leader alive and make it a bad one: it has to see that by itself. */
+/** Faults that leave the leader alive but unhealthy. It must notice that and hand over leadership. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChaosCluster } from '../chaos-cluster.js'
 import type { Nemesis, Strike } from '../nemesis.js'
 
-/** Each change of leader doubles the time until the next handover. */
+/** A generous limit, because each change of leader doubles the time until the next handover. */
 const patienceMs = 120_000
-/** One way. */
+/** The delay in each direction. */
 const lateMs = 200
 
 export const unfitLeader: Nemesis = {
@@ -34,7 +34,7 @@ export const unfitLeader: Nemesis = {
   },
 }
 
-/** Beyond the time of the run nobody waits, but for the first of each kind. */
+/** Returns true once another node leads. After the first two strikes, it also gives up when the run's time is over. */
 async function hasLeft(
   arena: ChaosCluster,
   before: string,

@@ -1,6 +1,6 @@
 /**
- * Two versions in one cluster, as during an upgrade: on the way back while the feature level is the
- * old one, and no way back once it is raised.
+ * Runs two versions in one cluster, as during an upgrade. A downgrade must work while the feature level is the old one,
+ * and must be refused once it is raised.
  */
 import { access } from 'node:fs/promises'
 import path from 'node:path'
@@ -14,7 +14,7 @@ import { countersign, governedChange } from '../operator.js'
 const programOf = (build: string) => path.resolve(build, 'src', 'cli', 'main.js')
 const levelPath = '/sys/cluster/featureLevel'
 
-/** Strikes before the level is raised. */
+/** The number of strikes before the level is raised. */
 const roundsBefore = 2
 const haltsWithinMs = 30_000
 const never = 1_000_000
@@ -28,7 +28,7 @@ export const mixedVersion: Nemesis = {
     const otherBuild = settings.otherBuild ?? (await olderBuild())
     return otherBuild === undefined ? settings : { ...settings, otherBuild }
   },
-  // The older of two builds founds: it would not know the feature level of a newer genesis.
+  // The older build creates the cluster, because it would not know the feature level of a newer genesis.
   foundedBy: ({ otherBuild }) => otherBuild && programOf(otherBuild),
   prepare: async ({ directory, nodes }, { otherBuild }) => {
     if (otherBuild === undefined) return 'no older commit is at hand; say --other-build'
@@ -37,7 +37,7 @@ export const mixedVersion: Nemesis = {
       () => false,
     )
     if (!found) return `there is no build in ${otherBuild}`
-    // An older build may not read a log that was cut by this one: there is a way back before that.
+    // An older build may be unable to read a log that this build has compacted, so snapshots stay off for now.
     for (const id of nodes) await configure(directory, id, { raft: { snapshotEntries: never } })
     return undefined
   },
@@ -71,20 +71,20 @@ const proposal = [
   ...['--title', 'Raise the feature level'],
 ]
 
-/** Nobody may be left at a command that its build does not know. */
+/** Checks that the level cannot be raised while a node runs a build that does not support it. */
 async function refusedToRaise(strike: Strike): Promise<void> {
   const said = await countersign(strike.arena, ...proposal, '--as', 'alice').then(
     ({ changeId }) => `accepted as ${String(changeId)}`,
     (error: unknown) => String(error),
   )
-  // A leader of the old build does not know the level; one of the new build knows who does not.
+  // An old leader does not know the level. A new leader knows that one node does not support it.
   if (!/LEVEL_UNSUPPORTED|FEATURE_LEVEL/.test(said)) {
     throw new Error(`A raise beside an old build is ${said}`)
   }
   strike.arena.journal.note('phase', 'the level is not raised beside an old build')
 }
 
-/** From now on there is no way back, and the log may be cut. */
+/** Raises the feature level. That rules out a downgrade, so snapshots are turned on again. */
 async function raise(strike: Strike): Promise<void> {
   const { arena } = strike
   await governedChange(strike, ...proposal)
@@ -97,7 +97,7 @@ async function raise(strike: Strike): Promise<void> {
   }
 }
 
-/** An older build that meets the new level says so and ends: it could not judge the next entry. */
+/** Checks that an older build logs the reason and exits at the new level, whose entries it could not apply. */
 async function halted({ arena }: Strike, id: string): Promise<void> {
   const node = arena.cluster.node(id)
   const ended = await Promise.race([

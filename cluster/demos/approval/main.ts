@@ -1,6 +1,6 @@
 /**
- * `npm run demo`: the whole story on a throw-away cluster of three real nodes. Exit code 0 only
- * when everything came out as it had to.
+ * `npm run demo`: shows the approval workflow on a temporary cluster of three real nodes. Exits with 0 only if every
+ * expectation held.
  */
 import { Narrator } from '../../harness/narrator.js'
 import { forgery, fourthPerson, leaderDies, movedBase, quorum, sameEverywhere } from './steps.js'

@@ -1,7 +1,6 @@
 /**
- * The story of the demo, scene by scene. Scenes that people play go through the command line, as a
- * process, with what a person would type; what a program does (a service, an attacker) goes through
- * the client library. Each leaves the cluster with all three nodes running.
+ * The steps of the demo. People use the command line, run as a process. Programs (a service, an attacker) use the
+ * client library. Each step leaves all three nodes running.
  */
 import path from 'node:path'
 import { composePropose, readCurrent, sign } from '../../../src/client/index.js'
@@ -20,7 +19,7 @@ const timeout = '/prod/payments/timeout_ms'
 const retries = '/prod/payments/retries'
 const limit = '/prod/payments/limit_eur'
 
-/** The state of the change, or the code of the refusal. */
+/** Returns the state of the change, or the code of the refusal. */
 export const wordOf = (outcome: Outcome) =>
   outcome.ok ? String(outcome.result['state']) : outcome.error.code
 
@@ -34,7 +33,7 @@ async function valueAt({ stage }: Play, path: string): Promise<unknown> {
   return read?.value.content.kind === 'value' ? read.value.content.value : undefined
 }
 
-/** One line of the story: what came out, against what had to. */
+/** Prints the outcome, and checks that its state or error code is `word`. */
 function expectWord({ narrator }: Play, outcome: Outcome, word: string, what: string): void {
   const got = wordOf(outcome)
   narrator.expect(got === word, got, outcome.ok ? what : `${what}: ${outcome.error.message}`)
@@ -68,7 +67,7 @@ export async function quorum(play: Play): Promise<void> {
   narrator.expect(await service.sees(timeout, 2500), 'WATCH', `${timeout} = 2500 arrived`)
 }
 
-/** The proposal is signed before the kill, so that what is measured is the cluster alone. */
+/** The proposal is signed before the kill, so that only the cluster's recovery is timed. */
 export async function leaderDies(play: Play): Promise<void> {
   const { narrator, stage, service } = play
   narrator.scene('the leader is killed with SIGKILL; the next change still commits')
@@ -198,8 +197,7 @@ export async function fourthPerson(play: Play): Promise<void> {
     acknowledged.ok ? 'ACKNOWLEDGED' : wordOf(acknowledged),
     'his key is in use',
   )
-  // A key is as old as the first log time after its registration, and a change is as old as the
-  // log time that it meets: the change that dave is to approve must come after that.
+  // A key counts from the first log time after its registration, and only for changes proposed from then on.
   narrator.report('waiting until a majority of nodes has stamped the next log time ...')
   await stage.until(
     'the key to count',

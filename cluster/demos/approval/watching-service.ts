@@ -1,4 +1,4 @@
-/** A service that lives on verified configuration: it watches a prefix and keeps what it was told. */
+/** A service that watches a prefix and keeps the values that it receives. */
 import type { CountersignClient } from '../../../src/client/index.js'
 
 export class WatchingService {
@@ -13,12 +13,12 @@ export class WatchingService {
     this.#ended = this.#follow(client, prefix)
   }
 
-  /** Resolves once nothing that happens from now on can be missed. */
+  /** Resolves once the watch has started, so that no later activation can be missed. */
   started(): Promise<void> {
     return this.#until(() => this.#started)
   }
 
-  /** Resolves when the service has been told that `path` is `value`; false after ten seconds. */
+  /** Waits until the service has received this value at `path`. Returns false after ten seconds. */
   async sees(path: string, value: unknown): Promise<boolean> {
     const tooLate = new Promise<false>((resolve) => {
       setTimeout(() => {
@@ -46,7 +46,7 @@ export class WatchingService {
         for (const look of this.#waiting) look()
       }
     } catch (error) {
-      // Stopping the watch ends it with CANCELLED; anything else the story should hear of.
+      // Stopping the watch ends it with CANCELLED. Any other error fails the demo.
       if (!this.#controller.signal.aborted) this.#failure = error
       for (const look of this.#waiting) look()
     }

@@ -1,6 +1,6 @@
 /**
- * `npm run deploy-demo`: a pipeline waits for two people, and a real Kubernetes API server admits only what they
- * approved. Exit code 0 only when everything came out so; 2 when a program that it needs is missing.
+ * `npm run deploy-demo`: a pipeline waits for two approvals, and a real Kubernetes API server admits only the approved
+ * image. Exits with 0 if every expectation held, and with 2 if a required program is missing.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
@@ -12,7 +12,7 @@ import { findProgram, KubernetesApi } from '../../harness/kubernetes-api.js'
 import { Narrator } from '../../harness/narrator.js'
 import { ProcessCluster } from '../../harness/process-cluster.js'
 
-// Whole digests would fill the screen.
+// Digests are shortened, because whole ones would fill the screen.
 const narrator = new Narrator(
   (line) => {
     console.log(line.replace(/\b([0-9a-f]{12})[0-9a-f]{52}\b/g, '$1...'))
@@ -24,7 +24,7 @@ const narrator = new Narrator(
 const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error)
 
-/** Stops what was started, the newest first. */
+/** One function for each started part, called in reverse order. */
 const stops: (() => Promise<unknown>)[] = []
 
 async function stopAll(): Promise<void> {
@@ -35,7 +35,7 @@ async function stopAll(): Promise<void> {
   }
 }
 
-/** Ctrl-C must leave neither processes nor keys behind, so the step that is running ends first. */
+/** On Ctrl-C the current step finishes first, so that no processes or keys are left behind. */
 const interrupt = new AbortController()
 
 function started<T>(part: T, stop: (part: T) => Promise<unknown>): T {
@@ -50,7 +50,7 @@ async function setUp(): Promise<Play> {
     rm(made, { recursive: true, force: true }),
   )
   const agent = started(await startSshAgent(folder), (it) => it.stop())
-  // No command of the demo may reach the agent of the person who runs it.
+  // The demo's commands must not reach the user's own ssh-agent.
   process.env['SSH_AUTH_SOCK'] = agent.socket
   const typed = (command: string): void => {
     narrator.typed(command.replaceAll(`${folder}${path.sep}`, ''))

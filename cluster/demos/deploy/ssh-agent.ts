@@ -1,4 +1,4 @@
-/** An ssh-agent of the demo's own, on a socket in its folder. */
+/** A private ssh-agent for the demo, with its socket in the demo's folder. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rm } from 'node:fs/promises'
@@ -9,12 +9,12 @@ const execute = promisify(execFile)
 
 export interface SshAgent {
   readonly socket: string
-  /** A new Ed25519 key with this comment. Only the agent has it afterwards. */
+  /** Creates an Ed25519 key with this comment. Afterwards only the agent has it. */
   addKey(comment: string): Promise<void>
   stop(): Promise<void>
 }
 
-/** Throws with how to install it. */
+/** Throws, with installation advice, if OpenSSH is missing. */
 export async function findOpenSsh(): Promise<void> {
   await execute('ssh', ['-V']).catch(() => {
     throw new Error('OpenSSH was not found. Install it, e.g. `apt-get install openssh-client`.')
@@ -29,7 +29,7 @@ export async function startSshAgent(folder: string): Promise<SshAgent> {
     stdio: ['ignore', 'pipe', 'ignore'],
   })
   const ended = once(agent, 'exit')
-  // It prints its variables once it listens.
+  // The agent prints its variables once it is listening.
   const listens = await Promise.race([once(agent.stdout, 'data'), ended.then(() => null)])
   if (listens === null) throw new Error(`ssh-agent cannot listen at ${socket}.`)
   return {

@@ -1,4 +1,4 @@
-/** The scenes of `npm run deploy-demo`. */
+/** The steps of `npm run deploy-demo`. */
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -17,7 +17,7 @@ export interface Play {
   readonly agent: SshAgent
   /** The pipeline's workspace. */
   readonly folder: string
-  /** Has it stopped at the end. */
+  /** Registers a part to be stopped when the demo ends, and returns it. */
   readonly started: <T>(part: T, stop: (part: T) => Promise<unknown>) => T
 }
 
@@ -156,7 +156,7 @@ function createPod({ narrator, api }: Play, artifact: string) {
   })
 }
 
-/** By the webhook: a pod that fails for another reason shows nothing. */
+/** Expects the webhook to deny the pod. A refusal for any other reason would prove nothing. */
 async function expectRefused(play: Play, artifact: string, what: string): Promise<void> {
   const { status, message } = await createPod(play, artifact)
   const isDenied = status === 403 && /admission webhook .* denied the request/.test(message)

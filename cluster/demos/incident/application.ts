@@ -1,4 +1,4 @@
-/** The sample application: services as processes, and people who use them. */
+/** The sample application: service processes, and the requests of their users. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import path from 'node:path'
 import { createInterface } from 'node:readline'
@@ -11,12 +11,12 @@ export class Application {
   readonly #directory: string
   readonly #children: ChildProcess[] = []
   #load: NodeJS.Timeout | null = null
-  /** Requests that failed. `askedAt`: in milliseconds since 1970. */
+  /** Failed requests. `askedAt` is in milliseconds since 1970. */
   readonly failures: { readonly askedAt: number; readonly why: string }[] = []
-  /** Since the last failure. */
+  /** The number of successful requests since the last failure. */
   goodInARow = 0
 
-  /** `directory`: of the cluster. */
+  /** `directory` is the cluster's folder. */
   constructor(directory: string) {
     this.#directory = directory
     process.once('exit', () => {
@@ -24,7 +24,7 @@ export class Application {
     })
   }
 
-  /** Its URL. */
+  /** Starts a service and returns its URL. */
   async start(name: string, calls: ServiceOptions['calls'] = {}): Promise<string> {
     const options: ServiceOptions = { name, directory: this.#directory, calls }
     const child = spawn(process.execPath, [program, JSON.stringify(options)], {
@@ -35,7 +35,7 @@ export class Application {
     throw new Error(`The service ${name} ended before it listened.`)
   }
 
-  /** People come at their own pace, whether they are served or not. */
+  /** Sends requests at a fixed rate, whether or not earlier ones were answered. */
   use(url: string, everyMs: number): void {
     this.#load = setInterval(() => {
       const askedAt = Date.now()

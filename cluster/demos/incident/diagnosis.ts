@@ -1,9 +1,9 @@
-/** What the application and each node saw, for a run of the demo that did not go as expected. */
+/** Collects what the application and each node saw, when the demo did not go as expected. */
 import type { ProcessCluster } from '../../harness/process-cluster.js'
 import type { Application } from './application.js'
 import type { MetricsSource } from './metrics.js'
 
-/** Few enough that CI, which repeats the end of a failed step, shows all nodes. */
+/** Few lines, because CI repeats only the end of a failed step and all nodes should fit in. */
 const logLines = 6
 const sourceLines = 2
 

@@ -1,8 +1,8 @@
 /**
- * `npm run incident-demo`: three changes go live side by side, one of them breaks the shop. The nodes notice by
- * themselves, name the change, and roll it back; people get a report. Exit code 0 only when it came out so.
- * Otherwise it prints what the application and each node saw. `-- --html FILE` says where the page about the incident
- * goes.
+ * `npm run incident-demo`: three changes go live together, and one breaks the shop. The nodes detect that, identify the
+ * change, roll it back and write a report. `-- --html FILE` sets the path of the report page.
+ *
+ * Exits with 0 only if every expectation held. Otherwise it prints what the application and each node saw.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import os from 'node:os'
@@ -43,7 +43,7 @@ const innocent = [
   { title: 'Mails in batches', setting: '/prod/mail/work_ms=30' },
 ]
 
-/** Each service has a signal and a policy of its own; its changes may be rolled back when that signal is bad. */
+/** Each service has its own error signal, and a policy that allows a rollback when that signal is bad. */
 function governedDocuments(): Readonly<Record<string, Json>> {
   const documents: Record<string, Json> = {}
   for (const name of services) {
@@ -101,10 +101,10 @@ async function goLive(stage: ProcessCluster, { title, setting }: typeof bad): Pr
   return changeId
 }
 
-/** Only a run that has gone wrong waits so long, however busy the machine is. */
+/** A generous limit, which only a broken run reaches even on a busy machine. */
 const patienceMs = 120_000
 
-/** A node that has no answer just now, as during an election, is asked again. */
+/** Polls until the condition holds. Cluster errors, such as during an election, are reported and retried. */
 async function waitFor(
   stage: ProcessCluster,
   what: string,
@@ -122,9 +122,9 @@ async function waitFor(
 interface Setting {
   readonly stage: ProcessCluster
   readonly application: Application
-  /** Where each node looks for its metrics. */
+  /** The address of each node's metrics source. */
   readonly addresses: readonly Address[]
-  /** Those that have been started. */
+  /** The metrics sources started so far. */
   readonly sources: MetricsSource[]
 }
 
@@ -214,7 +214,7 @@ async function openStage(addresses: readonly Address[]): Promise<ProcessCluster>
   })
 }
 
-/** Prometheus writes into the folder of the stage, so it ends before that is removed. */
+/** Prometheus writes into the cluster's folder, so it must stop before that folder is removed. */
 async function close({ stage, application, sources }: Setting): Promise<void> {
   application.stop()
   await Promise.all(sources.map((source) => source.stop()))
@@ -227,7 +227,7 @@ function fail(error: unknown): void {
 
 narrator.scene('a cluster of three nodes starts, each with a detector')
 try {
-  // Addresses of their own: the ports stay free until Prometheus starts.
+  // Each source gets its own loopback address, so that its port stays free until Prometheus starts.
   const addresses = await Promise.all(
     loopbackHosts(3).map(async (host) => ({ host, port: await freePort(host) })),
   )

@@ -1,6 +1,6 @@
 /**
- * Where a node finds the errors of the application: a Prometheus of its own, where one is installed (Debian:
- * `apt-get install prometheus`). Else a stand-in that reads the same counters and answers the same questions.
+ * The source from which a node reads the application's error rate: its own Prometheus if that is installed (Debian:
+ * `apt-get install prometheus`), or else a stand-in that scrapes the same counters and answers the same queries.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -22,13 +22,13 @@ export interface Address {
 }
 
 export interface MetricsSource {
-  /** The end of what it has printed. */
+  /** Returns the last part of the source's output. */
   output(): string
-  /** Resolves when it writes nothing any more. */
+  /** Resolves once the source has stopped writing files. */
   stop(): Promise<void>
 }
 
-/** Nobody listens there yet. On 127.0.0.1 any program may take it at any time, to listen or to connect. */
+/** Returns a port that is free right now. On 127.0.0.1 another program may take it at any moment. */
 export async function freePort(host = '127.0.0.1'): Promise<number> {
   const server = net.createServer()
   await new Promise<void>((resolve) => {
@@ -40,7 +40,7 @@ export async function freePort(host = '127.0.0.1'): Promise<number> {
   return address.port
 }
 
-/** `urls`: of the services. */
+/** Starts a Prometheus that scrapes the services at `urls`. */
 export async function startPrometheus(
   { host, port }: Address,
   urls: readonly string[],
@@ -49,7 +49,7 @@ export async function startPrometheus(
   await mkdir(directory, { recursive: true })
   const config = path.join(directory, 'prometheus.json')
   const targets = urls.map((url) => url.replace('http://', ''))
-  // JSON is YAML.
+  // Prometheus reads YAML, and JSON is valid YAML.
   await writeFile(
     config,
     JSON.stringify({
@@ -71,7 +71,7 @@ export async function startPrometheus(
     output = (output + text).slice(-outputLengthMax)
   })
   const closed = new Promise((resolve) => child.once('close', resolve))
-  // Its data is thrown away, so it need not save any.
+  // Its data is thrown away, so it needs no clean shutdown.
   const end = (): void => {
     child.kill('SIGKILL')
   }
@@ -85,7 +85,7 @@ export async function startPrometheus(
   }
 }
 
-/** The same of one that only knows {@link errorsOf}. */
+/** Starts a stand-in for Prometheus that only answers the queries of {@link errorsOf}. */
 export function startStandIn({ host, port }: Address, urls: readonly string[]): MetricsSource {
   const readings: { readonly at: number; readonly counters: ReadonlyMap<string, number> }[] = []
   const timer = setInterval(() => {
@@ -100,7 +100,7 @@ export function startStandIn({ host, port }: Address, urls: readonly string[]): 
         )
         readings.push({ at: Date.now(), counters })
       },
-      // A service that is away has no figures.
+      // Skip this scrape if a service is down.
       () => undefined,
     )
   }, readEveryMs)

@@ -1,7 +1,7 @@
 /**
- * One service of the sample application, as a process. It lives on its configuration: how long its work takes,
- * how long it waits for those whom it calls. Prints its port, serves `/`, and counts on `/metrics` what its
- * callers did not get. The argument is a {@link ServiceOptions} as JSON.
+ * One service of the sample application, run as a process. Its work time and its timeouts come from the cluster's
+ * configuration. It prints its port, serves `/`, and counts requests and errors on `/metrics`. Its argument is a {@link
+ * ServiceOptions} as JSON.
  */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -11,7 +11,7 @@ import { readClusterFile } from '../../../src/provisioning/launcher/cluster-file
 
 export interface ServiceOptions {
   readonly name: string
-  /** Of the cluster. */
+  /** The cluster's folder. */
   readonly directory: string
   /** URLs of the services that it calls, by name. */
   readonly calls: Readonly<Record<string, string>>
@@ -48,7 +48,7 @@ async function follow(): Promise<void> {
   })()
 }
 
-/** Whether the caller gets what he asked for. */
+/** Handles one request, and returns true if all calls to other services succeeded. */
 async function serve(): Promise<boolean> {
   await delay(milliseconds('work_ms', 20))
   const answers = Object.entries(calls).map(async ([callee, url]) => {
@@ -73,7 +73,7 @@ const server = createServer((request, response) => {
     response.end()
   })
 })
-// A caller that is late would send its request on a connection that is just being closed.
+// Never close idle connections: a caller could be sending a request on one at that moment.
 server.keepAliveTimeout = 0
 server.listen(0, '127.0.0.1', () => {
   console.log((server.address() as AddressInfo).port)
