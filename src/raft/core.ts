@@ -54,7 +54,7 @@ export interface LeaderState {
   /** Removed nodes that may not know of their removal yet. */
   readonly departing: Set<NodeId>
   /** The tick at which replication to departing nodes stops. Null until the removal is committed. */
-  farewellUntilTicks: number | null
+  departureDeadlineTicks: number | null
   /** Catch-up state of the learners that are to be promoted. */
   readonly catchUps: Map<NodeId, CatchUp>
   readonly reads: ReadQueue
@@ -130,11 +130,11 @@ export class Core {
 
   /** The leader of the current term. It is kept after `forgetLeader`, because a term has only one leader. */
   leaderOfTerm: NodeId | null = null
-  leaderHeardAtTicks = 0
+  leaderContactAtTicks = 0
   electionStartedAtTicks = 0
   electionTimeoutTicks = 0
   /** The last tick with activity: the leader sent more than a heartbeat, or a client needed the leader. */
-  workedAtTicks = 0
+  lastActivityAtTicks = 0
   rest: Rest | null = null
   /** A client is waiting. The follower forgets the leader at this tick unless a message from it arrives first. */
   doubtEndsAtTicks: number | null = null
@@ -240,14 +240,14 @@ export class Core {
    * How long a leader waits for replies, and any node for its disk. An adapted, shorter election timeout does not
    * shorten this, because replies wait for disk writes and heartbeats do not.
    */
-  get patienceTicks(): number {
+  get replyTimeoutTicks(): number {
     return Math.max(this.options.electionTicksMax, this.timing.electionTicksMax)
   }
 
-  /** Reports whether a write has been outstanding for longer than `patienceTicks`. */
+  /** Reports whether a write has been outstanding for longer than `replyTimeoutTicks`. */
   diskStalls(): boolean {
     const issuedAt = this.log.unstable.oldestIssuedAtTicks()
-    return issuedAt !== null && this.now - issuedAt > this.patienceTicks
+    return issuedAt !== null && this.now - issuedAt > this.replyTimeoutTicks
   }
 }
 

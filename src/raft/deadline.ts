@@ -1,6 +1,6 @@
 /** Tells the caller when the core next needs a tick, so that it can sleep until then. */
 import type { Core } from './core.js'
-import { beatTicks, leaderOwesAtTicks } from './rest.js'
+import { heartbeatIntervalTicks, heartbeatDeadlineTicks } from './rest.js'
 
 /**
  * Returns the number of ticks until the next heartbeat or election. The leader's other timeouts (check-quorum, disk
@@ -9,11 +9,11 @@ import { beatTicks, leaderOwesAtTicks } from './rest.js'
 export function ticksUntilDue(core: Core): number {
   const { role, now } = core
   if (role.kind === 'leader')
-    return Math.max(0, role.heartbeatAtTicks + beatTicks(core, role) - now)
+    return Math.max(0, role.heartbeatAtTicks + heartbeatIntervalTicks(core, role) - now)
   const { heartbeatTicks } = core.options
   const electionAtTicks = core.electionStartedAtTicks + core.electionTimeoutTicks
   // Once a heartbeat is nearly due, wake in short steps. One long step could hide a pause of this process.
-  const stepAtTicks = Math.max(now, leaderOwesAtTicks(core) - Math.floor(heartbeatTicks / 2))
+  const stepAtTicks = Math.max(now, heartbeatDeadlineTicks(core) - Math.floor(heartbeatTicks / 2))
   const atTicks = Math.min(
     electionAtTicks,
     core.doubtEndsAtTicks ?? electionAtTicks,

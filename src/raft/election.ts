@@ -28,7 +28,7 @@ import {
 /** Runs the election timer of a non-leader. A node that cannot or should not campaign restarts the timer. */
 export function tickElection(core: Core): void {
   if (core.now - core.electionStartedAtTicks < core.electionTimeoutTicks) return
-  if (!mayCampaign(core) || core.diskStalls() || letsOthersGoFirst(core)) {
+  if (!mayCampaign(core) || core.diskStalls() || yieldsToOthers(core)) {
     restartElectionTimer(core)
   } else {
     startPreVote(core)
@@ -48,13 +48,13 @@ export function campaignAtStart(core: Core): void {
 
 /** Steps down if a majority has not replied in time. */
 export function checkQuorum(core: Core, leader: LeaderState): void {
-  const isHeard = (voter: NodeId) => {
+  const isResponsive = (voter: NodeId) => {
     if (voter === core.id) return true
     const progress = leader.peers.get(voter)
-    const patienceTicks = core.patienceTicks + graceTicksOf(core, leader, voter)
-    return progress !== undefined && core.now - progress.heardAtTicks <= patienceTicks
+    const replyTimeoutTicks = core.replyTimeoutTicks + graceTicksOf(core, leader, voter)
+    return progress !== undefined && core.now - progress.lastReplyAtTicks <= replyTimeoutTicks
   }
-  if (!hasQuorum(core.configurations.inForce.configuration, isHeard)) {
+  if (!hasQuorum(core.configurations.inForce.configuration, isResponsive)) {
     trace(core, 'Refused', { what: 'leading without a majority' })
     becomeFollower(core, core.currentTerm, null)
   }
@@ -80,7 +80,7 @@ export function startPreVote(core: Core): void {
  * crash in between, the node could campaign again in the same term with a shorter log, and count a vote that was
  * granted for the longer one.
  */
-export function askForVotes(core: Core): void {
+export function requestVotes(core: Core): void {
   const { role } = core
   const { term: durableTerm, votedFor } = core.output.durableHardState
   if (role.kind !== 'candidate' || role.asked) return
@@ -203,7 +203,7 @@ export function startTransfer(core: Core, to: NodeId | null): void {
     return
   }
   const { voters } = core.configurations.inForce.configuration
-  const target = to ?? furthestVoter(core, role)
+  const target = to ?? mostUpToDateVoter(core, role)
   if (target === null || target === core.id || !voters.includes(target)) {
     trace(core, 'Refused', { what: 'transfer to no other voter', to })
     return
@@ -233,22 +233,23 @@ export function sendTimeoutNow(core: Core, to: NodeId): void {
 export function tickTransfer(core: Core, leader: LeaderState): void {
   const { transfer } = leader
   if (transfer === null) return
-  if (core.now - transfer.startedAtTicks < core.patienceTicks) return
+  if (core.now - transfer.startedAtTicks < core.replyTimeoutTicks) return
   leader.transfer = null
   trace(core, 'TransferEnd', { target: transfer.target })
 }
 
 /** Returns the voter with the highest match index. Ties go to the most recent reply, which avoids dead peers. */
-export function furthestVoter(core: Core, leader: LeaderState): NodeId | null {
+export function mostUpToDateVoter(core: Core, leader: LeaderState): NodeId | null {
   let best: NodeId | null = null
   for (const peer of core.configurations.inForce.configuration.voters) {
     const progress = leader.peers.get(peer)
-    const champion = best === null ? undefined : leader.peers.get(best)
+    const bestProgress = best === null ? undefined : leader.peers.get(best)
     if (progress === undefined) continue
     if (
-      champion === undefined ||
-      progress.matchIndex > champion.matchIndex ||
-      (progress.matchIndex === champion.matchIndex && progress.heardAtTicks > champion.heardAtTicks)
+      bestProgress === undefined ||
+      progress.matchIndex > bestProgress.matchIndex ||
+      (progress.matchIndex === bestProgress.matchIndex &&
+        progress.lastReplyAtTicks > bestProgress.lastReplyAtTicks)
     ) {
       best = peer
     }
@@ -275,8 +276,8 @@ export function retime(core: Core, timing: RaftTiming): void {
 }
 
 /** An unhealthy node yields, unless a node that cannot win against its log has already tried. */
-function letsOthersGoFirst(core: Core): boolean {
+function yieldsToOthers(core: Core): boolean {
   const { yields, electionTicksMax } = core.timing
-  const leaderlessTicks = core.now - core.leaderHeardAtTicks
+  const leaderlessTicks = core.now - core.leaderContactAtTicks
   return yields && !core.isNeeded && leaderlessTicks < yieldedTimeouts * electionTicksMax
 }

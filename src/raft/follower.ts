@@ -22,7 +22,7 @@ export function handleAppend(core: Core, message: Append): void {
     return
   }
   if (!followLeader(core, message.from)) return
-  core.workedAtTicks = core.now
+  core.lastActivityAtTicks = core.now
   const kept = afterAnchor(core, message)
   if (kept === null) {
     reply(core, message, { kind: 'matched', matchIndex: core.commitIndex })
@@ -174,7 +174,7 @@ export function followLeader(core: Core, leader: NodeId): boolean {
     trace(core, 'Refused', { what: 'second leader of one term', from: leader })
     return false
   }
-  core.leaderHeardAtTicks = core.now
+  core.leaderContactAtTicks = core.now
   core.rest = null
   core.doubtEndsAtTicks = null
   if (core.leader === leader) restartElectionTimer(core)
@@ -194,7 +194,7 @@ export function withholdsVotes(core: Core): boolean {
 
 /** Ticks since the leader's last message, not counting the extra time that this idle follower allowed it. */
 function silentTicks(core: Core): number {
-  return core.now - core.leaderHeardAtTicks - (core.rest?.graceTicks ?? 0)
+  return core.now - core.leaderContactAtTicks - (core.rest?.graceTicks ?? 0)
 }
 
 /**
@@ -238,7 +238,7 @@ export function distrustLeader(core: Core): boolean {
   trace(core, 'ForgetLeader', { leader: core.role.leader, why: 'distrusted' })
   core.distrusted = {
     term: core.currentTerm,
-    untilTicks: core.now + 2 * core.patienceTicks,
+    untilTicks: core.now + 2 * core.replyTimeoutTicks,
   }
   core.role = { kind: 'follower', leader: null }
   return true

@@ -9,7 +9,7 @@ export { logIndex, term } from './types.js'
 export {
   configurationOf,
   decodeConfiguration,
-  foundingSnapshot,
+  initialSnapshot,
   membersOf,
   origin,
 } from './membership/configuration.js'

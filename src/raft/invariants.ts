@@ -4,7 +4,7 @@
  * RaftConsensusInvariants and openraft's list.
  */
 import { InvariantViolation } from '../base/invariant.js'
-import { isSound, membersOf, votesIn } from './membership/configuration.js'
+import { isValidConfiguration, membersOf, votesIn } from './membership/configuration.js'
 import { quorumValue, voteResult } from './majority.js'
 import {
   term,
@@ -71,7 +71,7 @@ export const pointChecks: readonly PointCheck[] = [
       votesIn(at.configuration, at.id) ||
       votesIn(at.committedConfiguration, at.id),
   ],
-  ['the configuration in force is a sound one', (at) => isSound(at.configuration)],
+  ['the configuration in force is a sound one', (at) => isValidConfiguration(at.configuration)],
   [
     'the configuration in force is the committed one, or stands above the commit index',
     (at) =>

@@ -27,7 +27,7 @@ interface SnapshotState {
     readonly snapshot: SnapshotMeta
     /** The tick of the first offer, or of the transfer's last progress. */
     readonly sinceTicks: number
-    readonly fedBytes: number
+    readonly servedBytes: number
   } | null
   readonly offeredAtTicks: number
   readonly offerDue: boolean
@@ -39,7 +39,7 @@ export class Progress {
   /** Replies from an older session are ignored, because the peer may have restarted with another disk. */
   session: number
   /** Tick of the last reply in this session. */
-  heardAtTicks: number
+  lastReplyAtTicks: number
   /** The highest commit index sent in an append. It avoids sending an empty append for every commit. */
   sentCommit: LogIndex = logIndex(0)
   readonly inflights: Inflights
@@ -51,7 +51,7 @@ export class Progress {
   ) {
     this.nextIndex = start.nextIndex
     this.session = start.session
-    this.heardAtTicks = start.nowTicks
+    this.lastReplyAtTicks = start.nowTicks
     this.inflights = new Inflights(window)
   }
 
@@ -174,7 +174,7 @@ export class Progress {
   /** Records an offer and returns its snapshot: the one already being transferred, or else `latest`. */
   offer(latest: SnapshotMeta, nowTicks: number): SnapshotMeta {
     invariant(this.state.kind === 'snapshot', 'a snapshot is offered to a peer that needs one')
-    const pending = this.state.pending ?? { snapshot: latest, sinceTicks: nowTicks, fedBytes: 0 }
+    const pending = this.state.pending ?? { snapshot: latest, sinceTicks: nowTicks, servedBytes: 0 }
     this.state = { kind: 'snapshot', pending, offeredAtTicks: nowTicks, offerDue: false }
     return pending.snapshot
   }
@@ -183,8 +183,8 @@ export class Progress {
   fed({ index, bytes }: { readonly index: LogIndex; readonly bytes: number }, now: number): void {
     if (this.state.kind !== 'snapshot' || this.state.pending === null) return
     const { pending } = this.state
-    if (pending.snapshot.index !== index || bytes <= pending.fedBytes) return
-    this.state = { ...this.state, pending: { ...pending, sinceTicks: now, fedBytes: bytes } }
+    if (pending.snapshot.index !== index || bytes <= pending.servedBytes) return
+    this.state = { ...this.state, pending: { ...pending, sinceTicks: now, servedBytes: bytes } }
   }
 
   /** Stops keeping the log for the transfer. The next offer uses the latest snapshot. */

@@ -9,7 +9,7 @@ import {
 import { answer, Core, trace, traceMessage, type LeaderState } from './core.js'
 import { ticksUntilDue } from './deadline.js'
 import {
-  askForVotes,
+  requestVotes,
   campaignAtStart,
   checkQuorum,
   continueTransfer,
@@ -33,9 +33,9 @@ import {
   withholdsVotes,
 } from './follower.js'
 import { changeMembership, continueChange, stepDownIfRemoved } from './membership/change.js'
-import { letGo, mayCampaign } from './membership/in-force.js'
+import { dropDepartedPeers, mayCampaign } from './membership/in-force.js'
 import { handleAppendReply, handleHeartbeatReply, propose, sendAppends } from './replication.js'
-import { beatTicks, doubtLeader } from './rest.js'
+import { heartbeatIntervalTicks, doubtLeader } from './rest.js'
 import { becomeFollower, restartElectionTimer } from './roles.js'
 import { factsOf, statusOf } from './status.js'
 import {
@@ -135,7 +135,7 @@ export class Raft {
   /** Returns all effects since the last call, or null if there are none. */
   takeOutput(): Output | null {
     const { core } = this
-    if (core.role.kind === 'leader') finishDrain(core, core.role)
+    if (core.role.kind === 'leader') finishBatch(core, core.role)
     compact(core)
     core.log.release(core.appliedIndex, core.options.limits.appendBytesMax)
     const persist = core.output.takePersist(core.log, core.hardState(), core.now)
@@ -204,7 +204,7 @@ export class Raft {
 }
 
 /** Builds the leader's messages, once per batch of events. */
-function finishDrain(core: Core, leader: LeaderState): void {
+function finishBatch(core: Core, leader: LeaderState): void {
   continueChange(core, leader)
   // The leader's commit index may be stale until its no-op is committed (6.4).
   if (core.commitIndex >= leader.termStart && leader.reads.open(core.commitIndex)) {
@@ -218,7 +218,7 @@ function finishDrain(core: Core, leader: LeaderState): void {
   }
   continueTransfer(core)
   sendAppends(core, leader)
-  letGo(core, leader)
+  dropDepartedPeers(core, leader)
   stepDownIfRemoved(core, leader)
 }
 
@@ -231,7 +231,7 @@ function tick(core: Core, ticks: number): void {
   }
   const leader = core.role
   tickTransfer(core, leader)
-  if (core.now - leader.heartbeatAtTicks >= beatTicks(core, leader)) {
+  if (core.now - leader.heartbeatAtTicks >= heartbeatIntervalTicks(core, leader)) {
     leader.heartbeatAtTicks = core.now
     leader.heartbeatDue = true
   }
@@ -252,7 +252,7 @@ function persisted(core: Core, token: number): void {
   core.output.completed(token)
   core.log.unstable.completed(token)
   trace(core, 'Persisted', { token, durableIndex: core.log.durableIndex })
-  askForVotes(core)
+  requestVotes(core)
   advanceCommit(core)
 }
 
@@ -266,7 +266,7 @@ function connected(core: Core, peer: string): void {
 
 function receive(core: Core, message: Message): void {
   traceMessage(core, 'Receive', message)
-  if (message.to !== core.id || message.from === core.id || isStrangersAnswer(core, message)) {
+  if (message.to !== core.id || message.from === core.id || isReplyFromNonMember(core, message)) {
     trace(core, 'Refused', { what: 'message of no member', from: message.from, to: message.to })
     return
   }
@@ -278,7 +278,7 @@ function receive(core: Core, message: Message): void {
     becomeFollower(core, message.term, null)
   }
   if (message.term < core.currentTerm && message.kind !== 'preVote') {
-    answerStale(core, message)
+    replyToStaleTerm(core, message)
     return
   }
   dispatch(core, message)
@@ -288,7 +288,7 @@ function receive(core: Core, message: Message): void {
  * Replies count only if they come from a member. Requests are accepted from any node, because a node that is joining or
  * behind may not know its leader's configuration yet.
  */
-function isStrangersAnswer(core: Core, message: Message): boolean {
+function isReplyFromNonMember(core: Core, message: Message): boolean {
   switch (message.kind) {
     case 'preVoteReply':
     case 'voteReply':
@@ -321,7 +321,7 @@ function movesTerm(core: Core, message: Message): boolean {
 }
 
 /** Replies to a request from an older term with the current term, so that its sender does not stay stuck. */
-function answerStale(core: Core, message: Message): void {
+function replyToStaleTerm(core: Core, message: Message): void {
   const head = { from: core.id, to: message.from, term: core.currentTerm }
   let reply: ReplyMessage
   switch (message.kind) {

@@ -4,7 +4,7 @@
  * only in its term. A client's request id cannot serve as the token, because the client may reuse it while old replies
  * are in flight.
  */
-import { quorumValue, type Halves } from './majority.js'
+import { quorumValue, type VoterSets } from './majority.js'
 import type { LogIndex, NodeId } from './types.js'
 
 interface ReadBatch {
@@ -81,10 +81,10 @@ export class ReadQueue {
    * under another configuration. That is safe: a rival elected earlier had a quorum of this configuration or an
    * adjacent one, and such quorums overlap (4.3).
    */
-  confirm(halves: Halves): void {
+  confirm(voterSets: VoterSets): void {
     let batch = this.asked[0]
     if (batch === undefined) return
-    const reached = quorumValue(halves, (voter) => this.acked.get(voter) ?? 0)
+    const reached = quorumValue(voterSets, (voter) => this.acked.get(voter) ?? 0)
     while (batch !== undefined && batch.token <= reached) {
       this.confirmed.push(batch)
       this.asked.shift()

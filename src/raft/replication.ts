@@ -110,7 +110,7 @@ function answered(
     trace(core, 'Refused', { what: 'answer of an old session', from: reply.from })
     return null
   }
-  progress.heardAtTicks = core.now
+  progress.lastReplyAtTicks = core.now
   leader.rests.delete(reply.from)
   return progress
 }

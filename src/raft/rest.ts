@@ -13,11 +13,11 @@ import { mayCampaign } from './membership/in-force.js'
 import type { Heartbeat, NodeId } from './types.js'
 
 /** Returns the leader's current heartbeat interval. */
-export function beatTicks(core: Core, leader: LeaderState): number {
+export function heartbeatIntervalTicks(core: Core, leader: LeaderState): number {
   let ticks = core.timing.restTicks
   for (const [peer, progress] of leader.peers) {
     const isCurrent = progress.kind === 'replicate' && progress.matchIndex === core.log.lastIndex
-    const hasAnswered = progress.heardAtTicks >= leader.heartbeatAtTicks
+    const hasAnswered = progress.lastReplyAtTicks >= leader.heartbeatAtTicks
     ticks = Math.min(ticks, isCurrent && hasAnswered ? (leader.rests.get(peer) ?? 0) : 0)
   }
   return Math.max(ticks, core.options.heartbeatTicks)
@@ -31,31 +31,31 @@ export function graceTicksOf(core: Core, leader: LeaderState, peer: NodeId): num
 
 /** Starts a rest if the follower is idle. Returns the heartbeat interval to offer, or 0 for the usual one. */
 export function offerRest(core: Core, { session, readToken }: Heartbeat): number {
-  if (readToken > 0) core.workedAtTicks = core.now
+  if (readToken > 0) core.lastActivityAtTicks = core.now
   const { restTicks } = core.timing
   const graceTicks = restTicks - core.options.heartbeatTicks
-  if (graceTicks <= 0 || core.now - core.workedAtTicks < restTicks) return 0
+  if (graceTicks <= 0 || core.now - core.lastActivityAtTicks < restTicks) return 0
   core.rest = { session, graceTicks, isEnded: false }
   core.electionStartedAtTicks += graceTicks
   return restTicks
 }
 
 /** Returns the tick by which the leader's next heartbeat should arrive. */
-export function leaderOwesAtTicks(core: Core): number {
-  return core.leaderHeardAtTicks + core.options.heartbeatTicks + (core.rest?.graceTicks ?? 0)
+export function heartbeatDeadlineTicks(core: Core): number {
+  return core.leaderContactAtTicks + core.options.heartbeatTicks + (core.rest?.graceTicks ?? 0)
 }
 
 /** Ends the rest and sets a short deadline, because a client is waiting. Any message from the leader clears it. */
 export function doubtLeader(core: Core): void {
   const { role, rest, timing } = core
   if (role.kind !== 'follower' || role.leader === null) return
-  core.workedAtTicks = core.now
+  core.lastActivityAtTicks = core.now
   if (rest?.isEnded === false) {
     core.rest = { ...rest, isEnded: true }
     const head = { from: core.id, to: role.leader, term: core.currentTerm }
     answer(core, { ...head, kind: 'heartbeatReply', session: rest.session, readToken: 0 })
   }
   if (timing.doubtTicks === 0 || !mayCampaign(core)) return
-  const owedAtTicks = Math.max(core.now, core.leaderHeardAtTicks + core.options.heartbeatTicks)
-  core.doubtEndsAtTicks ??= owedAtTicks + timing.doubtTicks
+  const dueAtTicks = Math.max(core.now, core.leaderContactAtTicks + core.options.heartbeatTicks)
+  core.doubtEndsAtTicks ??= dueAtTicks + timing.doubtTicks
 }

@@ -1,7 +1,7 @@
 /** Role transitions and the election timer. Other files send the messages that follow a transition. */
 import { invariant } from '../base/invariant.js'
 import { trace, type Core, type LeaderState } from './core.js'
-import { followMembers } from './membership/in-force.js'
+import { trackMembers } from './membership/in-force.js'
 import { ReadQueue } from './read-index.js'
 import { logIndex, term, type Entry, type NodeId, type Term } from './types.js'
 
@@ -62,7 +62,7 @@ export function becomeFollower(core: Core, newTerm: Term, leader: NodeId | null)
     currentTerm: core.currentTerm,
   })
   failReads(core, leader)
-  if (core.role.kind === 'leader') core.leaderHeardAtTicks = core.now
+  if (core.role.kind === 'leader') core.leaderContactAtTicks = core.now
   if (newTerm > core.currentTerm) {
     core.currentTerm = newTerm
     core.votedFor = null
@@ -71,7 +71,7 @@ export function becomeFollower(core: Core, newTerm: Term, leader: NodeId | null)
   }
   core.role = { kind: 'follower', leader }
   core.leaderOfTerm ??= leader
-  core.workedAtTicks = core.now
+  core.lastActivityAtTicks = core.now
   core.doubtEndsAtTicks = null
   if (leader !== null) {
     core.splitsInRow = 0
@@ -113,7 +113,7 @@ export function becomeLeader(core: Core): void {
     kind: 'leader',
     peers: new Map(),
     departing: new Set(),
-    farewellUntilTicks: null,
+    departureDeadlineTicks: null,
     catchUps: new Map(),
     reads: new ReadQueue(core.id, core.lastReadToken),
     termStart: noop.index,
@@ -123,7 +123,7 @@ export function becomeLeader(core: Core): void {
     rests: new Map(),
     uncommittedBytes: log.payloadBytes(core.commitIndex, log.lastIndex),
   }
-  followMembers(core, leader)
+  trackMembers(core, leader)
   log.append([noop])
   core.role = leader
   core.leaderOfTerm = core.id

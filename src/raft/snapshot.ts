@@ -7,7 +7,7 @@ import { invariant } from '../base/invariant.js'
 import { commitTo } from './commit.js'
 import { answer, send, trace, type Core } from './core.js'
 import { followLeader } from './follower.js'
-import { areEqual, decodeConfiguration, isSound } from './membership/configuration.js'
+import { areEqual, decodeConfiguration, isValidConfiguration } from './membership/configuration.js'
 import { restoreConfiguration } from './membership/in-force.js'
 import type { Progress } from './progress.js'
 import { becomeFollower } from './roles.js'
@@ -38,7 +38,11 @@ export function offerSnapshot(core: Core, peer: NodeId, progress: Progress): voi
 export function handleSnapshotOffer(core: Core, message: SnapshotOffer): void {
   const { from, snapshot, session } = message
   const { index, configuration, configurationIndex } = snapshot
-  if (snapshot.term > message.term || configurationIndex > index || !isSound(configuration)) {
+  if (
+    snapshot.term > message.term ||
+    configurationIndex > index ||
+    !isValidConfiguration(configuration)
+  ) {
     trace(core, 'Refused', { what: 'offer of an impossible snapshot', from })
     return
   }
@@ -168,13 +172,13 @@ function unpinned(core: Core, target: LogIndex): LogIndex {
   let allowed = target
   for (const progress of core.role.peers.values()) {
     if (progress.pin === null) continue
-    if (isWornOut(core, progress.pin, target)) progress.unpin()
+    if (isPinExpired(core, progress.pin, target)) progress.unpin()
     else allowed = logIndex(Math.min(allowed, progress.pin.index))
   }
   return allowed
 }
 
-function isWornOut(core: Core, pin: NonNullable<Progress['pin']>, target: LogIndex): boolean {
+function isPinExpired(core: Core, pin: NonNullable<Progress['pin']>, target: LogIndex): boolean {
   const { pinTicksMax, pinnedBytesMax } = core.options.limits
   if (core.now - pin.sinceTicks > pinTicksMax) return true
   return core.log.payloadBytes(pin.index, target) > pinnedBytesMax

@@ -92,7 +92,7 @@ function peersOf(core: Core): readonly PeerStatus[] {
     inflightMessages: progress.inflights.messages,
     inflightBytes: progress.inflights.bytes,
     fedIndex: progress.pin?.index ?? null,
-    silentTicks: core.now - progress.heardAtTicks,
+    silentTicks: core.now - progress.lastReplyAtTicks,
     catchUp: catchUpStatus(core, role, id),
   }))
 }

@@ -6,7 +6,7 @@
 import {
   InvariantChecker,
   Raft,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   origin,
   term,
@@ -47,7 +47,7 @@ export function logOf(...terms: number[]): Entry[] {
 export function optionsOf(id: NodeId, voters: readonly NodeId[]): RaftOptions {
   return {
     id,
-    snapshot: foundingSnapshot(voters),
+    snapshot: initialSnapshot(voters),
     anchor: origin,
     hardState: { term: term(0), votedFor: null, commit: logIndex(0) },
     entries: [],

@@ -1,6 +1,6 @@
 /** Applied entries leave memory, and the disk gives them back to a peer that needs them. */
 import t from 'tap'
-import { foundingSnapshot, term, type Entry, type Message } from '../../src/raft/index.js'
+import { initialSnapshot, term, type Entry, type Message } from '../../src/raft/index.js'
 import { Log } from '../../src/raft/log.js'
 import { optionsOf } from './group.js'
 import { at, hardStateOf, LoneNode, only } from './lone-node.js'
@@ -92,7 +92,7 @@ await t.test('a follower far behind gets every entry, one read of the disk for e
 
 await t.test('a long log is purged in several writes', (t) => {
   const node = restarted(new Disk(5000))
-  const snapshot = { ...foundingSnapshot(['a', 'b', 'c']), index: at(5000), term: term(8) }
+  const snapshot = { ...initialSnapshot(['a', 'b', 'c']), index: at(5000), term: term(8) }
   node.step({ kind: 'snapshotSaved', snapshot })
   const purges = Array.from({ length: 4 }, () => node.take().persist?.purgeTo)
   t.same(purges, [2048, 4096, 5000, undefined])

@@ -7,7 +7,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   configurationOf,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   term,
   type Configuration,
@@ -53,7 +53,7 @@ function termAt({ entries }: History, index: number): number {
 function snapshotAt(past: History, index: number): SnapshotMeta {
   const entry = past.entries.findLast((one) => one.kind === 'configuration' && one.index <= index)
   const head = { index: at(index), term: term(termAt(past, index)) }
-  if (entry === undefined) return { ...foundingSnapshot(['a', 'b', 'c']), ...head }
+  if (entry === undefined) return { ...initialSnapshot(['a', 'b', 'c']), ...head }
   const text = new TextDecoder().decode(entry.payload)
   const configuration = JSON.parse(text) as Configuration
   return { ...head, configuration, configurationIndex: entry.index }

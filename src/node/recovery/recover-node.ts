@@ -5,7 +5,7 @@
 import { featureLevelMax, type Genesis } from '../../approval/index.js'
 import {
   decodeConfiguration,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   term,
   type ConfigurationInForce,
@@ -101,7 +101,7 @@ export async function recoverNode(options: {
 export function foundingOf({ nodes }: Founders): SnapshotMeta {
   const ids = (role: 'voter' | 'learner'): readonly string[] =>
     nodes.filter((node) => node.role === role).map(({ id }) => id)
-  return foundingSnapshot(ids('voter'), ids('learner'))
+  return initialSnapshot(ids('voter'), ids('learner'))
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 import { advanceCommit } from '../commit.js'
 import { trace, type Core, type LeaderState } from '../core.js'
-import { furthestVoter, sendTimeoutNow } from '../election.js'
+import { mostUpToDateVoter, sendTimeoutNow } from '../election.js'
 import { becomeFollower } from '../roles.js'
 import {
   logIndex,
@@ -19,8 +19,8 @@ import {
   advanceCatchUps,
   appendToLog,
   everyoneHasCaughtUp,
-  isHeard,
-  majorityIsHeard,
+  isResponsive,
+  majorityIsResponsive,
 } from './in-force.js'
 
 type MembershipChange = Omit<Extract<Event, { kind: 'changeMembership' }>, 'kind'>
@@ -39,7 +39,7 @@ export function changeMembership(core: Core, change: MembershipChange): void {
   const current = core.configurations.inForce.configuration
   const next = firstStep(current, change, {
     keepsUp: (learner) => keepsUp(core, role, learner),
-    majorityAnswers: majorityIsHeard(core, role, change.voters),
+    majorityAnswers: majorityIsResponsive(core, role, change.voters),
   })
   const index = appendConfiguration(core, role, next)
   core.output.memberships.push({ id, kind: 'appended', index, term: core.currentTerm })
@@ -126,7 +126,7 @@ function refusalOf(core: Core, change: MembershipChange): Refusal | null {
 /** Reports whether a learner replied recently, and either has the whole log or finished a fast round. */
 function keepsUp(core: Core, leader: LeaderState, learner: NodeId): boolean {
   const progress = leader.peers.get(learner)
-  if (progress === undefined || !isHeard(core, progress)) return false
+  if (progress === undefined || !isResponsive(core, progress)) return false
   return (
     progress.matchIndex === core.log.lastIndex || leader.catchUps.get(learner)?.caughtUp === true
   )
@@ -148,7 +148,7 @@ export function continueChange(core: Core, leader: LeaderState): void {
   }
   const { target } = configuration
   if (target === null || !everyoneHasCaughtUp(leader)) return
-  if (majorityIsHeard(core, leader, target)) {
+  if (majorityIsResponsive(core, leader, target)) {
     appendConfiguration(core, leader, jointStep(configuration, target))
   }
 }
@@ -160,8 +160,8 @@ export function continueChange(core: Core, leader: LeaderState): void {
 export function stepDownIfRemoved(core: Core, leader: LeaderState): void {
   if (!isSettled(core, leader)) return
   if (votesIn(core.configurations.inForce.configuration, core.id)) return
-  const heir = furthestVoter(core, leader)
-  if (heir !== null) sendTimeoutNow(core, heir)
+  const successor = mostUpToDateVoter(core, leader)
+  if (successor !== null) sendTimeoutNow(core, successor)
   becomeFollower(core, core.currentTerm, null)
 }
 

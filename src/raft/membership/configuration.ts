@@ -24,7 +24,7 @@ export function configurationOf(
 }
 
 /** Returns the snapshot at index 0, which holds the cluster's first configuration. */
-export function foundingSnapshot(
+export function initialSnapshot(
   voters: readonly NodeId[],
   learners: readonly NodeId[] = [],
 ): SnapshotMeta {
@@ -40,10 +40,10 @@ export function isJoint(configuration: Configuration): boolean {
 }
 
 /** All voters, including the outgoing ones, without duplicates. */
-export const votersOf = remembered(({ voters, outgoing }) => union(voters, outgoing))
+export const votersOf = memoized(({ voters, outgoing }) => union(voters, outgoing))
 
 /** All nodes that receive the log. */
-export const membersOf = remembered((configuration) =>
+export const membersOf = memoized((configuration) =>
   union(votersOf(configuration), configuration.learners),
 )
 
@@ -56,7 +56,7 @@ export function votesIn(configuration: Configuration, id: NodeId): boolean {
  * Checks what every configuration in a log must satisfy: at least one voter, sorted lists without duplicates, no
  * learner that stays a voter, and no `target` while joint.
  */
-export const isSound = remembered(({ voters, outgoing, learners, target }) => {
+export const isValidConfiguration = memoized(({ voters, outgoing, learners, target }) => {
   if (voters.length === 0 || ![voters, outgoing, learners, target ?? []].every(isSorted)) {
     return false
   }
@@ -84,7 +84,7 @@ function union(one: readonly NodeId[], other: readonly NodeId[]): readonly NodeI
 }
 
 /** Memoizes a function of a configuration. These run for every message, and configurations are immutable. */
-function remembered<T>(
+function memoized<T>(
   compute: (configuration: Configuration) => T,
 ): (configuration: Configuration) => T {
   const known = new WeakMap<Configuration, { readonly value: T }>()
@@ -203,7 +203,9 @@ export function decodeConfiguration(payload: Uint8Array): Configuration | null {
   if (!isIds(voters) || !isIds(outgoing) || !isIds(learners)) return null
   if (target !== null && !isIds(target)) return null
   const configuration: Configuration = { voters, outgoing, learners, target }
-  return isSound(configuration) && textOf(configuration) === text ? configuration : null
+  return isValidConfiguration(configuration) && textOf(configuration) === text
+    ? configuration
+    : null
 }
 
 function textOf({ learners, outgoing, target, voters }: Configuration): string {

@@ -17,17 +17,17 @@ import { votesIn } from './configuration.js'
 
 export function appendToLog(core: Core, entries: readonly Entry[]): void {
   core.log.append(entries)
-  if (core.configurations.appended(entries)) takeForce(core)
+  if (core.configurations.appended(entries)) onConfigurationChange(core)
 }
 
 export function truncateLog(core: Core, index: LogIndex): void {
   core.log.truncateAfter(index)
-  if (core.configurations.truncatedAfter(index)) takeForce(core)
+  if (core.configurations.truncatedAfter(index)) onConfigurationChange(core)
 }
 
 /** Adopts the configuration of a snapshot that replaced the log. */
 export function restoreConfiguration(core: Core, snapshot: SnapshotMeta): void {
-  if (core.configurations.restored(snapshot)) takeForce(core)
+  if (core.configurations.restored(snapshot)) onConfigurationChange(core)
 }
 
 /**
@@ -41,10 +41,10 @@ export function mayCampaign(core: Core): boolean {
 }
 
 /** This is never called on a candidate, because an append or an install first makes it a follower. */
-function takeForce(core: Core): void {
+function onConfigurationChange(core: Core): void {
   const { configuration, index } = core.configurations.inForce
   trace(core, 'ApplyConfChange', { index, configuration })
-  if (core.role.kind === 'leader') followMembers(core, core.role)
+  if (core.role.kind === 'leader') trackMembers(core, core.role)
 }
 
 /**
@@ -52,7 +52,7 @@ function takeForce(core: Core): void {
  * not disrupt the cluster (4.2.3); it counts in no quorum. A node that is added again gets a new session, so its old
  * replies are ignored.
  */
-export function followMembers(core: Core, leader: LeaderState): void {
+export function trackMembers(core: Core, leader: LeaderState): void {
   const { members } = core.configurations
   for (const peer of members) {
     if (peer === core.id || (leader.peers.has(peer) && !leader.departing.has(peer))) continue
@@ -65,23 +65,23 @@ export function followMembers(core: Core, leader: LeaderState): void {
   for (const peer of leader.peers.keys()) {
     if (!members.includes(peer)) leader.departing.add(peer)
   }
-  leader.farewellUntilTicks = null
-  followCatchUps(core, leader)
+  leader.departureDeadlineTicks = null
+  trackCatchUps(core, leader)
 }
 
 /**
  * Stops replicating to a removed node once it has been sent the commit of its removal. The node may be down or far
  * behind, so the leader gives up one election timeout after that commit.
  */
-export function letGo(core: Core, leader: LeaderState): void {
+export function dropDepartedPeers(core: Core, leader: LeaderState): void {
   if (leader.departing.size === 0 || !core.configurations.isCommitted) return
-  leader.farewellUntilTicks ??= core.now + core.options.electionTicksMax
+  leader.departureDeadlineTicks ??= core.now + core.options.electionTicksMax
   const { index } = core.configurations.inForce
   for (const peer of leader.departing) {
     const progress = leader.peers.get(peer)
-    const isTold =
+    const knowsRemoval =
       progress === undefined || Math.min(progress.matchIndex, progress.sentCommit) >= index
-    if (isTold || core.now >= leader.farewellUntilTicks) {
+    if (knowsRemoval || core.now >= leader.departureDeadlineTicks) {
       leader.peers.delete(peer)
       leader.departing.delete(peer)
       leader.reads.forget(peer)
@@ -101,7 +101,7 @@ function promotedOf(core: Core): readonly NodeId[] {
  * timeout shows that the learner keeps up: as a voter, it would delay commits less than an election does. The number of
  * rounds is unlimited. A slow learner stays a learner, and the status shows why.
  */
-function followCatchUps(core: Core, leader: LeaderState): void {
+function trackCatchUps(core: Core, leader: LeaderState): void {
   const promoted = promotedOf(core)
   for (const id of leader.catchUps.keys()) {
     if (!promoted.includes(id)) leader.catchUps.delete(id)
@@ -116,7 +116,7 @@ export function advanceCatchUps(core: Core, leader: LeaderState): void {
   for (const [id, catchUp] of leader.catchUps) {
     const progress = leader.peers.get(id)
     if (progress === undefined) continue
-    const heard = isHeard(core, progress)
+    const heard = isResponsive(core, progress)
     if (!heard && catchUp.caughtUp) {
       leader.catchUps.set(id, startRound(core, catchUp.rounds))
     } else if (heard && !catchUp.caughtUp && progress.matchIndex >= catchUp.roundEnd) {
@@ -125,22 +125,22 @@ export function advanceCatchUps(core: Core, leader: LeaderState): void {
   }
 }
 
-export function isHeard(core: Core, progress: Progress): boolean {
-  return core.now - progress.heardAtTicks <= core.options.electionTicksMin
+export function isResponsive(core: Core, progress: Progress): boolean {
+  return core.now - progress.lastReplyAtTicks <= core.options.electionTicksMin
 }
 
 /**
  * Reports whether a majority of `voters` replied recently. A joint configuration cannot commit without that majority,
  * so the leader does not enter it before.
  */
-export function majorityIsHeard(
+export function majorityIsResponsive(
   core: Core,
   leader: LeaderState,
   voters: readonly NodeId[],
 ): boolean {
   return hasQuorum({ voters, outgoing: [] }, (id) => {
     const progress = leader.peers.get(id)
-    return id === core.id || (progress !== undefined && isHeard(core, progress))
+    return id === core.id || (progress !== undefined && isResponsive(core, progress))
   })
 }
 
@@ -173,13 +173,13 @@ export function catchUpStatus(core: Core, leader: LeaderState, id: NodeId): Catc
   const progress = leader.peers.get(id)
   if (catchUp === undefined || progress === undefined) return null
   const { rounds, caughtUp, lastRoundTicks } = catchUp
-  const waitsFor = isHeard(core, progress) ? whatLacks(core, leader, catchUp) : 'silent'
+  const waitsFor = isResponsive(core, progress) ? promotionBlocker(core, leader, catchUp) : 'silent'
   const roundTicksMax = core.options.electionTicksMin
   return { rounds, caughtUp, lastRoundTicks, roundTicksMax, waitsFor }
 }
 
 /** Returns the first unmet condition for promotion, in the order that change.ts checks them. */
-function whatLacks(
+function promotionBlocker(
   core: Core,
   leader: LeaderState,
   { caughtUp, lastRoundTicks }: CatchUp,
@@ -187,5 +187,5 @@ function whatLacks(
   if (!caughtUp) return lastRoundTicks === null ? 'round' : 'slow'
   if (!everyoneHasCaughtUp(leader)) return 'others'
   const { target } = core.configurations.inForce.configuration
-  return target === null || majorityIsHeard(core, leader, target) ? null : 'majority'
+  return target === null || majorityIsResponsive(core, leader, target) ? null : 'majority'
 }

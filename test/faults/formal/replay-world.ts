@@ -6,7 +6,7 @@
 import {
   InvariantChecker,
   Raft,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   origin,
   term,
@@ -159,7 +159,7 @@ function start(
   entries: readonly Entry[],
 ): Pick<Member, 'raft' | 'checker'> {
   const raft = new Raft({
-    ...{ id, snapshot: foundingSnapshot(voters), anchor: origin, hardState, random },
+    ...{ id, snapshot: initialSnapshot(voters), anchor: origin, hardState, random },
     ...{ entries: [...entries], applied: logIndex(0), trace: false },
     heartbeatTicks: ticks.heartbeat,
     electionTicksMin: ticks.electionMin,

@@ -2,7 +2,7 @@
 import {
   InvariantChecker,
   Raft,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   origin,
   term,
@@ -189,7 +189,7 @@ function started(
 ): { readonly raft: Raft; readonly checker: InvariantChecker } {
   const raft = new Raft({
     id,
-    snapshot: foundingSnapshot(voters),
+    snapshot: initialSnapshot(voters),
     anchor: origin,
     hardState: disk.hardState,
     entries: [...disk.entries],

@@ -54,7 +54,7 @@ export const membershipMutants: readonly Mutant[] = [
     breaks: 'a node asks voters that nobody else knows',
     source: 'C#250, scylla#30936',
     file: 'src/raft/membership/in-force.ts',
-    find: '  if (core.configurations.truncatedAfter(index)) takeForce(core)\n',
+    find: '  if (core.configurations.truncatedAfter(index)) onConfigurationChange(core)\n',
     replace: '  void index\n',
   },
   {
@@ -114,7 +114,7 @@ export const membershipMutants: readonly Mutant[] = [
     breaks: 'disjoint majorities after an install',
     source: 'O#1808',
     file: 'src/raft/membership/in-force.ts',
-    find: '  if (core.configurations.restored(snapshot)) takeForce(core)\n',
+    find: '  if (core.configurations.restored(snapshot)) onConfigurationChange(core)\n',
     replace: '  void snapshot\n',
   },
   {

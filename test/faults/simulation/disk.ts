@@ -5,7 +5,7 @@
  */
 import {
   decodeConfiguration,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   origin,
   term,
@@ -57,7 +57,7 @@ export class Disk {
     this.options = options
     this.schedule = schedule
     this.random = random
-    this.snapshot = { meta: foundingSnapshot(founders), values: new Map() }
+    this.snapshot = { meta: initialSnapshot(founders), values: new Map() }
   }
 
   write(effect: PersistEffect, done: () => void): void {

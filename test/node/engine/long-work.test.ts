@@ -4,7 +4,7 @@ import { attemptBytesMax, spend } from '../../../src/base/pacing.js'
 import { Turns } from '../../../src/base/turns.js'
 import { ApplyLoop } from '../../../src/node/engine/apply-loop.js'
 import { replaceStore } from '../../../src/node/recovery/fill-store.js'
-import { foundingSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
+import { initialSnapshot, logIndex, term, type Entry } from '../../../src/raft/index.js'
 import { createMachine, MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import {
   MemoryAuditLogDisk,
@@ -38,7 +38,7 @@ async function batchesOf(
       ...{ defer: setImmediate, turns: new Turns(setImmediate, () => nowMs) },
       clock: { monotonicMs: () => nowMs, after: () => () => undefined },
       snapshots: { snapshotEntries: Infinity, snapshotBytes: Infinity },
-      configuration: { configuration: foundingSnapshot(['a']).configuration, index: logIndex(0) },
+      configuration: { configuration: initialSnapshot(['a']).configuration, index: logIndex(0) },
       verify: () => false,
       commandIn: () => ({ kind: 'undecodable', reason: 'there is none' }),
       entryApplied: () => (nowMs += each.ms),

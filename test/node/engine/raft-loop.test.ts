@@ -2,7 +2,7 @@ import t, { type Test } from 'tap'
 import { systemClock } from '../../../src/node/clock.js'
 import { RaftLoop } from '../../../src/node/engine/raft-loop.js'
 import {
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   origin,
   Raft,
@@ -65,7 +65,7 @@ class TrioNode {
     let seed = id.charCodeAt(0)
     this.core = new Raft({
       id,
-      snapshot: foundingSnapshot(voters),
+      snapshot: initialSnapshot(voters),
       anchor: origin,
       hardState: recovered.hardState,
       entries: recovered.entries,
@@ -326,7 +326,7 @@ await t.test('an installed snapshot begins a write of its own, a purge joins one
   await feed(write(1))
   await feed(write(2, { purgeTo: 3 }))
   await feed(write(3))
-  await feed(write(4, { install: { ...foundingSnapshot(['a']), index: logIndex(9) } }))
+  await feed(write(4, { install: { ...initialSnapshot(['a']), index: logIndex(9) } }))
   await store.finish()
   t.match(store.batches[1], { install: null, purgeTo: 3, hardState: { term: 3 } })
   await store.finish()
@@ -335,7 +335,7 @@ await t.test('an installed snapshot begins a write of its own, a purge joins one
 
 await t.test('the state is replaced before what comes after it is applied', async (t) => {
   const { sent, feed } = scripted()
-  const snapshot = { ...foundingSnapshot(['a']), index: logIndex(9), term: term(2) }
+  const snapshot = { ...initialSnapshot(['a']), index: logIndex(9), term: term(2) }
   const entry: Entry = {
     index: logIndex(10),
     term: term(2),

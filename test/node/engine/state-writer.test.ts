@@ -2,10 +2,10 @@ import { setImmediate as turn } from 'node:timers/promises'
 import t from 'tap'
 import { Turns } from '../../../src/base/turns.js'
 import { gatherMs, StateWriter, type StoredBatch } from '../../../src/node/engine/state-writer.js'
-import { foundingSnapshot, logIndex } from '../../../src/raft/index.js'
+import { initialSnapshot, logIndex } from '../../../src/raft/index.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
-const configuration = { configuration: foundingSnapshot(['a']).configuration, index: logIndex(0) }
+const configuration = { configuration: initialSnapshot(['a']).configuration, index: logIndex(0) }
 
 /** Writes of the store end when the test says so. */
 function setup(snapshotEntries = 1000) {

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   configurationOf,
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   term,
   type Configuration,
@@ -14,7 +14,7 @@ import {
   ConfigurationHistory,
   decodeConfiguration,
   encodeConfiguration,
-  isSound,
+  isValidConfiguration,
   membersOf,
   votersOf,
 } from '../../../src/raft/membership/configuration.js'
@@ -62,7 +62,7 @@ await t.test('the first step of a change', async (t) => {
     const keepsUp = (id: string) => keepUp.includes(id)
     const next = firstStep(conf(before), wanted, { keepsUp, majorityAnswers: true })
     t.same(next, conf(step), `${before} to ${voters}+${learners}`)
-    t.ok(isSound(next))
+    t.ok(isValidConfiguration(next))
   }
 })
 
@@ -79,7 +79,7 @@ await t.test(
       const wanted = { voters: Array.from(voters), learners: Array.from(learners) }
       const next = firstStep(conf(before), wanted, { keepsUp: () => true, majorityAnswers: false })
       t.same(next, conf(step), `${before} to ${voters}+${learners}`)
-      t.ok(isSound(next))
+      t.ok(isValidConfiguration(next))
     }
   },
 )
@@ -94,7 +94,7 @@ await t.test('the joint step and the final one', async (t) => {
     const { target } = conf(before)
     const between = jointStep(conf(before), target ?? [])
     t.same(between, conf(joint))
-    t.ok(isSound(between))
+    t.ok(isValidConfiguration(between))
     t.same(finalStep(between), conf(final))
   }
 })
@@ -111,7 +111,7 @@ await t.test('any change reaches what was asked for, by sound steps', async (t) 
       let now = configurationOf(founders.voters, founders.learners)
       now = firstStep(now, wanted, { keepsUp: (id) => keepUp.includes(id), majorityAnswers })
       for (let step = 0; step < 3; step += 1) {
-        if (!isSound(now)) return false
+        if (!isValidConfiguration(now)) return false
         if (now.target !== null) now = jointStep(now, now.target)
         else if (now.outgoing.length > 0) now = finalStep(now)
       }
@@ -130,9 +130,9 @@ await t.test('who votes and who is sent the log', async (t) => {
 
 await t.test('unsound configurations', async (t) => {
   const cases = ['', '+a', 'ba', 'aa', 'ab+b', 'ab+dc', 'ab|ba', 'ab+c>', 'ab+c>abd', 'ab|ac+d>ab']
-  for (const text of cases) t.notOk(isSound(conf(text)), `"${text}"`)
-  t.notOk(isSound(conf('ab+b>ab')), 'a learner that stays a voter')
-  t.ok(isSound(conf('ab+b>a')), 'a voter that becomes a learner')
+  for (const text of cases) t.notOk(isValidConfiguration(conf(text)), `"${text}"`)
+  t.notOk(isValidConfiguration(conf('ab+b>ab')), 'a learner that stays a voter')
+  t.ok(isValidConfiguration(conf('ab+b>a')), 'a voter that becomes a learner')
 })
 
 await t.test('the encoding is read back, and is the only one', async (t) => {
@@ -186,7 +186,7 @@ await t.test('34: the history says what a scan of the log says, whatever is cut 
   )
   fc.assert(
     fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
-      let snapshot = foundingSnapshot(['a', 'b', 'c'])
+      let snapshot = initialSnapshot(['a', 'b', 'c'])
       let log: Entry[] = []
       let commit = 0
       const history = new ConfigurationHistory(snapshot, [], logIndex(0))
@@ -224,7 +224,7 @@ await t.test('34: the history says what a scan of the log says, whatever is cut 
   t.pass()
 })
 
-function scan(snapshot: ReturnType<typeof foundingSnapshot>, log: Entry[], commit: number) {
+function scan(snapshot: ReturnType<typeof initialSnapshot>, log: Entry[], commit: number) {
   let inForce = { configuration: snapshot.configuration, index: snapshot.configurationIndex }
   let committed = inForce
   for (const { kind, index, payload } of log) {
@@ -238,7 +238,7 @@ function scan(snapshot: ReturnType<typeof foundingSnapshot>, log: Entry[], commi
 
 await t.test('a configuration in the own log that cannot be read stops the node', async (t) => {
   const broken = { ...entryOf(1, null), kind: 'configuration' as const }
-  t.throws(() => new ConfigurationHistory(foundingSnapshot(['a']), [broken], logIndex(0)), {
+  t.throws(() => new ConfigurationHistory(initialSnapshot(['a']), [broken], logIndex(0)), {
     name: 'InvariantViolation',
     message: 'a configuration in the log can be read',
   })

@@ -2,7 +2,7 @@
 import t from 'tap'
 import {
   configurationOf,
-  foundingSnapshot,
+  initialSnapshot,
   term,
   type Configuration,
   type Entry,
@@ -23,7 +23,7 @@ const founding = ['a', 'b', 'c']
 
 const within = (configuration: Partial<Configuration>): LoneOptions => ({
   snapshot: {
-    ...foundingSnapshot([]),
+    ...initialSnapshot([]),
     configuration: { ...configurationOf(founding), ...configuration },
   },
 })
@@ -298,7 +298,7 @@ await t.test('40: a learner votes when it is asked, and never campaigns', async 
 })
 
 await t.test('a node that joins waits for a leader, whoever it is', async (t) => {
-  const node = new LoneNode({ snapshot: foundingSnapshot(['b', 'c']) })
+  const node = new LoneNode({ snapshot: initialSnapshot(['b', 'c']) })
   for (let round = 0; round < 5; round += 1) node.timeOut()
   t.same(node.out(), [])
   const message = append('z', 3, [0, 0])

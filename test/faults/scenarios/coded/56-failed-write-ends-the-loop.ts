@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { systemClock } from '../../../../src/node/clock.js'
 import { RaftLoop } from '../../../../src/node/engine/raft-loop.js'
-import { Raft, foundingSnapshot, logIndex, origin, term } from '../../../../src/raft/index.js'
+import { Raft, initialSnapshot, logIndex, origin, term } from '../../../../src/raft/index.js'
 import type { Event, Message } from '../../../../src/raft/index.js'
 import { MemoryLogDisk } from '../../../support/memory-stores.js'
 import { electionTicksMax, electionTicksMin, heartbeatTicks } from '../world/world.js'
@@ -24,7 +24,7 @@ class Loop {
     const { logStore, recovered } = new MemoryLogDisk().open()
     this.core = new Raft({
       id: '1',
-      snapshot: foundingSnapshot(['1', ...others]),
+      snapshot: initialSnapshot(['1', ...others]),
       anchor: origin,
       hardState: recovered.hardState,
       entries: recovered.entries,

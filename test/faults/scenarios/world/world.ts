@@ -3,7 +3,7 @@
  * scenario says and nothing by themselves. Oracles look at every step.
  */
 import {
-  foundingSnapshot,
+  initialSnapshot,
   logIndex,
   term,
   type Entry,
@@ -86,7 +86,7 @@ export class World {
   start(): void {
     if (this.replicas.size > 0) return
     if (this.founders.length === 0) throw new Error('no nodes: begin with "nodes 1..3"')
-    const founding = foundingSnapshot(this.founders, this.learners)
+    const founding = initialSnapshot(this.founders, this.learners)
     for (const id of [...this.founders, ...this.learners, ...this.joining]) {
       if (this.played.has(id)) continue
       const disk = new Disk(founding)
