@@ -3,32 +3,32 @@ import { decodeLeaf, type LeafFields, type LeafType } from './leaf.js'
 import { hashBytes, leafHash } from './merkle/hash.js'
 
 /**
- * A leaf on its way into another system: with its place, its hash, and a chain over the hashes of all leaves
- * up to it. A collector sees gaps and alterations without any Merkle tree.
+ * A leaf as exported to another system, with its index, its hash, and a hash chain over all leaves so far. The chain
+ * lets a collector detect gaps and changes without a Merkle tree.
  */
 export interface ExportedLeaf {
   readonly fields: LeafFields
-  /** Place in the log, from 0. */
+  /** Index in the log, from 0. */
   readonly index: number
-  /** RFC 9162, hex: the one of the tree. */
+  /** The RFC 9162 leaf hash, in hex. */
   readonly leafHash: string
-  /** Hex; {@link chained}. */
+  /** The chain value in hex. See {@link chained}. */
   readonly chain: string
-  /** Leaves of the signed tree that it was read from. */
+  /** Size of the signed tree that the leaf was read from. */
   readonly treeSize: number
-  /** `fields.ts` as RFC 3339 has times. */
+  /** `fields.ts` in RFC 3339 format. */
   readonly time: string
 }
 
-/** Before the first leaf. */
+/** The chain value before the first leaf. */
 export const chainStart = toHex(new Uint8Array(hashBytes))
 
-/** H(chain before || leaf hash), hex. */
+/** Returns SHA-256(previous chain value || leaf hash), in hex. */
 export function chained(before: string, leafHash: Uint8Array): string {
   return toHex(sha256(fromHex(before) ?? new Uint8Array(), leafHash))
 }
 
-/** Who did what to what, for people. */
+/** Summarizes a leaf for people. */
 function sentenceOf({ type, subj, actor, body }: LeafFields): string {
   const what = [body['title'], body['decision'], body['to'], body['message']]
   const said = what.find((text): text is string => typeof text === 'string')
@@ -36,7 +36,7 @@ function sentenceOf({ type, subj, actor, body }: LeafFields): string {
   return said === undefined ? sentence : `${sentence}: ${said}`
 }
 
-/** The leaf itself as a line of JSON, with three more fields: nothing is lost, and it can be checked. */
+/** Renders the whole leaf as a JSON line, with three extra fields that make it verifiable. */
 function jsonLine({ fields, index, leafHash: hash, chain }: ExportedLeaf): string {
   return JSON.stringify({ index, leafHash: hash, chain, ...fields })
 }
@@ -51,10 +51,10 @@ const beginning: LineBefore = { index: -1, chain: chainStart }
 
 type CheckedLine =
   | { readonly kind: 'ok'; readonly line: LineBefore }
-  /** A part of a sentence. */
+  /** `why` is a sentence fragment. */
   | { readonly kind: 'wrong'; readonly why: string }
 
-/** `before` is null at the first line of a file that does not begin with the log. */
+/** `before` is null for the first line of a file, which may start in the middle of the log. */
 export function checkJsonLine(text: string, before: LineBefore | null): CheckedLine {
   const line = fieldsIn(text)
   if (line === null) return wrong('it is not a line of an export')
@@ -111,7 +111,7 @@ const medium = 3
 const success = 1
 const failure = 2
 
-/** OCSF 1.3.0, class 3004: Entity Management. Everything else goes into `unmapped`. */
+/** Renders OCSF 1.3.0, class 3004 (Entity Management). Fields without a counterpart go into `unmapped`. */
 function ocsfLine(leaf: ExportedLeaf, productVersion: string): string {
   const { fields, index, leafHash, chain, treeSize } = leaf
   const { type, subj, actor, ts, origin, body } = fields
@@ -192,19 +192,19 @@ const facility = 13
 const notice = 5
 const warning = 4
 
-/** 32473 is the enterprise number for examples (RFC 5612): there is none for this project. */
+/** The project has no enterprise number, so it uses 32473, which RFC 5612 reserves for examples. */
 const elementId = 'leaf@32473'
 
 const hostNameMax = 255
 
-/** A message of RFC 5424. */
+/** Renders an RFC 5424 message. */
 function syslogLine(leaf: ExportedLeaf): string {
   const { fields, index, leafHash, chain, treeSize, time } = leaf
   const { type, subj, actor, origin } = fields
   const priority = facility * 8 + (type === 'refused' ? warning : notice)
   const element = Object.entries({ index, leafHash, chain, treeSize, subj, actor })
   const data = element.map(([name, value]) => `${name}="${valueText(String(value))}"`).join(' ')
-  // The origin takes the place of the host: every node of the cluster has the same one.
+  // The origin replaces the host name, because it is the same on every node of the cluster.
   const host = origin.slice(0, hostNameMax)
   const head = `<${priority}>1 ${time} ${host} countersign - ${type}`
   return `${head} [${elementId} ${data}] ${oneLine(sentenceOf(fields))}`
@@ -221,8 +221,8 @@ function oneLine(text: string): string {
 export interface ExportFormat {
   readonly line: (leaf: ExportedLeaf, productVersion: string) => string
   /**
-   * Finds the index of the leaf in a line, so that an export goes on behind it. No value can pretend to
-   * be it: each format escapes a character of this pattern.
+   * Extracts the leaf's index from a line, so that an export can resume after it. A value cannot fake a match, because
+   * each format escapes a character of its pattern.
    */
   readonly index: RegExp
 }

@@ -1,9 +1,9 @@
 /**
- * The Merkle log and the C2SP formats around it: trees, proofs, checkpoints, cosignatures, tiles, trust
- * policies. Pure: bytes in, bytes out.
+ * The Merkle audit log and its C2SP formats: trees, proofs, checkpoints, cosignatures, tiles and trust policies. This
+ * folder is pure.
  */
 
-// Checking what others hand over.
+// Verification of proofs, checkpoints and received states.
 export {
   checkCheckpoint,
   checkProof,
@@ -63,7 +63,7 @@ export {
   type ParsedCheckpoint,
 } from './checkpoint/checkpoint.js'
 
-// Trees: what a keeper of one needs.
+// Building and storing trees.
 export {
   concatenated,
   emptyRoot,
@@ -125,7 +125,7 @@ export {
 } from './tiles.js'
 export { bundleBytesMax, inclusionPathMax } from './limits.js'
 
-// The state map: what the root in each leaf stands for.
+// The state map, whose root is in each leaf.
 export { mapHeadName, StateMap, type MapBatch, type MapLimits } from './state-map.js'
 export { MapBuilder } from './state-map-builder.js'
 export type { MapWrite, ReadPage } from './state-map-tree.js'
@@ -137,7 +137,7 @@ export {
   type MapProof,
 } from './state-map-proof.js'
 
-// Leaves on their way into other systems.
+// Export to other systems.
 export {
   chained,
   chainStart,

@@ -1,6 +1,6 @@
 /**
- * The leaves of a cluster's audit log: one for each thing that apply did, as canonical JSON
- * (docs/audit.md#leaves). Every node makes the same bytes.
+ * The leaves of a cluster's audit log, in canonical JSON (docs/audit.md#leaves). The state machine writes one per
+ * event, and every node produces the same bytes.
  */
 import {
   decodeCanonical,
@@ -49,43 +49,46 @@ export const leafTypes = [
 
 export type LeafType = (typeof leafTypes)[number]
 
-/** Hashes and digests in lower-case hex; bytes of others in base64. */
+/** Hashes and digests are lower-case hex. Other bytes are base64. */
 export interface LeafFields {
   readonly v: 1
-  /** `<cluster name>/<cluster id>`: also the origin of the checkpoints. */
+  /** `<cluster name>/<cluster id>`, which is also the origin of the checkpoints. */
   readonly origin: string
   /** Index and term of the Raft entry; both 0 for genesis. */
   readonly ri: number
   readonly rt: number
-  /** Number of this leaf among those of the entry, from 0. */
+  /** The position of this leaf among the leaves of its Raft entry, from 0. */
   readonly k: number
-  /** Leaves of the entry. */
+  /** The number of leaves of that entry. */
   readonly n: number
   readonly type: LeafType
   /** Log time in milliseconds. */
   readonly ts: number
-  /** Person or node that did it; `cluster` for what happens automatically. */
+  /** The person or node that acted, or `cluster` for automatic events. */
   readonly actor: string
-  /** `change/<id>`, `person/<id>`, `key/<id>`, `cluster`, `node/<id>`, `checkpoint`; `state`: the initial state. */
+  /**
+   * The subject: `change/<id>`, `person/<id>`, `key/<id>`, `cluster`, `node/<id>`, `checkpoint`, or `state` for the
+   * initial state.
+   */
   readonly subj: string
-  /** Counts the leaves of the subject from 1: one that is missing shows. */
+  /** Counts the subject's leaves from 1, so that a missing one is noticed. */
   readonly subjSeq: number
-  /** Message digest of the signed command behind the entry; `none` where nobody signed. */
+  /** Message digest of the entry's signed command, or `none` if the entry is unsigned. */
   readonly cmdHash: string
   readonly sigs: readonly { readonly keyId: string; readonly sig: string }[]
-  /** Of the rules that were applied, else `none`. */
+  /** Digest of the rules that were applied, or `none`. */
   readonly rulesDigest: string
   /** Root of the state map after the entry. */
   readonly post: string
   readonly body: JsonObject
 }
 
-/** The leaf with its position, but for what is known only when its entry is done. */
+/** A leaf without the fields that are known only after the whole entry is applied. */
 export type LeafDraft = Omit<LeafFields, 'v' | 'origin' | 'post' | 'k' | 'n'>
 
 /**
- * At most {@link leafBytesMax} bytes: a body that is too large is replaced by its digest. The signed
- * command stays, and the body can be rebuilt from it.
+ * Encodes a leaf in at most {@link leafBytesMax} bytes. A body that is too large is replaced by its digest. The signed
+ * command is kept, so the body can be rebuilt.
  */
 export function encodeLeaf(
   draft: LeafDraft,
@@ -103,7 +106,7 @@ export function encodeLeaf(
   return encodeCanonical({ ...fields, body })
 }
 
-/** In the order of code units, and no spread: there is one for each thing that apply does. */
+/** This is a hot path, so it avoids a spread and lists the fields in canonical order. */
 function leafOf(
   draft: LeafDraft,
   { origin, post, k, n }: Pick<LeafFields, 'origin' | 'post' | 'k' | 'n'>,
@@ -138,7 +141,7 @@ const isHashOrNone: Check = (value) => value === 'none' || isHash(value)
 const isObject: Check = (value) =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** A type that this build does not know is read all the same: later ones write more. */
+/** Unknown types are accepted, because later builds add more. */
 const isType: Check = (value) => typeof value === 'string' && /^[a-z][a-z_]*$/.test(value)
 
 const isSignature: Check = (value, forms) => {
@@ -173,8 +176,8 @@ const checks: Readonly<Record<keyof LeafFields, Check>> = {
 }
 
 /**
- * Reads leaf bytes strictly: one spelling for each leaf, and nothing left over. Federation records these
- * messages in the audit log, so they must not be reworded.
+ * Decodes a leaf strictly: only the canonical encoding, and no extra fields. Federation records these messages in the
+ * audit log, so they must not be reworded.
  */
 export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<LeafFields> {
   const decoded = decodeCanonical(bytes)
@@ -195,7 +198,7 @@ export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<Le
 
 const typesInReceipts: readonly string[] = ['activated', 'rolled_back', 'epoch_start', 'stood']
 
-/** Whether a receipt may show this leaf, so that it must outlive its bundle. */
+/** Reports whether a receipt may need this leaf. Such a leaf is kept after its bundle is deleted. */
 export function isInReceipts(bytes: Uint8Array): boolean {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   if (!typesInReceipts.some((type) => text.includes(`"type":"${type}"`))) return false
@@ -206,17 +209,17 @@ export function isInReceipts(bytes: Uint8Array): boolean {
 const mark = Buffer.from('"parts":["')
 
 /**
- * Digests of the detached parts that a leaf names: they lie beside the log. None for what is no leaf of a
- * cluster: a log may hold anything.
+ * Returns the digests of the detached parts that a leaf refers to, which are stored beside the log. Returns none for an
+ * entry that is not a Countersign leaf.
  */
 export function partsInLeaf(bytes: Uint8Array): readonly string[] {
-  // Most leaves name none, and decoding costs more than looking.
+  // Most leaves have no parts, and searching is cheaper than decoding.
   if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(mark)) return []
   const decoded = decodeLeaf(bytes)
   return decoded.kind === 'ok' ? partsIn(decoded.value.body) : []
 }
 
-/** The same of a leaf that was decoded. */
+/** Like {@link partsInLeaf}, for a decoded body. */
 export function partsIn({ parts }: { readonly [field: string]: unknown }): readonly string[] {
   if (!Array.isArray(parts)) return []
   return (parts as readonly unknown[]).filter(

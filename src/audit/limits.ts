@@ -1,14 +1,14 @@
-/** Bounds of the formats of the audit log. docs/limits.md says what happens above. */
+/** Limits of the audit log's formats. docs/limits.md says what happens above them. */
 
-/** Hashes of an inclusion proof: a tree of 2^64-1 leaves is 64 levels high. */
+/** Hashes in an inclusion proof. A tree of 2^64-1 leaves is 64 levels high. */
 export const inclusionPathMax = 64
-/** Hashes of a consistency proof: what C2SP tlog-witness lets a request carry. */
+/** Hashes in a consistency proof, as limited by C2SP tlog-witness. */
 export const consistencyPathMax = 63
-/** What the two length bytes of an entry bundle can say (C2SP tlog-tiles). */
+/** The largest size that an entry bundle's two-byte length prefix can express (C2SP tlog-tiles). */
 export const entryBytesMax = 65_535
-/** A leaf of a cluster's own log; a signed body of 40 KiB is 54,616 bytes of it in base64. */
+/** Size of a Countersign leaf. A signed body of 40 KiB takes 54,616 of these bytes in base64. */
 export const leafBytesMax = 60_000
-/** 256 entries of that size, each after its length. */
+/** A bundle has 256 entries, each with its length prefix. */
 export const bundleBytesMax = 256 * (2 + entryBytesMax)
-/** 32 logs, witnesses and groups with ML-DSA-44 keys, which C2SP asks for, are about 130 kB. */
+/** C2SP requires support for 32 logs, witnesses and groups. With ML-DSA-44 keys, that is about 130 kB. */
 export const policyBytesMax = 1024 * 1024

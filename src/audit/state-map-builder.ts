@@ -1,7 +1,7 @@
 /**
- * The state map of records that are read one after the other and not kept: of a snapshot, or of a state whose stored
- * map is lost. Leaves wait outside of the heap, sorted by the first byte of their key hash; the tree is then built one
- * such part at a time, and no page is needed twice.
+ * Builds a state map from a stream of records, for a snapshot or for a state whose stored map is lost. Leaves are
+ * buffered off the heap, partitioned by the first byte of their key hash. The tree is then built one part at a time, so
+ * no page is needed twice.
  */
 import type { Steps } from '../base/steps.js'
 import { sha256Latin1 } from '../signing/index.js'
@@ -10,22 +10,22 @@ import { copyOf, headOf } from './state-map.js'
 import { mapLeafBytes, MapTree, type MapWrite } from './state-map-tree.js'
 
 const chunkBytes = 64 * mapLeafBytes
-/** Leaves after which the pages are handed out, at the end of a part. */
+/** Pages are emitted at the end of a part, once this many leaves have been added. */
 const batchLeavesMin = 512
 
 interface Part {
   readonly chunks: Buffer[]
-  /** Of the last chunk. */
+  /** Bytes used in the last chunk. */
   used: number
 }
 
-/** It gives either its root or its batches, once. */
+/** Single use: call either `root` or `batches`, once. */
 export class MapBuilder {
   readonly #parts = new Map<number, Part>()
-  /** A byte is two nibbles: parts have only the root and one level in common. */
+  /** A byte is two nibbles, so parts share only the root and one more level. */
   readonly #tree = new MapTree(null, { keptLevels: 1, nodesMax: Infinity })
 
-  /** `recordHash`: 32 bytes. */
+  /** `recordHash` has 32 bytes. */
   add(key: string, recordHash: Uint8Array): void {
     const keyHash = sha256Latin1(key)
     const part = this.#parts.get(keyHash.charCodeAt(0)) ?? { chunks: [], used: chunkBytes }
@@ -45,13 +45,15 @@ export class MapBuilder {
     return copyOf(this.#tree.root())
   }
 
-  /** To be written in this order; the last one has the head, after which `StateMap.open` finds the map. */
+  /**
+   * Yields batches to be written in order. The last one has the head, which makes the map visible to `StateMap.open`.
+   */
   *batches(mark: string): Generator<readonly MapWrite[]> {
     yield* this.#build()
     yield [...this.#tree.takePages(), headOf(this.#tree, mark)]
   }
 
-  /** An empty batch is a chance to pause. */
+  /** An empty batch lets the caller pause. */
   *#build(): Generator<readonly MapWrite[]> {
     let leaves = 0
     for (const [byte, { chunks, used }] of this.#parts) {

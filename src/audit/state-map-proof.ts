@@ -1,6 +1,6 @@
 /**
- * Proofs out of a state map: the record at a key, or that there is none. The map is a sparse Merkle tree over SHA-256
- * of the record keys, sixteen children a node (docs/audit.md#state-map).
+ * Proves that a state map has a given record at a key, or none. The map is a sparse Merkle tree over the SHA-256 of the
+ * record keys, with sixteen children per node (docs/audit.md#state-map).
  */
 import {
   encodeCanonical,
@@ -13,22 +13,22 @@ import {
 } from '../signing/index.js'
 import { hashBytes, isHash, isSameHash } from './merkle/hash.js'
 
-/** One inner node on the way from the root to a key. */
+/** One inner node on the path from the root to a key. */
 export interface MapLevel {
-  /** Bit i is set when child i is there. */
+  /** Bit i is set if child i exists. */
   readonly bitmap: number
-  /** Hashes of the children that are there, but for the one on the way; by nibble. */
+  /** Hashes of the existing children in nibble order, except the one on the path. */
   readonly siblings: readonly Uint8Array[]
 }
 
 export interface MapProof {
-  /** From the root down. */
+  /** Ordered from the root down. */
   readonly levels: readonly MapLevel[]
-  /** The leaf where the way ends: that of the key, or of another one. Absent: the way ends in nothing. */
+  /** The leaf at the end of the path, which may belong to another key. Absent if the path ends at an empty slot. */
   readonly found?: { readonly keyHash: Uint8Array; readonly recordHash: Uint8Array }
 }
 
-/** The map of this root has a record of this key and hash. */
+/** Checks that the map with this root has this record at the key. */
 export function verifyPresence(
   root: Uint8Array,
   key: string,
@@ -41,7 +41,7 @@ export function verifyPresence(
   return leadsTo(root, kh, mapLeafHash(kh, recordHash), levels)
 }
 
-/** The map of this root has no record of this key. */
+/** Checks that the map with this root has no record at the key. */
 export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): boolean {
   const kh = keyHash(key)
   const { levels, found } = proof
@@ -49,8 +49,8 @@ export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): b
     if (levels.length === 0) return isSameHash(root, emptyMapRoot())
     return leadsTo(root, kh, null, levels)
   }
-  // A leaf of another key, whose way is the same as far as the tree branches. Its hash is worked out
-  // here: given as it is, it could be that of a node with the key below it.
+  // The path ends at another key's leaf with the same prefix. The leaf's hash is computed here, because a supplied hash
+  // could be that of an inner node with the key below it.
   const isLeaf = isHash(found.keyHash) && isHash(found.recordHash)
   if (!isLeaf || isSameHash(found.keyHash, kh)) return false
   for (let depth = 0; depth < levels.length; depth += 1) {
@@ -59,7 +59,7 @@ export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): b
   return leadsTo(root, kh, mapLeafHash(found.keyHash, found.recordHash), levels)
 }
 
-/** From the end of the way up; null: the key is absent. */
+/** Hashes from the end of the path up to the root. `end` is null for an empty slot. */
 function leadsTo(
   root: Uint8Array,
   kh: Uint8Array,
@@ -92,22 +92,21 @@ function isLevel({ bitmap, siblings }: MapLevel): boolean {
 }
 
 /**
- * An extract of a state map: the inner nodes on the ways to some records, each once. With the root it
- * shows that those records are there. Proofs of their own would repeat the upper nodes, which are the
- * large ones.
+ * Proves several records at once, with the inner nodes on their paths. Separate proofs would repeat the upper nodes,
+ * which are the large ones.
  */
 export class MapExtract {
   readonly #root: string
-  /** By their hash. */
+  /** The nodes, by hash. */
   readonly #nodes = new Map<string, Uint8Array>()
 
-  /** `nodes`: bitmap and hashes of the children, as `StateMap.extract` gives them. */
+  /** Each node is a bitmap followed by the children's hashes, as returned by `StateMap.extract`. */
   constructor(root: Uint8Array, nodes: readonly Uint8Array[]) {
     this.#root = toHex(root)
     for (const node of nodes) if (isNode(node)) this.#nodes.set(toHex(innerHash(node)), node)
   }
 
-  /** The map has a record of this key and hash. False as well when a node on the way is missing. */
+  /** Reports whether the map has this record. Also false if a node on the path is missing. */
   holds(key: string, recordHash: string): boolean {
     const kh = keyHash(key)
     const record = fromHex(recordHash)
@@ -123,7 +122,7 @@ export class MapExtract {
     return true
   }
 
-  /** The key of the first of these records that the map does not have so; null when it has them all. */
+  /** Returns the key of the first record that the extract does not prove, or null if it proves all. */
   missingOf(records: JsonObject): string | null {
     const missing = Object.entries(records).find(
       ([key, value]) => !this.holds(key, recordHashHex(key, encodeCanonical(value))),
@@ -157,35 +156,35 @@ function childCount(bitmap: number): number {
   return ones
 }
 
-/** Children of a node, one for each value of a nibble. */
+/** Children per node, one for each value of a nibble. */
 export const fanOut = 16
-/** Nibbles of a key hash, and so the greatest depth. */
+/** The number of nibbles in a key hash, which is the maximum depth. */
 const depthMax = 2 * hashBytes
 
-/** Not those of the log, so that no hash of one passes for one of the other. */
+/** These prefixes differ from the audit log's, so that a hash from one tree cannot pass in the other. */
 export const leafPrefix = 0x10
 export const innerPrefix = 0x11
-/** Which children are there, big endian, before their hashes. */
+/** A node starts with a big-endian bitmap of its children. */
 const bitmapBytes = 2
 
-/** The place of a record in the map. */
+/** The key hash is a record's path in the map. */
 function keyHash(key: string): Uint8Array {
   const hash = new Uint8Array(hashBytes)
   sha256Into(hash, 0, key)
   return hash
 }
 
-/** Of two hashes of 32 bytes each. It holds the whole key hash, or one leaf would prove another key. */
+/** The leaf includes the whole key hash. Otherwise it could also prove other keys with the same prefix. */
 function mapLeafHash(kh: Uint8Array, recordHash: Uint8Array): Uint8Array {
   return sha256(Uint8Array.of(leafPrefix), kh, recordHash)
 }
 
-/** Of the bitmap and the hashes of the children that are there. */
+/** Hashes a node's bitmap and the hashes of its children. */
 function innerHash(...node: readonly Uint8Array[]): Uint8Array {
   return sha256(Uint8Array.of(innerPrefix), ...node)
 }
 
-/** The nibble of a key hash that leads down from a depth, the most significant one first. */
+/** Returns the nibble that selects the child at `depth`, most significant first. */
 function nibbleAt(kh: Uint8Array, depth: number): number {
   const byte = kh[depth >> 1] ?? 0
   return (depth & 1) === 0 ? byte >> 4 : byte & 0x0f
@@ -198,15 +197,15 @@ function emptyMapRoot(): Uint8Array {
 
 const encoder = new TextEncoder()
 const lengthBytes = 8
-/** Bytes of UTF-8 that a UTF-16 code unit takes at the most. */
+/** The most UTF-8 bytes that one UTF-16 code unit needs. */
 const utf8BytesMax = 3
 
-/** Where a record is put together: a start hashes every record, and parts of their own cost more. */
+/** A reused buffer. Startup hashes every record, and separate allocations would be slower. */
 let scratch = new Uint8Array(64 * 1024)
 
 /**
- * What the state map holds of a record (docs/decisions/004-state-digest.md): SHA-256 over both lengths, four bytes
- * each, big endian, the key and the value, in hex.
+ * Returns a record's hash in hex (docs/decisions/004-state-digest.md): SHA-256 over the key's length and the value's
+ * length (four bytes each, big-endian), the key and the value.
  */
 export function recordHashHex(key: string, value: Uint8Array): string {
   const needed = lengthBytes + utf8BytesMax * key.length + value.length

@@ -1,16 +1,16 @@
 /**
- * The nodes of a state map, as far as they are in memory. Each inner node is one page of the store, named by its way
- * from the root. A page is read when a way leads through it, and must have the hash that its parent names.
+ * The in-memory part of a state map's tree. Each inner node is one page in the store, named by its path from the root.
+ * Pages are read on demand and checked against the hash in their parent.
  *
- * Bytes are strings here, one character a byte: that is the cheapest form in which Node gives a hash, and joining,
- * cutting and comparing them takes no loop of ours.
+ * Bytes are held in Latin-1 strings. That is the cheapest form in which Node returns a hash, and strings can be joined,
+ * sliced and compared natively.
  */
 import { CountersignError } from '../base/errors.js'
 import { sha256Latin1, toLatin1 } from '../signing/index.js'
 import { hashBytes } from './merkle/hash.js'
 import { fanOut, innerPrefix, leafPrefix } from './state-map-proof.js'
 
-/** One character a byte. */
+/** A string with one character per byte. */
 export type Bytes = string
 
 /** The key hash, then the record hash. */
@@ -18,38 +18,38 @@ export type MapLeaf = Bytes
 
 export const mapLeafBytes = 2 * hashBytes
 
-/** What the store has under a name. */
+/** Reads a page from the store. */
 export type ReadPage = (name: string) => Uint8Array | undefined
 
-/** One changed name of the store; null deletes. */
+/** One write to the store. A null value deletes the key. */
 export interface MapWrite {
   readonly key: string
   readonly value: Uint8Array | null
 }
 
 export interface TreeLimits {
-  /** Levels below the root that stay in memory once they were read. */
+  /** How many levels below the root stay in memory once read. */
   readonly keptLevels: number
-  /** After so many nodes were read or made, those of the other levels are let go. */
+  /** Deeper nodes are evicted after this many nodes have been read or created. */
   readonly nodesMax: number
 }
 
-/** An inner node on the way to a key. */
+/** An inner node on the path to a key. */
 export interface Step {
-  /** Bit i is set when child i is there. */
+  /** Bit i is set if child i exists. */
   readonly bitmap: number
-  /** Of the children that are there, by nibble. */
+  /** The hashes of the existing children, in nibble order. */
   readonly hashes: Bytes
 }
 
 class Inner implements Step {
   bitmap = 0
   hashes: Bytes = ''
-  /** Null: there is none, or it is an inner node that is not in memory. */
+  /** Null means that the child is absent, or is an inner node that is not in memory. */
   readonly children = noChildren.slice()
   /** Bit i is set when child i has changed since it was hashed. */
   stale = 0
-  /** Its page, and so all below it, has been handed out as it is. */
+  /** This node's page and all pages below it are unchanged since `takePages`. */
   isStored = false
 
   place(slot: number, child: Child): void {
@@ -70,7 +70,7 @@ class Inner implements Step {
     this.stale |= bit
   }
 
-  /** Of a child that is there. */
+  /** The child must exist. */
   hashOf(slot: number): Bytes {
     const at = hashOffset(this.bitmap, slot)
     return this.hashes.slice(at, at + hashBytes)
@@ -82,7 +82,7 @@ class Inner implements Step {
   }
 }
 
-/** Those of the siblings of a child, which need not be there. */
+/** Returns the hashes of a slot's siblings. The slot itself may be empty. */
 export function hashesWithout({ bitmap, hashes }: Step, slot: number): Bytes {
   return hashes.slice(0, hashOffset(bitmap, slot)) + hashes.slice(hashOffset(bitmap, slot + 1))
 }
@@ -99,16 +99,16 @@ const zeroHash: Bytes = '\0'.repeat(hashBytes)
 const noChildren = Array.from({ length: fanOut }, (): Child => null)
 
 export class MapTree {
-  /** The root is its child 0, so that every node has a parent. */
+  /** A virtual node whose child 0 is the root, so that every real node has a parent. */
   #top = new Inner()
-  /** Null: all nodes stay in memory. */
+  /** Null if there is no store. All nodes then stay in memory. */
   readonly #read: ReadPage | null
   readonly #limits: TreeLimits
-  /** Names of pages whose nodes are gone. */
+  /** Names of the pages to delete. */
   readonly #gone = new Set<string>()
   #nodesAdded = 0
   readonly #input = Buffer.alloc(innerHeadBytes + fanOut * hashBytes)
-  /** Of the input, by length: hashing takes a view, and making one costs a fifth of the hash. */
+  /** Views of `#input`, cached by length. Creating a view costs a fifth as much as the hash. */
   readonly #views: Uint8Array[] = []
 
   constructor(read: ReadPage | null, limits: TreeLimits) {
@@ -116,12 +116,12 @@ export class MapTree {
     this.#limits = limits
   }
 
-  /** Goes on from what {@link topPage} gave. The caller compares the root. */
+  /** Resumes from the result of {@link topPage}. The caller checks the root. */
   resume(topPage: Bytes): void {
     this.#top = this.#decode(topPage)
   }
 
-  /** All zeros when there is no leaf. */
+  /** The root of an empty tree is all zeros. */
   root(): Bytes {
     this.#refresh(this.#top)
     return (this.#top.bitmap & 1) === 0 ? zeroHash : this.#top.hashOf(0)
@@ -153,7 +153,7 @@ export class MapTree {
     this.#removeBelow(this.#top, 0, keyHash, 0)
   }
 
-  /** From the root down, and the leaf in which the way ends. The steps are good until the next change. */
+  /** Returns the nodes from the root down, and the leaf at the end. The steps are valid until the next change. */
   wayTo(keyHash: Bytes): { readonly steps: readonly Step[]; readonly end: MapLeaf | null } {
     this.#trimIfFull()
     this.#refresh(this.#top)
@@ -166,13 +166,13 @@ export class MapTree {
     return { steps, end: at }
   }
 
-  /** The root, in the form of a page. */
+  /** Returns the root, encoded as a page. */
   topPage(): Bytes {
     this.#refresh(this.#top)
     return toLatin1(pageOf(this.#top))
   }
 
-  /** The pages that have changed since they were taken last. From here on the store must give them. */
+  /** Returns the pages changed since the last call. From then on, `read` must return them. */
   takePages(): MapWrite[] {
     this.#refresh(this.#top)
     const writes: MapWrite[] = []
@@ -192,7 +192,7 @@ export class MapTree {
     return writes
   }
 
-  /** Lets go of the nodes below the kept levels that the store can give again. */
+  /** Evicts the stored nodes below the kept levels. */
   trim(): void {
     const trimBelow = (node: Inner, depth: number): void => {
       for (let slot = 0; slot < fanOut; slot += 1) {
@@ -210,7 +210,7 @@ export class MapTree {
     if (this.#nodesAdded > this.#limits.nodesMax && this.#read !== null) this.trim()
   }
 
-  /** Whether there was such a leaf. */
+  /** Returns whether the leaf existed. */
   #removeBelow(node: Inner, slot: number, keyHash: Bytes, depth: number): boolean {
     const child = this.#child(node, slot, keyHash, depth)
     if (child === null) return false
@@ -220,14 +220,14 @@ export class MapTree {
       return true
     }
     if (!this.#removeBelow(child, nibbleOf(keyHash, depth), keyHash, depth + 1)) return false
-    // A subtree with one leaf is that leaf.
+    // A subtree with one leaf collapses into that leaf.
     const lone = loneLeafOf(child)
     if (lone !== null && this.#read !== null) this.#gone.add(pageName(keyHash, depth))
     node.place(slot, lone ?? child)
     return true
   }
 
-  /** The child lies at `depth` on the way to the key hash. */
+  /** Returns the child at `depth` on the path to the key hash, reading its page if needed. */
   #child(node: Inner, slot: number, keyHash: Bytes, depth: number): Child {
     const known = node.children[slot] as Child
     if (known !== null || (node.bitmap & (1 << slot)) === 0) return known
@@ -242,7 +242,7 @@ export class MapTree {
     return child
   }
 
-  /** The bytes may be anything: then the node has another hash. */
+  /** Accepts any bytes. A damaged page gives a node with the wrong hash, which the caller detects. */
   #decode(page: Bytes): Inner {
     const node = new Inner()
     const leaves = uint16At(page, 2)
@@ -275,7 +275,7 @@ export class MapTree {
       input[0] = leafPrefix
       length = 1 + input.write(child, 1, 'latin1')
     } else {
-      // Before the input is begun, which there is only one of.
+      // Refresh first, because the recursion uses the same input buffer.
       this.#refresh(child)
       input[0] = innerPrefix
       input[1] = child.bitmap >> 8
@@ -286,13 +286,13 @@ export class MapTree {
   }
 }
 
-/** The prefix and the bitmap. */
+/** Size of the prefix and the bitmap. */
 const innerHeadBytes = 3
-/** Which children are there, and which of them are leaves. */
+/** A page starts with two bitmaps: the existing children, and those that are leaves. */
 const pageHeadBytes = 4
 const pagePrefix = 'page/'
 
-/** After the head, each child that is there: a leaf whole, of an inner node the hash. */
+/** After the header, a page has each child: the whole of a leaf, or the hash of an inner node. */
 function pageOf({ bitmap, children, hashes }: Inner): Uint8Array {
   let leaves = 0
   for (let slot = 0; slot < fanOut; slot += 1) {
@@ -300,7 +300,7 @@ function pageOf({ bitmap, children, hashes }: Inner): Uint8Array {
   }
   const page = Buffer.allocUnsafe(pageHeadBytes + hashes.length + hashOffset(leaves, fanOut))
   let end = page.writeUInt16BE(leaves, page.writeUInt16BE(bitmap))
-  // The hashes of inner nodes that follow each other are copied at once.
+  // The hashes of adjacent inner nodes are copied in one call.
   let copied = 0
   for (let slot = 0; slot < fanOut; slot += 1) {
     const child = children[slot]
@@ -329,7 +329,7 @@ function hasKey(leaf: MapLeaf, keyHash: Bytes): boolean {
   return leaf.slice(0, hashBytes) === keyHash.slice(0, hashBytes)
 }
 
-/** The nibble of a key hash that leads down from a depth, the most significant one first. */
+/** Returns the nibble that selects the child at `depth`, most significant first. */
 export function nibbleOf(keyHash: Bytes, depth: number): number {
   const byte = keyHash.charCodeAt(depth >> 1)
   return (depth & 1) === 0 ? byte >> 4 : byte & 0x0f

@@ -1,10 +1,9 @@
 /**
- * The state map: a sparse Merkle map from record keys to record hashes. Its root names the whole state,
- * and proves the record of any key, or that there is none. The root follows from the records
- * alone, not from the order in which they came.
+ * The state map is a sparse Merkle map from record keys to record hashes. Its root identifies the whole state, and
+ * proves the presence or absence of any key. The root does not depend on the order of insertion.
  *
- * With a store, only a bounded part of it is in memory. A change dirties a page on every level, so pages are written
- * rarely; in between, each batch of the state adds one step to a redo log, which a start replays:
+ * With a store, only a bounded part is in memory. A change dirties a page on every level, so pages are written rarely.
+ * In between, each batch of the state adds one step to a redo log, which is replayed at startup.
  *
  * | name | content |
  * |---|---|
@@ -12,7 +11,7 @@
  * | `page/<nibbles>` | an inner node, as of the head |
  * | `redo/<n>` | hash of the mark, root, the changes of the n-th batch after the head |
  *
- * A mark names a state, as its digest does: the map is taken only for the state that it was written with.
+ * A mark identifies a state. A stored map is used only with the state whose mark it carries.
  */
 import { CountersignError } from '../base/errors.js'
 import { sha256Latin1, toLatin1 } from '../signing/index.js'
@@ -32,37 +31,37 @@ import {
 } from './state-map-tree.js'
 
 export interface MapLimits extends TreeLimits {
-  /** After so many changes the pages are written: a start replays fewer. */
+  /** Pages are written after this many changes, which bounds the replay at startup. */
   readonly redoMax: number
 }
 
-/** The root and three levels are 4,369 nodes; a node takes about 1 KiB. */
+/** The root and three levels are 4,369 nodes, at about 1 KiB each. */
 const usualLimits: MapLimits = { keptLevels: 3, nodesMax: 8192, redoMax: 1024 }
 
-/** What one batch of the state has to carry of the map. */
+/** The map's writes for one batch of the state. */
 export interface MapBatch {
   readonly writes: readonly MapWrite[]
-  /** To be called once the store gives what was written; until then the map keeps the pages. */
+  /** Call this once the writes can be read from the store. Until then the map keeps the pages in memory. */
   stored(): void
 }
 
-/** Without it the stored map is as good as none. */
+/** A stored map without this record counts as missing. */
 export const mapHeadName = 'head'
 
 export class StateMap {
   readonly #tree: MapTree
   readonly #redoMax: number
-  /** Pages that were handed out, and that the store may not give yet. */
+  /** Pages returned by `takeWrites` that the store may not have yet. */
   readonly #onTheirWay = new Map<string, MapWrite>()
-  /** Of the last batch. */
+  /** The mark of the last batch. */
   #mark: string | null = null
-  /** Since the last batch. Null: there is no head yet, or they are too many for the redo log. */
+  /** The changes since the last batch. Null if there is no head yet, or if they are too many for the redo log. */
   #changes: Bytes | null = null
   #redoSteps = 0
-  /** Changes in the redo log; a step counts as one more. */
+  /** The number of changes in the redo log, plus one per step. */
   #redoLength = 0
 
-  /** An empty map. Without a store all of it stays in memory. */
+  /** Creates an empty map. Without `read`, all of it stays in memory. */
   constructor(read?: ReadPage, limits = usualLimits) {
     const readNewest = (name: string): Uint8Array | undefined => {
       const write = this.#onTheirWay.get(name)
@@ -72,7 +71,7 @@ export class StateMap {
     this.#redoMax = limits.redoMax
   }
 
-  /** The map that was stored with the state of this mark; null when there is none, or it is damaged. */
+  /** Opens the map stored with the state of this mark. Returns null if it is missing or damaged. */
   static open(read: ReadPage, mark: string, limits = usualLimits): StateMap | null {
     const map = new StateMap(read, limits)
     try {
@@ -84,8 +83,8 @@ export class StateMap {
   }
 
   /**
-   * Puts the record's hash, 32 bytes, in the place of what stood at the key. As all that follows a way down, it throws
-   * STORE_DAMAGED with `details.mapPage` when a page is missing or wrong.
+   * Sets the key's 32-byte record hash. Like every method that walks the tree, it throws STORE_DAMAGED with
+   * `details.mapPage` if a page is missing or corrupt.
    */
   set(key: string, recordHash: Uint8Array): void {
     const leaf = sha256Latin1(key) + toLatin1(recordHash)
@@ -99,12 +98,12 @@ export class StateMap {
     this.#note(removeTag + keyHash)
   }
 
-  /** 32 bytes; hashes only what has changed since it was asked for last. */
+  /** Returns the 32-byte root, rehashing only what changed since the last call. */
   root(): Uint8Array {
     return copyOf(this.#tree.root())
   }
 
-  /** What the map has at a key, against {@link root}. The caller adds the record. */
+  /** Returns the proof for a key against {@link root}. The caller adds the record. */
   prove(key: string): MapProof {
     const keyHash = sha256Latin1(key)
     const { steps, end } = this.#tree.wayTo(keyHash)
@@ -120,13 +119,13 @@ export class StateMap {
     return { levels, found: { keyHash: copyOf(there), recordHash: copyOf(recordHash) } }
   }
 
-  /** Whether the key has this record hash, 32 bytes. The way to it is checked against {@link root}. */
+  /** Reports whether the key has this record hash. Its path is checked against {@link root}. */
   has(key: string, recordHash: Uint8Array): boolean {
     const keyHash = sha256Latin1(key)
     return this.#tree.wayTo(keyHash).end === keyHash + toLatin1(recordHash)
   }
 
-  /** The inner nodes on the ways to these keys, each once, for a `MapExtract`. */
+  /** Returns the distinct inner nodes on the paths to these keys, for a `MapExtract`. */
   extract(keys: Iterable<string>): readonly Uint8Array[] {
     const nodes = new Set<Bytes>()
     for (const key of keys) {
@@ -137,8 +136,8 @@ export class StateMap {
   }
 
   /**
-   * What has to be written in one atomic batch with the state of this mark; batches go in the order in which they were
-   * taken. `isLast`: the pages are written in any case, so that the next start replays nothing.
+   * Returns the writes that must go into one atomic batch with the state of this mark. Batches must be written in
+   * order. `isLast` forces the pages out, so that the next startup replays nothing.
    */
   takeWrites(mark: string, { isLast = false } = {}): MapBatch {
     const changes = this.#changes
@@ -156,7 +155,7 @@ export class StateMap {
     return { writes: [{ key, value }], stored: nothingToKeep }
   }
 
-  /** Steps of the redo log are not deleted, but overwritten: a start stops at its mark. */
+  /** Old redo steps are overwritten and never deleted, because a replay stops at its mark. */
   #takePages(mark: string): MapBatch {
     const pages = this.#tree.takePages()
     for (const page of pages) this.#onTheirWay.set(page.key, page)
@@ -195,7 +194,7 @@ export class StateMap {
     return last.startsWith(sealOf(this.#tree, mark))
   }
 
-  /** False when the bytes are no changes. */
+  /** Returns false if the bytes are malformed. */
   #replay(changes: Bytes): boolean {
     for (let at = 0; at < changes.length; this.#redoLength += 1) {
       const isPut = changes[at] === putTag
@@ -224,7 +223,7 @@ export function headOf(tree: MapTree, mark: string): MapWrite {
   return { key: mapHeadName, value: bytesOf(sealOf(tree, mark) + tree.topPage()) }
 }
 
-/** With memory of its own. */
+/** Returns the bytes in a buffer of their own, outside Node's pool. */
 export function copyOf(bytes: Bytes): Uint8Array {
   return new Uint8Array(bytesOf(bytes))
 }

@@ -1,7 +1,7 @@
 /**
- * Where hashes and entries lie in tiles, C2SP tlog-tiles. Tile (level, index) holds up to 256 roots of
- * perfect subtrees of 256^level leaves each; level 0 holds leaf hashes. Entries lie in bundles that
- * are cut like the tiles of level 0. Only full tiles are hashed into the level above.
+ * The layout of C2SP tlog-tiles. Tile (level, index) holds up to 256 roots of perfect subtrees with 256^level leaves
+ * each, so level 0 holds leaf hashes. Entries are stored in bundles that match the tiles of level 0. Only full tiles
+ * are hashed into the next level.
  */
 import { malformed, parsed, type Parsed } from '../signing/index.js'
 import { entryBytesMax } from './limits.js'
@@ -17,22 +17,22 @@ import {
 } from './merkle/hash.js'
 
 export interface Tile {
-  /** 0 to 63; of trees below 2^64 leaves only 0 to 7 ever exist. */
+  /** 0 to 63. A tree below 2^64 leaves uses only 0 to 7. */
   readonly level: number
   readonly index: bigint
-  /** Hashes (or entries) in it: 1 to 255 in a partial tile, 256 in a full one. */
+  /** The number of hashes or entries: 1 to 255 in a partial tile, 256 in a full one. */
   readonly width: number
 }
 
 const tileLevelMax = 63
 export const tileWidthMax = 256
-/** Levels of the tree between two levels of tiles: 2^8 = 256. */
+/** Tree levels per tile level: 2^8 = 256. */
 export const tileHeight = 8
 
 /** Levels of tiles in a tree of 2^64-1 leaves. */
 const levelsOfUint64 = 64 / tileHeight
 
-/** The tile as a tree of `size` leaves has it; null when that tree has no such tile. */
+/** Returns the tile with its width in a tree of `size` leaves, or null if that tree lacks it. */
 export function tileAt(level: number, index: bigint, size: bigint): Tile | null {
   const before = index * BigInt(tileWidthMax)
   const rest = hashesAt(level, size) - before
@@ -40,7 +40,7 @@ export function tileAt(level: number, index: bigint, size: bigint): Tile | null 
   return { level, index, width: rest < BigInt(tileWidthMax) ? Number(rest) : tileWidthMax }
 }
 
-/** The tile of level 0, and the bundle, in which entry `index` of a tree of `size` leaves lies. */
+/** Returns the level-0 tile (or bundle) with entry `index`, and the entry's position in it. */
 export function tileOfEntry(index: bigint, size: bigint): { tile: Tile; at: number } | null {
   if (index < 0n || index >= size) return null
   const tile = tileAt(0, index / BigInt(tileWidthMax), size)
@@ -48,9 +48,8 @@ export function tileOfEntry(index: bigint, size: bigint): { tile: Tile; at: numb
 }
 
 /**
- * What is new when a tree grows: every tile that the larger tree has and the smaller one has not, or
- * has with a smaller width; lower levels first. Those of level 0 are the bundles to write as well.
- * Throws RangeError for a tree that shrinks.
+ * Returns the tiles that are new or wider after a tree has grown, lower levels first. The bundles to write match those
+ * of level 0. Throws RangeError if the tree shrinks.
  */
 export function tilesToWrite(before: bigint, after: bigint): readonly Tile[] {
   if (before < 0n || before > after || !isUint64(after)) throw new RangeError('a log only grows')
@@ -67,21 +66,20 @@ export function tilesToWrite(before: bigint, after: bigint): readonly Tile[] {
   return tiles
 }
 
-/** Hashes of all tiles of this level together: floor(size / 256^level). */
+/** Returns the number of hashes at this tile level: floor(size / 256^level). */
 function hashesAt(level: number, size: bigint): bigint {
   return size >> BigInt(tileHeight * level)
 }
 
-/** What a name stands for: hashes, or the entries themselves (then `level` is 0). */
+/** A tile of hashes, or a bundle of entries. A bundle has `level` 0. */
 export interface NamedTile {
   readonly kind: 'hashes' | 'entries'
   readonly tile: Tile
 }
 
 /**
- * Its name below the prefix of a log, C2SP tlog-tiles: `tile/<L>/<N>[.p/<W>]` and `tile/entries/<N>[.p/<W>]`. N is
- * written in groups of three digits, all but the last with an "x", so that no file stands where another one needs a
- * folder.
+ * Returns the C2SP path under a log's prefix: `tile/<L>/<N>[.p/<W>]` or `tile/entries/<N>[.p/<W>]`. N is split into
+ * groups of three digits. All but the last start with "x", so that file and folder names never collide.
  */
 export function pathOf({ kind, tile }: NamedTile): string {
   const folder = kind === 'entries' ? 'entries' : String(tile.level)
@@ -89,7 +87,7 @@ export function pathOf({ kind, tile }: NamedTile): string {
   return `tile/${folder}/${groupsOf(tile.index)}${suffix}`
 }
 
-/** Null for anything but the one spelling of {@link pathOf}. */
+/** Returns null unless the path is exactly what {@link pathOf} produces. */
 export function parsePath(path: string): NamedTile | null {
   const [, folder = '', groups = '', widthText] =
     /^tile\/(entries|0|[1-9][0-9]?)\/((?:x[0-9]{3}\/)*[0-9]{3})(?:\.p\/([1-9][0-9]{0,2}))?$/.exec(
@@ -101,7 +99,7 @@ export function parsePath(path: string): NamedTile | null {
   const width = widthText === undefined ? tileWidthMax : Number(widthText)
   if (level > tileLevelMax || (widthText !== undefined && width >= tileWidthMax)) return null
   const index = BigInt(groups.replaceAll(/[x/]/g, ''))
-  // Leading groups of zeros would be second names of the same tile.
+  // Leading groups of zeros would give one tile several names.
   if (!isUint64(index) || groupsOf(index) !== groups) return null
   return { kind, tile: { level, index, width } }
 }
@@ -116,8 +114,8 @@ function groupsOf(index: bigint): string {
 const lengthBytes = 2
 
 /**
- * Entry bundles, C2SP tlog-tiles: each entry after its length in two bytes, big-endian. Throws RangeError for no
- * entry, more than 256, or one above 65,535 bytes.
+ * Encodes a C2SP entry bundle: each entry follows its two-byte big-endian length. Throws RangeError unless there are 1
+ * to 256 entries of at most 65,535 bytes.
  */
 export function encodeBundle(entries: readonly Uint8Array[]): Uint8Array {
   if (entries.length < 1 || entries.length > tileWidthMax) {
@@ -138,8 +136,8 @@ export function encodeBundle(entries: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Entry `at` of a bundle; null when the bytes end before it does. Nothing else of the bundle is checked:
- * the leaf hash tells whether this is the entry.
+ * Returns entry `at` of a bundle, or null if the bundle is too short. Nothing else is checked, because the leaf hash
+ * verifies the entry.
  */
 export function entryIn(bundle: Uint8Array, at: number): Uint8Array | null {
   const view = new DataView(bundle.buffer, bundle.byteOffset, bundle.length)
@@ -154,7 +152,7 @@ export function entryIn(bundle: Uint8Array, at: number): Uint8Array | null {
   return null
 }
 
-/** `width`: entries that must be in it, 1 to 256, with nothing left over. */
+/** The bundle must have exactly `width` entries (1 to 256) and no trailing bytes. */
 export function decodeBundle(bytes: Uint8Array, width: number): Parsed<readonly Uint8Array[]> {
   const entries: Uint8Array[] = []
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -164,7 +162,7 @@ export function decodeBundle(bytes: Uint8Array, width: number): Parsed<readonly 
     if (at + lengthBytes > bytes.length) return malformed('the bundle ends inside a length')
     const end = at + lengthBytes + view.getUint16(at)
     if (end > bytes.length) return malformed('the bundle ends inside an entry')
-    // A copy, also of a Buffer, whose own slice would be a view.
+    // This always copies. `slice` would return a view if `bytes` is a Buffer.
     entries.push(new Uint8Array(bytes.subarray(at + lengthBytes, end)))
     at = end
   }
@@ -172,10 +170,10 @@ export function decodeBundle(bytes: Uint8Array, width: number): Parsed<readonly 
   return parsed(entries)
 }
 
-/** The bytes of a tile: 32 for each of its `width` hashes, or more where a wider one is at hand. */
+/** Returns a tile's bytes, 32 per hash. It may return a wider version of the tile. */
 export type TileReader = (tile: Tile) => Uint8Array
 
-/** The hashes of a tile that a subtree is hashed together from: `count` of them from `at` on. */
+/** The hashes in a tile that make up a subtree: `count` of them, starting at `at`. */
 export interface SubtreePlace {
   readonly tile: Tile
   readonly at: number
@@ -183,8 +181,8 @@ export interface SubtreePlace {
 }
 
 /**
- * Level h of the tree lies in tile level floor(h / 8): what stands between two tile levels is hashed together from
- * the 2^(h mod 8) hashes below it. Throws RangeError for a subtree that a tree of `size` leaves does not have.
+ * Tree level h is in tile level floor(h / 8), and a node there is computed from 2^(h mod 8) hashes of the tile. Throws
+ * RangeError if a tree of `size` leaves lacks the subtree.
  */
 export function placeOf({ level, index }: Subtree, size: bigint): SubtreePlace {
   const tileLevel = Math.floor(level / tileHeight)
@@ -197,8 +195,8 @@ export function placeOf({ level, index }: Subtree, size: bigint): SubtreePlace {
 }
 
 /**
- * A reader over the tiles of a tree of `size` leaves, with which every proof of it can be made (merkle/tree.ts).
- * It throws RangeError outside that tree.
+ * Returns a HashReader over the tiles of a tree of `size` leaves, for the proofs of merkle/tree.ts. The reader throws
+ * RangeError outside that tree.
  */
 export function hashReaderOver(size: bigint, readTile: TileReader): HashReader {
   return (level, index) => {
@@ -209,19 +207,18 @@ export function hashReaderOver(size: bigint, readTile: TileReader): HashReader {
   }
 }
 
-/** The root above `count` hashes of the tile from `at` on; a power of two. */
+/** Returns the root over `count` hashes of the tile, starting at `at`. `count` must be a power of two. */
 export function subtreeRoot(bytes: Uint8Array, at: number, count: number): Uint8Array {
   if (count === 1) return hashIn(bytes, at)
   const half = count / 2
   return nodeHash(subtreeRoot(bytes, at, half), subtreeRoot(bytes, at + half, half))
 }
 
-/** The first `count` hashes of the tile. */
 function hashesOf(bytes: Uint8Array, count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, at) => hashIn(bytes, at))
 }
 
-/** A copy. */
+/** Returns a copy of hash `at` of a tile. */
 export function hashIn(bytes: Uint8Array, at: number): Uint8Array {
   return new Uint8Array(bytes.subarray(at * hashBytes, (at + 1) * hashBytes))
 }
@@ -233,13 +230,12 @@ export interface TileContent {
 }
 
 /**
- * The right edge of a growing tree in tiles, C2SP tlog-tiles: of each level the one tile that is not
- * full yet. With it, tiles are made as leaves come, and no full tile is read again: at most 255 hashes
- * a level are kept.
+ * The right edge of a growing tree: the one partial tile of each level, at most 255 hashes each. It produces tiles as
+ * leaves arrive, without reading a full tile again.
  */
 export class TileEdge {
   #size: bigint
-  /** By level: the hashes that stand behind the last full tile. */
+  /** For each level, the hashes after the last full tile. */
   readonly #levels: Uint8Array[][]
 
   private constructor(size: bigint, levels: Uint8Array[][]) {
@@ -247,7 +243,7 @@ export class TileEdge {
     this.#levels = levels
   }
 
-  /** Of a tree of `size` leaves; `readTile` is asked for one tile a level. */
+  /** Loads the edge of a tree of `size` leaves, reading at most one tile per level. */
   static of(size: bigint, readTile: TileReader): TileEdge {
     return new TileEdge(
       size,
@@ -282,7 +278,7 @@ export class TileEdge {
   }
 }
 
-/** By level: the tile that is not full; null where the last one is. */
+/** Returns each level's partial tile, or null if the level's last tile is full. */
 export function edgeTilesOf(size: bigint): readonly (Tile | null)[] {
   const tiles: (Tile | null)[] = []
   for (let level = 0; size >> BigInt(tileHeight * level) > 0n; level++) {

@@ -5,7 +5,7 @@ export interface HostPort {
   readonly port: number
 }
 
-/** `host:port`, `1.2.3.4:port` or `[::1]:port`; null when it is none of them. Port 0: any free one. */
+/** Parses `host:port`, `1.2.3.4:port` or `[::1]:port`, or returns null. Port 0 means any free port. */
 export function parseAddress(address: string): HostPort | null {
   const match = /^(?:\[([0-9a-fA-F:.]+)\]|([^:[\]]+)):(\d{1,5})$/u.exec(address)
   const host = match?.[1] ?? match?.[2]
@@ -13,17 +13,16 @@ export function parseAddress(address: string): HostPort | null {
   return host === undefined || port > 65_535 ? null : { host, port }
 }
 
-/** The same; throws INPUT_INVALID for what is none, and for port 0. */
+/** Like {@link parseAddress}, but throws INPUT_INVALID for an invalid address or port 0. */
 export function splitAddress(address: string): HostPort {
   const parsed = parseAddress(address)
   if (parsed !== null && parsed.port > 0) return parsed
   throw new CountersignError('INPUT_INVALID', `"${address}" is not host:port.`)
 }
 
-/** Of this machine, and reached by nobody else. */
 export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || loopbackV4.test(host)
 }
 
-/** Also as a socket for both families shows it. */
+/** Also matches the IPv4-mapped form that a dual-stack socket reports. */
 const loopbackV4 = /^(::ffff:)?127(\.(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)){3}$/iu

@@ -3,13 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 interface BackoffOptions {
   readonly minMs: number
   readonly maxMs: number
-  /** From 0 up to 1. */
+  /** Uniform in [0, 1). */
   readonly random: () => number
-  /** Attempts before the time doubles: one for each address that is asked in turn. */
+  /** Attempts before the delay doubles, such as one per address that is tried in turn. */
   readonly perRound?: number
 }
 
-/** Waiting times between attempts: doubled up to a maximum, with full jitter over the upper half. */
+/** Exponential backoff up to a maximum. Each delay is random within the upper half of its range. */
 export class Backoff {
   readonly #options: BackoffOptions
   #attempts = 0
@@ -31,7 +31,7 @@ export class Backoff {
   }
 }
 
-/** Waits. Ends early, and without a word, when the signal aborts. */
+/** Sleeps for `ms`. If the signal aborts, it returns early and does not throw. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   await delay(Math.max(0, ms), undefined, { signal }).catch((error: unknown) => {
     if (!signal.aborted) throw error

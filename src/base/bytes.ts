@@ -1,4 +1,4 @@
-/** The same bytes as a Buffer, without a copy. */
+/** Returns a Buffer view of the bytes, without copying. */
 export function toBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -1,16 +1,16 @@
-/** Certificates in the text of a PEM file, and what a node reports of one. */
+/** TLS certificates: parsing, validation, reloading from files, and expiry warnings. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { textIn } from './text.js'
 
 export interface CertificateSummary {
-  /** Milliseconds since the Unix epoch. */
+  /** The expiry time, in milliseconds since the Unix epoch. */
   readonly endsAtMs: number
   /** SHA-256 of the whole certificate, in hex. */
   readonly fingerprint: string
 }
 
-/** In the order of the file. Throws when one is cut off or is none. */
+/** Returns the certificates in file order. Throws if one is truncated or malformed. */
 export function certificatesIn(pem: string): readonly X509Certificate[] {
   const blocks = pem.split(begin).slice(1)
   return blocks.map((rest) => {
@@ -27,7 +27,7 @@ export function summaryOf(certificate: X509Certificate): CertificateSummary {
   }
 }
 
-/** Two CAs of one cluster have the same name: only the signature tells them apart. */
+/** Finds the issuer by signature, because two CAs of one cluster have the same name. */
 export function issuerOf(
   certificate: X509Certificate,
   authorities: readonly X509Certificate[],
@@ -40,24 +40,24 @@ export function issuerOf(
 const begin = '-----BEGIN CERTIFICATE-----'
 const end = '-----END CERTIFICATE-----'
 
-/** PEM each. */
+/** A TLS identity. All fields are PEM. */
 export interface Identity {
-  /** One CA or several: whoever has a certificate of one of them is let in. */
+  /** One or more CAs. A peer with a certificate from any of them is accepted. */
   readonly ca: string
   readonly certificate: string
   readonly key: string
 }
 
 interface IdentityRules {
-  /** Null: the certificate is in use already, and only the CAs beside it change. */
+  /** Null skips the expiry check, for a certificate that is already in use while only the CAs change. */
   readonly nowMs: number | null
-  /** DNS name that the certificate must carry. Absent: any. */
+  /** The DNS name that the certificate must have, if any. */
   readonly name?: string
-  /** For a port that only serves: whoever dials it judges who issued the certificate. */
+  /** Skips the issuer check, for a port without client certificates. Its clients check the issuer. */
   readonly anyIssuer?: boolean
 }
 
-/** Why certificate, key and CA cannot take the place of others, as a sentence without an end; null when they can. */
+/** Returns why this identity cannot replace the current one, as a sentence without a full stop, or null if it can. */
 export function identityProblem(
   identity: Identity,
   { nowMs, name, anyIssuer = false }: IdentityRules,
@@ -100,33 +100,33 @@ function isKeyOf(certificate: X509Certificate, pem: string): boolean {
   }
 }
 
-/** Files are looked at again and again, since a watch misses what is mounted or linked. */
+/** The files are polled, because a file watch misses changes to mounts and symbolic links. */
 const lookEveryMs = 3000
 
 interface IdentityFiles {
-  /** Absent: of a port that only serves. */
+  /** Absent for a port without client certificates. */
   readonly ca?: string
   readonly certificate: string
   readonly key: string
 }
 
 /**
- * Certificate, key and CA as their files have them: what is renewed there is used from the next connection on,
- * without a restart. The fields change: read them when they are needed.
+ * An identity that follows its files. New connections use renewed files without a restart. The fields change, so read
+ * them at each use.
  */
 export interface LiveIdentity extends Identity {
-  /** Calls back after each change; returns the end of that. */
+  /** Calls the listener after each change. Returns a function that unsubscribes. */
   onRenewed(listener: () => void): () => void
 }
 
 export type Looked =
   | { readonly kind: 'unchanged' | 'renewed' }
-  /** `problem`: why the files are not taken. Those before stay in use. */
+  /** `problem` says why the files were rejected. The previous identity stays in use. */
   | { readonly kind: 'refused'; readonly problem: string }
 
 interface FollowedIdentityOptions {
   readonly files: IdentityFiles
-  /** What the files held when the process began: used as it is. */
+  /** The files' content at startup. It is used without checks. */
   readonly first: Identity
   readonly name?: string
   readonly wallMs: () => number
@@ -140,10 +140,10 @@ export class FollowedIdentity implements LiveIdentity {
   readonly #options: FollowedIdentityOptions
   readonly #listeners = new Set<() => void>()
   #current: Identity
-  /** Of the look before, and of the latest that was said. */
+  /** The problem found by the previous check, and the last problem that was logged. */
   #seen: string | null = null
   #said: string | null = null
-  /** Of the files, when they last held what is in use. */
+  /** The files' metadata when they last matched the identity in use. */
   #stamp: string | null = null
   #timer: NodeJS.Timeout | null = null
   #looking: Promise<unknown> = Promise.resolve()
@@ -183,12 +183,12 @@ export class FollowedIdentity implements LiveIdentity {
     this.#timer = null
   }
 
-  /** Reads the files now. Whoever asks knows that they are all in place. */
+  /** Reloads the files now. The caller knows that all of them are completely written. */
   look(): Promise<Looked> {
     return this.#lookNext(true)
   }
 
-  /** One at a time: an older look must not undo a newer one. */
+  /** Checks run one at a time, so that an older one cannot undo a newer one. */
   #lookNext(isComplete: boolean): Promise<Looked> {
     const look = this.#looking.then(() => this.#look(isComplete))
     this.#looking = look
@@ -222,7 +222,7 @@ export class FollowedIdentity implements LiveIdentity {
       return { kind: 'renewed' }
     }
     const why = problem ?? ''
-    // Files are replaced one after the other: what is wrong must still be so at the next look.
+    // Files are replaced one by one, so a problem is logged only if the next check finds it too.
     if ((isComplete || why === this.#seen) && why !== this.#said) {
       this.#said = why
       log.warn(
@@ -234,7 +234,7 @@ export class FollowedIdentity implements LiveIdentity {
     return { kind: 'refused', problem: why }
   }
 
-  /** One port that cannot use them must not keep the others, or the next look, from it. */
+  /** Notifies the listeners. One that throws must not stop the others or the next check. */
   #report(): void {
     for (const listener of this.#listeners) {
       try {
@@ -258,7 +258,10 @@ async function readIdentity(files: IdentityFiles): Promise<Identity | string> {
   }
 }
 
-/** Differs when one of the files was written or replaced, and costs a quarter of reading them. Null: unknown. */
+/**
+ * Returns a string that changes when a file is written or replaced, or null on error. It costs a quarter as much as
+ * reading the files.
+ */
 async function stampOf({ ca, certificate, key }: IdentityFiles): Promise<string | null> {
   const all = [certificate, key, ...(ca === undefined ? [] : [ca])]
   const found = await Promise.all(all.map((file) => stat(file))).catch(() => null)
@@ -271,22 +274,21 @@ function isSame(a: Identity, b: Identity): boolean {
   return a.ca === b.ca && a.certificate === b.certificate && a.key === b.key
 }
 
-/** Who has to be told that a certificate ends, and what to do about it. */
 export const dayMs = 24 * 3_600_000
-/** A certificate that ends within so many days is spoken of. */
+/** A warning is given for a certificate that expires within this many days. */
 export const warnDays = 30
 
 export interface KnownCertificate extends CertificateSummary {
   readonly kind: 'ca' | 'node'
-  /** The node that has it, or `ca`. */
+  /** The id of the certificate's node, or `ca`. */
   readonly name: string
-  /** Fingerprint of the CA that issued it; null: itself, or not known. */
+  /** Fingerprint of the issuing CA. Null if self-signed or unknown. */
   readonly issuer: string | null
 }
 
 /**
- * Each with its problem: a sentence with the command to run, or null. While two CAs are trusted side by side
- * the older may end. What ends with the CA cannot be renewed before it, so only the CA is spoken of.
+ * Adds to each certificate an expiry warning with the command to run, or null. If two CAs are trusted, the older one
+ * may expire. A certificate that expires with its CA cannot be renewed first, so only the CA gets a warning.
  */
 export function checkEnds<Known extends KnownCertificate>(
   certificates: readonly Known[],

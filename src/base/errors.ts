@@ -1,8 +1,8 @@
 /**
- * The table of stable error codes. A code is API: it is never renamed, and a retired one stays
- * listed and is not used again. docs/errors.md mirrors this table and a test holds both together.
+ * The table of stable error codes. Codes are API: they are never renamed or reused, and retired ones stay listed. A
+ * test keeps docs/errors.md in step with this table.
  *
- * Statuses are names, so that this file imports nothing; each adapter maps them to its library.
+ * gRPC statuses are given by name, so that this file imports nothing. Each adapter maps them to its library.
  */
 export type GrpcStatusName =
   | 'INVALID_ARGUMENT'
@@ -49,12 +49,12 @@ export interface ErrorRow {
   readonly retryable: boolean
   /**
    * One sentence on what is wrong, then what to do. The command line prints all but the first sentence as the next
-   * step, under the message of the error, so that part must read well alone. Never recorded: it may be reworded.
+   * step, so that part must make sense alone. This text is never recorded and may be reworded.
    */
   readonly sentence: string
-  /** Entry of docs/runbook.md. Every error that can stop a node has one: those with HTTP status 500 or 507. */
+  /** An anchor in docs/runbook.md. Every error that can stop a node (HTTP status 500 or 507) has one. */
   readonly runbook?: string
-  /** Nothing returns it, so docs/errors.md leaves it out. The code is kept, so that it never means something else. */
+  /** The code is unused, so docs/errors.md omits it. It stays listed so that it is never reused. */
   readonly isReserved?: true
 }
 
@@ -1318,13 +1318,13 @@ export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(errorTable, text)
 }
 
-/** Facts that travel with an error: JSON, shown to people and given to machines as they are. */
+/** JSON details of an error, passed unchanged to people and programs. */
 export type ErrorDetails = Readonly<Record<string, unknown>>
 
-/** A refusal as data: an expected outcome of the state machine. Never thrown inside pure folders. */
+/** An expected failure of the state machine. Pure folders return it as data and never throw it. */
 export interface Refusal {
   readonly code: ErrorCode
-  /** One sentence with the particulars: which field, which path, who can help. */
+  /** One sentence with the specifics, such as the field, the path, or the people who can help. */
   readonly message: string
   readonly details?: ErrorDetails
 }
@@ -1338,7 +1338,7 @@ export function refusal(code: ErrorCode, message: string, details?: ErrorDetails
   return details === undefined ? { code, message } : { code, message, details }
 }
 
-/** An operating failure, or a refusal on its way out of an adapter. */
+/** An operating failure, or a refusal that an adapter throws to its caller. */
 export class CountersignError extends Error {
   override readonly name = 'CountersignError'
   readonly code: ErrorCode
@@ -1354,7 +1354,7 @@ export class CountersignError extends Error {
     this.details = options.details ?? {}
   }
 
-  /** Normalises anything that was thrown; an unknown value becomes INTERNAL with its cause kept. */
+  /** Converts any thrown value. An unknown value becomes INTERNAL and is kept as the cause. */
   static from(thrown: unknown): CountersignError {
     if (thrown instanceof CountersignError) return thrown
     const message = thrown instanceof Error ? thrown.message : String(thrown)

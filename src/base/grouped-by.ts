@@ -1,4 +1,4 @@
-/** Items with the same key, in their order; the keys in the order in which they first come. */
+/** Groups items by key. Keys and items keep their original order. */
 export function groupedBy<Key, Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,

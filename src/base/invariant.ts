@@ -1,6 +1,6 @@
 /**
- * A broken invariant speaks about our own state only, never about input: nobody catches it, the
- * process reports it and ends. The sentence is stable text that an operator can search for.
+ * Reports that the program's own state is impossible. It is never used for bad input and never caught: the process logs
+ * it and exits. The message is stable text that an operator can search for.
  */
 export class InvariantViolation extends Error {
   override readonly name = 'InvariantViolation'
@@ -12,7 +12,7 @@ export class InvariantViolation extends Error {
   }
 }
 
-/** Throws {@link InvariantViolation} unless `condition` holds. `facts` join the report. */
+/** Throws {@link InvariantViolation} unless `condition` holds. `facts` are added to the report. */
 export function invariant(
   condition: unknown,
   sentence: string,

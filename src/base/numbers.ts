@@ -1,6 +1,5 @@
-/** Numbers as people write them: none is taken for another one that is merely near it. */
 
-/** The number that a text writes in any form of JSON: undefined where a digit of it would be lost. */
+/** Parses a JSON number. Returns undefined if the text is not one, or if a digit would be lost to rounding. */
 export function numberIn(text: string): number | undefined {
   if (!/^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/.test(text)) return undefined
   const value = Number(text)
@@ -9,7 +8,7 @@ export function numberIn(text: string): number | undefined {
   return isKept ? value : undefined
 }
 
-/** Those that count: 0.0250e3 has 25. */
+/** Returns the significant digits: 25 for 0.0250e3. */
 function digitsOf(text: string): string {
   const digits = text.replace(/[eE].*$/, '').replace(/[-.]/g, '')
   const first = digits.search(/[1-9]/)

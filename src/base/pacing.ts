@@ -1,16 +1,16 @@
 /**
- * Pacing for work that has to see one state from start to end, such as an entry of the log, and so cannot pause. When
- * it has read too much for one turn it is broken off and begun again in a later one. What it has read is kept, so each
- * attempt gets further, and the last one finds all that it needs in memory.
+ * Paces work that must see one state from start to end and so cannot pause, such as applying a log entry. Work that
+ * reads too much for one event-loop turn is aborted and restarted in a later turn. Its reads are cached, so each
+ * attempt gets further, and the last one finds everything in memory.
  */
 import type { Steps } from './steps.js'
 
-/** What one attempt may spend: about 100 small rows of the state store, or 6 large ones. */
+/** The budget of one attempt: about 100 small rows of the state store, or 6 large ones. */
 export const attemptBytesMax = 480 * 1024
 
 interface Job {
   left: number
-  /** Each thing is paid for once, so the work comes to an end even if something has to be done again. */
+  /** Each item is charged only once, so the work finishes even if it has to repeat something. */
   readonly paid: Set<string>
   readonly kept: Map<string, unknown>
 }
@@ -20,7 +20,7 @@ class BrokenOff extends Error {}
 /** Set only during an attempt, which is synchronous. */
 let current: Job | null = null
 
-/** `work` must leave nothing behind when it throws, and must not catch what it does not know. */
+/** `work` must have no side effects when it throws, and must rethrow errors that it does not know. */
 export function* paced<T>(work: () => T): Steps<T> {
   const job: Job = { left: 0, paid: new Set(), kept: new Map() }
   for (;;) {
@@ -34,14 +34,14 @@ export function* paced<T>(work: () => T): Steps<T> {
   }
 }
 
-/** For a part of paced work that must not be broken off. */
+/** Runs a part of paced work that must not be aborted. */
 export function unpaced<T>(work: () => T): T {
   return within(null, work)
 }
 
 /**
- * Counts a costly thing that was just done, and breaks paced work off when its attempt is spent. The caller has
- * remembered the result, or passes it for {@link keptResult}. Does nothing in other work.
+ * Charges an expensive operation that just finished, and aborts the attempt if its budget is used up. The caller has
+ * cached the result, or passes it for {@link keptResult}. Outside paced work this does nothing.
  */
 export function spend(thing: string, bytes: number, result?: unknown): void {
   if (current === null) return
@@ -52,7 +52,7 @@ export function spend(thing: string, bytes: number, result?: unknown): void {
   if (current.left < 0) throw new BrokenOff()
 }
 
-/** The result of an earlier attempt. The state may have changed since. */
+/** Returns a result from an earlier attempt. The state may have changed since. */
 export function keptResult(thing: string): unknown {
   return current?.kept.get(thing)
 }

@@ -1,4 +1,4 @@
-/** Tokens at once, and per second. */
+/** A token bucket's capacity and refill rate. */
 export interface Allowance {
   readonly burst: number
   readonly perSecond: number
@@ -12,8 +12,8 @@ interface Bucket {
 }
 
 /**
- * Token buckets by name. Full buckets are forgotten and the number of buckets is bounded, so that invented
- * names cannot make the node grow.
+ * Token buckets by name. Full buckets are dropped and their number is bounded, so that made-up names cannot exhaust the
+ * node's memory.
  */
 export class RateLimit {
   readonly #allowance: Allowance
@@ -25,7 +25,7 @@ export class RateLimit {
     this.#nowMs = nowMs
   }
 
-  /** Milliseconds until this name may try again; 0 when it may now. Takes nothing. */
+  /** Returns the milliseconds until `count` tokens are available, or 0. It takes no tokens. */
   waitMs(name: string, count = 1): number {
     const tokens = this.#tokens(name)
     if (tokens >= count) return 0

@@ -1,9 +1,9 @@
-/** Long work of a pure folder, cut into steps so that a node can do other things between them (turns.ts). */
+/** Lets a pure folder split long work into steps, so that a node can do other things in between (turns.ts). */
 
-/** Yields after each step about how many bytes it has handled (0: few), and returns the result. */
+/** After each step, yields roughly how many bytes it handled (0 for few). Returns the result at the end. */
 export type Steps<T> = Generator<number, T, undefined>
 
-/** Takes all steps without a pause, where nothing else waits: in a command, a worker thread or a test. */
+/** Runs all steps without pausing. Use it where nothing else waits: in a command, a worker thread or a test. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next()

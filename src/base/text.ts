@@ -1,14 +1,13 @@
 /**
- * The one way in for text that people and their tools write: as an editor shows it, whatever program saved
- * it. Byte order marks are no part of a text, UTF-16 is what PowerShell writes with `>`, and a line ends with
- * one line feed.
+ * Decodes text files from people and their tools as an editor would show them. It drops byte order marks, accepts
+ * UTF-16 (which PowerShell's `>` writes), and normalizes line ends to a line feed.
  */
 export type DecodedText =
   | { readonly kind: 'ok'; readonly text: string }
-  /** `why` goes on after the name of what was read. */
+  /** `why` completes a sentence that starts with the file's name. */
   | { readonly kind: 'refused'; readonly why: string }
 
-/** `keepsLineEnds`: for what becomes another file, which is to have the line ends of this one. */
+/** Set `keepsLineEnds` if the text is written to another file that should have the same line ends. */
 export function decodeText(
   bytes: Uint8Array,
   { keepsLineEnds = false }: { readonly keepsLineEnds?: boolean } = {},
@@ -16,7 +15,7 @@ export function decodeText(
   const encoding = encodingOf(bytes)
   let text: string
   try {
-    // The decoder leaves out the mark of its own encoding.
+    // The decoder drops the byte order mark.
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
     const why = `is not ${encoding === 'utf-8' ? 'UTF-8' : 'UTF-16'} text. Save it as UTF-8`
@@ -27,32 +26,32 @@ export function decodeText(
 }
 
 /**
- * The same in UTF-8, for what is hashed or parsed as bytes: a document that a program wrote is again what it
- * wrote, whatever saved it since. What is no text stays as it is: its reader says what is wrong.
+ * Normalizes text and returns it as UTF-8, for hashing or parsing. A generated document gets its original bytes back
+ * even if an editor saved it. Bytes that are not text are returned unchanged, for their parser to reject.
  */
 export function textBytes(bytes: Uint8Array): Uint8Array {
   const decoded = decodeText(bytes)
   return decoded.kind === 'ok' ? new TextEncoder().encode(decoded.text) : bytes
 }
 
-/** The same for a document in JSON, which blanks and empty lines around it do not change. Others stay as they are. */
+/** Like {@link textBytes}, and trims the white space around a JSON object. Other content is returned unchanged. */
 export function jsonBytes(bytes: Uint8Array): Uint8Array {
   const decoded = decodeText(bytes)
   const text = decoded.kind === 'ok' ? decoded.text.trim() : ''
   return text.startsWith('{') ? new TextEncoder().encode(text) : bytes
 }
 
-/** For PEM and the like, whose reader finds what it looks for or says that it is not there. */
+/** Decodes leniently, for PEM and similar formats whose parser reports its own errors. */
 export function textIn(bytes: Uint8Array): string {
   return new TextDecoder().decode(textBytes(bytes))
 }
 
-/** `echo` and editors end a line: a password or a version of one line is meant without that end. */
+/** Removes the newline that `echo` or an editor adds to a one-line value, such as a password or a version. */
 export function withoutLastBreak(text: string): string {
   return text.indexOf('\n') === text.length - 1 ? text.slice(0, -1) : text
 }
 
-/** The lines of a file that is too large for the memory. Throws TypeError for what is no text. */
+/** Streams the lines of a large file. Throws TypeError if it is not text. */
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let decoder: TextDecoder | undefined
   let rest = ''
@@ -69,14 +68,14 @@ export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
 const withoutReturn = (line: string): string => (line.endsWith('\r') ? line.slice(0, -1) : line)
 
 /**
- * An option or a name as it was meant when it was copied from a page or typed with another keyboard: blanks that
- * do not break are blanks, full-width signs (`：`, `，`, `％`) are the usual ones. Not for values: those stay.
+ * Normalizes an option or a name that was pasted from a page or typed on another keyboard. Non-breaking spaces and
+ * full-width signs (`：`, `，`, `％`) become the usual ones. Do not use it for values.
  */
 export function normalizeSigns(text: string): string {
   return text.normalize('NFKC').replaceAll('、', ',').replace(/\s+/g, ' ').trim()
 }
 
-/** `a, b`, also with a comma at the end. */
+/** Splits a list like `a, b`. A trailing comma is allowed. */
 export function listIn(text: string): readonly string[] {
   return normalizeSigns(text)
     .split(',')

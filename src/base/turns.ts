@@ -1,22 +1,22 @@
 /**
- * How long work shares the event loop. Followers give up a leader that is silent for 300 ms, so whatever grows with
- * the state goes in small steps:
+ * Shares the event loop among long-running tasks. Followers start an election when the leader is silent for 300 ms, so
+ * any work that grows with the state runs in small steps:
  *
  *     for (const row of rows) {
  *       ...
  *       if (turns.isSpent(row.length)) await turns.next()
  *     }
  *
- * All work draws on one budget for each turn, so a thousand long requests hold the loop no longer than one. The
+ * All tasks share one budget per event-loop turn, so a thousand long requests block the loop no longer than one. The
  * state may change during a pause.
  */
 import { performance } from 'node:perf_hooks'
 import type { Steps } from './steps.js'
 
 const turnMs = 5
-/** Also bounds what a turn leaves for the sockets to write, and is the only bound where time is simulated. */
+/** The byte budget of a turn. It also bounds pending socket writes, and is the only budget in simulated time. */
 const turnBytes = 1024 * 1024
-/** What a step counts beside its bytes. */
+/** The fixed cost of a step, added to its bytes. */
 const stepBytes = 256
 
 export class Turns {
@@ -26,13 +26,13 @@ export class Turns {
   /** Null until work is counted in this turn. */
   #turn: { beganMs: number; bytes: number; hasWoken?: true } | null = null
 
-  /** `defer` calls back in a later turn, in the order of the calls. */
+  /** `defer` must run its callbacks in a later turn, in FIFO order. */
   constructor(defer: (callback: () => void) => void, nowMs: () => number) {
     this.#defer = defer
     this.#nowMs = nowMs
   }
 
-  /** Counts one step that has handled so many bytes. True: the caller is to wait for {@link next}. */
+  /** Charges one step that handled `bytes`. If this returns true, the caller must await {@link next}. */
   isSpent(bytes = 0): boolean {
     const nowMs = this.#nowMs()
     if (this.#turn === null) {
@@ -53,7 +53,7 @@ export class Turns {
     })
   }
 
-  /** Takes all steps, with pauses where they are due. */
+  /** Runs all steps, pausing whenever the budget is used up. */
   async run<T>(steps: Steps<T>): Promise<T> {
     for (let bytes = 0; ;) {
       if (this.isSpent(bytes)) await this.next()
@@ -63,7 +63,7 @@ export class Turns {
     }
   }
 
-  /** One call is deferred for each that waits, so the work of one is counted before the next is woken. */
+  /** This is deferred once per waiter, so each waiter's work is charged before the next one wakes. */
   readonly #wakeOne = (): void => {
     const isSpent = this.isSpent()
     const turn = this.#turn
@@ -71,31 +71,31 @@ export class Turns {
       this.#defer(this.#wakeOne)
       return
     }
-    // Requests that arrive are worked on first. If they spend every turn, those that wait get a budget of their own.
+    // New requests run first. If they use up every turn, the waiters get a fresh budget so that they do not starve.
     if (isSpent) Object.assign(turn, { beganMs: this.#nowMs(), bytes: 0 })
     turn.hasWoken = true
     this.#waiting.shift()?.()
   }
 }
 
-/** The budget of this process. Code in node/ takes `turns` from its options instead, so that the simulator can give its own. */
+/** The process-wide budget. Code in node/ takes `turns` from its options, so that the simulator can replace it. */
 export const turns: Turns = new Turns(
   (callback) => setImmediate(callback),
   () => performance.now(),
 )
 
-/** For work that holds nobody up: of a node that does not serve yet. */
+/** A budget that never pauses, for a node that is not serving yet. */
 export const noPauses: Turns = new (class extends Turns {
   override isSpent(): boolean {
     return false
   }
 })(queueMicrotask, () => 0)
 
-/** Calls back at the end of each turn with its length, without the wait for events. Returns the cancel. */
+/** Reports the busy time of each event-loop turn. Returns a function that stops the reports. */
 export function afterEachTurn(ended: (ms: number) => void): () => void {
   const busyMs = (): number => performance.now() - performance.nodeTiming.idleTime
   let beforeMs = busyMs()
-  // An immediate without a reference runs in every turn, and causes none: a node at rest stays asleep.
+  // An unref'd immediate runs in every turn but causes none, so an idle node stays asleep.
   let next = setImmediate(look).unref()
   function look(): void {
     next = setImmediate(look).unref()

@@ -1,4 +1,4 @@
-/** Reads JSON that others have written: what has another form than expected counts as absent. */
+/** Lenient readers for foreign JSON. A value of an unexpected type counts as absent. */
 
 export function membersOf(json: unknown): Readonly<Record<string, unknown>> {
   const isObject = typeof json === 'object' && json !== null && !Array.isArray(json)

@@ -1,7 +1,10 @@
-/** Which build this is. */
+/** Identifies this build. */
 import { readFileSync } from 'node:fs'
 
-/** From package.json: two folders up from here in src/ and from the bundle, three in dist/src/. */
+/**
+ * Reads the version from package.json, which is two folders up from src/base/ or the bundle, and three from
+ * dist/src/base/.
+ */
 export function version(): string {
   for (const place of ['../../package.json', '../../../package.json']) {
     const manifest = JSON.parse(textAt(place) ?? '{}') as {
@@ -16,8 +19,8 @@ export function version(): string {
 let ownCommit: string | undefined
 
 /**
- * What the build was made from, as scripts/build/build.js wrote it into dist/commit. It is read once, so a running process
- * keeps its answer when another build is installed.
+ * Returns the commit that the build wrote into dist/commit. It is read once, so a running process keeps its answer when
+ * another build is installed.
  */
 export function commit(): string {
   ownCommit ??= (textAt('../commit') ?? textAt('../../commit'))?.trim() ?? 'unknown'

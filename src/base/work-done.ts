@@ -1,12 +1,12 @@
 /**
- * How the program tells its loader (src/cli/loader/) that a job has run, so that the code compiled for it is worth
- * keeping. The two are bundled apart and share no variable.
+ * Tells the loader (src/cli/loader/) that a job has run, so that its compiled code is worth caching. A diagnostics
+ * channel is used because the loader is bundled separately and shares no variables.
  */
 import { channel, subscribe } from 'node:diagnostics_channel'
 
 const name = 'countersign:work-done'
 
-/** `job`: one of few fixed names, such as that of a command. */
+/** `job` is one of a few fixed names, such as a command's name. */
 export function workDone(job: string): void {
   channel(name).publish(job)
 }

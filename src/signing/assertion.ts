@@ -1,18 +1,18 @@
 /**
- * Signatures of passkeys and security keys (feature level 10). An authenticator never signs a message itself, but its
- * own data together with a digest: WebAuthn calls that an assertion, and OpenSSH's `sk-` keys make the same.
+ * Signatures of passkeys and security keys (feature level 10). An authenticator does not sign the message itself. It
+ * signs its own data plus a digest, which WebAuthn calls an assertion. OpenSSH's `sk-` keys do the same.
  *
  *     kind (1) | core (64) | n (2, big-endian) | authenticator data (n) | client data (the rest)
  *
- * The key fixes the kind, and the core signs every other byte, so nobody can make a second encoding of a signature.
- * All nodes must agree on this file for ever: docs/protocol.md#passkeys-and-security-keys.
+ * The key determines the kind, and the core signs all other bytes, so a signature has only one valid encoding. This is
+ * replicated behaviour and must never change (docs/protocol.md#passkeys-and-security-keys).
  */
 import { toBase64, toHex, toLatin1 } from './base64.js'
 import { sha256 } from './hash.js'
 import { verifyP256 } from './p256.js'
 import { malformed, parsed, type Parsed } from './parsed.js'
 
-/** In the order of their kind bytes, from 1. */
+/** An algorithm's kind byte is its position in this list, counted from 1. */
 export const authenticatorAlgorithms = [
   'webauthn-es256',
   'webauthn-ed25519',
@@ -30,38 +30,38 @@ export type KeyAlgorithm = 'ed25519' | AuthenticatorAlgorithm
 export interface Authenticator {
   /** The relying party: a domain for a passkey, the application (`ssh:...`) for an ssh key. */
   readonly rpId: string
-  /** `yes`: the authenticator says that the key cannot be copied, and says so again in each signature. */
+  /** `yes` if the authenticator states that the key cannot be copied. Each signature must confirm it. */
   readonly deviceBound: 'yes' | 'no'
-  /** Of a passkey: the pages on which it signs, sorted. */
+  /** Passkeys only: the sorted origins of the pages that may use the key. */
   readonly origins?: readonly string[]
-  /** Of a passkey: how the browser asks for it, in base64. */
+  /** Passkeys only: the id by which the browser selects the credential, in base64. */
   readonly credentialId?: string
 }
 
-/** What a key document says of the key itself. */
+/** The fields of a key document that describe the key itself. */
 export interface KeyDescription {
-  /** Absent: `ed25519`. */
+  /** The default is `ed25519`. */
   readonly algorithm?: KeyAlgorithm
   /** SPKI DER in base64. */
   readonly publicKey: string
-  /** Exactly for other algorithms than `ed25519`. */
+  /** Required for every algorithm except `ed25519`, where it is forbidden. */
   readonly authenticator?: Authenticator
 }
 
-/** A registered key with all that its signatures are held against; made by `decodePersonKey`. */
+/** A registered key with the constraints on its signatures, as returned by `decodePersonKey`. */
 export interface AuthenticatorKey {
   readonly algorithm: AuthenticatorAlgorithm
   /** The raw 32 bytes for Ed25519, the SPKI DER for ES256. */
   readonly key: Uint8Array
   readonly rpId: string
-  /** None for an ssh key. */
+  /** Empty for an SSH key. */
   readonly origins: readonly string[]
   readonly isDeviceBound: boolean
 }
 
 export interface Assertion {
   readonly algorithm: AuthenticatorAlgorithm
-  /** Ed25519, or r and s of ES256. */
+  /** The Ed25519 signature, or r and s of ES256. */
   readonly core: Uint8Array
   /** SHA-256 of the relying party (32), flags (1), counter (4), extensions. */
   readonly authenticatorData: Uint8Array
@@ -97,7 +97,7 @@ export function encodeAssertion(assertion: Assertion): Uint8Array {
   return Uint8Array.from([...head, ...authenticatorData, ...clientData])
 }
 
-/** The form alone. `why` is a clause about the signature. */
+/** Checks only the format. `why` is a clause about the signature. */
 export function decodeAssertion(bytes: Uint8Array): Parsed<Assertion> {
   const algorithm = authenticatorAlgorithms[(bytes[0] ?? 0) - 1]
   if (algorithm === undefined || bytes.length < assertionBytesMin) {
@@ -126,20 +126,20 @@ export function decodeAssertion(bytes: Uint8Array): Parsed<Assertion> {
   return parsed({ algorithm, core: bytes.subarray(1, lengthAt), authenticatorData, clientData })
 }
 
-/** How often the authenticator says that it has signed. 0 if it does not count, and for a plain signature. */
+/** Returns the authenticator's signature counter. It is 0 if the authenticator has none, or for a plain signature. */
 export function counterOf(signature: Uint8Array): number {
   const decoded = decodeAssertion(signature)
   return decoded.kind === 'ok' ? numberAt(decoded.value.authenticatorData, counterAt, 4) : 0
 }
 
-/** Whether the authenticator says that the key may be copied to other devices. */
+/** Reports whether the authenticator says that the key may be copied to other devices. */
 export function isBackupEligible(authenticatorData: Uint8Array): boolean {
   return hasFlag(authenticatorData, flag.backupEligible)
 }
 
 type VerifyEd25519 = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean
 
-/** `message`: the bytes that a plain key would sign. Deterministic; never throws. */
+/** `message` is the bytes that a plain key would sign. Deterministic, and never throws. */
 export function verifyAssertion(
   key: AuthenticatorKey,
   message: Uint8Array,
@@ -159,8 +159,8 @@ export function verifyAssertion(
 }
 
 /**
- * Why this key takes the signature for no message at all, in a clause. Null when that depends on the message, and
- * for a plain key.
+ * Returns a clause that says why the key rejects this signature for any message. Returns null if the result depends on
+ * the message, or for a plain key.
  */
 export function whyAssertionMisfits(
   key: AuthenticatorKey | Uint8Array,
@@ -193,8 +193,8 @@ const challengeLength = 43
 const notFramed = ',"crossOrigin":false'
 
 /**
- * Compared as bytes and never parsed, because JSON parsers disagree: browsers write these members first and in this
- * order (WebAuthn level 3, 5.8.1.2). Older ones end after the origin.
+ * The client data is compared as bytes, because JSON parsers disagree. Browsers write these members first and in this
+ * order (WebAuthn level 3, 5.8.1.2). Older browsers end after the origin.
  */
 function clientDataMisfit({ origins }: AuthenticatorKey, text: string): string | null {
   if (!text.startsWith(opening)) return 'its client data is not that of a WebAuthn assertion'
@@ -216,7 +216,7 @@ function hasFlag(authenticatorData: Uint8Array, bit: number): boolean {
   return ((authenticatorData[flagsAt] ?? 0) & bit) !== 0
 }
 
-/** Big-endian. */
+/** Reads a big-endian number. */
 function numberAt(bytes: Uint8Array, at: number, length: number): number {
   return bytes.subarray(at, at + length).reduce((sum, byte) => sum * 256 + byte, 0)
 }

@@ -1,12 +1,11 @@
-/** Only a type: what waits for a key stands outside the pure folders. */
 import type { KeyDescription } from './assertion.js'
 import type { Signer } from './envelope.js'
 
-/** A {@link Signer}, or a key in another process, whose signature has to be waited for. */
+/** A {@link Signer}, or a key in another process that signs asynchronously. Pure folders never call one. */
 export interface AsyncSigner extends Omit<Signer, 'sign'> {
-  /** Each signature may cost its owner a touch or a click, so none is asked for that is not needed. */
+  /** A signature may need a touch or a click from the owner, so callers should avoid unnecessary ones. */
   readonly mayAskOwner?: boolean
-  /** Of a security key. Its id covers this, and its signatures are assertions. */
+  /** Set for a security key. The key id covers this description, and the signatures are assertions. */
   readonly description?: Required<KeyDescription>
   sign(message: Uint8Array): Uint8Array | Promise<Uint8Array>
 }

@@ -1,16 +1,16 @@
-/** Hex, base64 and UTF-8 with exactly one spelling for each byte string; anything else is null. */
+/** Strict hex, base64 and UTF-8. Each byte string has one encoding, and decoders return null for any other. */
 
 export function toHex(bytes: Uint8Array): string {
   return view(bytes).toString('hex')
 }
 
-/** Lower case only, an even number of digits. */
+/** Accepts only an even number of lower-case digits. */
 export function fromHex(text: string): Uint8Array | null {
   const bytes = Buffer.from(text, 'hex')
   return bytes.toString('hex') === text ? new Uint8Array(bytes) : null
 }
 
-/** One character a byte. */
+/** Maps each byte to one character. */
 export function toLatin1(bytes: Uint8Array): string {
   return view(bytes).toString('latin1')
 }
@@ -20,13 +20,13 @@ export function toBase64(bytes: Uint8Array): string {
   return view(bytes).toString('base64')
 }
 
-/** Refuses what decoders forgive: the URL alphabet, missing padding, spaces, loose last bits. */
+/** Rejects what lenient decoders accept: the URL alphabet, missing padding, spaces, non-zero trailing bits. */
 export function fromBase64(text: string): Uint8Array | null {
   const bytes = Buffer.from(text, 'base64')
   return bytes.toString('base64') === text ? new Uint8Array(bytes) : null
 }
 
-/** Without `ignoreBOM` a leading byte order mark would be dropped without a word. */
+/** Without `ignoreBOM`, a leading byte order mark would be dropped silently. */
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export function utf8Of(bytes: Uint8Array): string | null {
@@ -37,7 +37,7 @@ export function utf8Of(bytes: Uint8Array): string | null {
   }
 }
 
-/** V8 keeps so many bytes inside the object, and allocates when it is asked for their buffer. */
+/** V8 stores arrays up to this size inline, and allocates when their `buffer` is accessed. */
 const inlineBytesMax = 64
 
 function view(bytes: Uint8Array): Buffer {

@@ -1,18 +1,18 @@
 /**
- * Canonical JSON: RFC 8785 over the I-JSON subset (RFC 7493), strictly. What is signed is exactly
- * these bytes, so bytes that are not canonical are refused, never fixed up.
+ * Strict canonical JSON: RFC 8785 over the I-JSON subset (RFC 7493). Signatures cover exactly these bytes, so
+ * non-canonical input is rejected and never repaired.
  *
- * Decoding parses, encodes again and compares. JSON.parse alone keeps the last of two equal names,
- * rounds 9007199254740993, reads `-0` as -0 and `1e400` as Infinity; the comparison finds them all.
+ * Decoding parses, encodes again and compares. JSON.parse alone keeps the last of two duplicate names, rounds
+ * 9007199254740993, and reads `-0` as -0 and `1e400` as Infinity. The comparison catches all of these.
  */
 import { CountersignError, refusal, type Refusal } from '../base/errors.js'
 import { writeCanonical } from './canonical-writer.js'
 import type { Json } from './json.js'
 
-/** Arrays and objects inside each other in a config value: the documented limit for values. */
+/** The documented nesting limit of a configuration value. */
 export const valueDepthMax = 32
 
-/** The same for a whole document, which holds values a few levels down. Bounds the recursion. */
+/** The nesting limit of a whole document, which contains such values. It bounds the recursion. */
 export const documentDepthMax = 64
 
 interface CanonicalOptions {
@@ -24,10 +24,10 @@ type Decoded =
   | { readonly kind: 'ok'; readonly value: Json }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** A leading BOM survives, so that the parser refuses it. Keeps no state between two calls. */
+/** Keeps a leading byte order mark, so that the parser rejects it. The decoder has no state between calls. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
-/** The canonical text of a value; throws VALUE_NOT_CANONICAL for what I-JSON cannot say. */
+/** Returns a value's canonical text. Throws VALUE_NOT_CANONICAL if the value is not I-JSON. */
 export function canonicalText(value: Json, options: CanonicalOptions = {}): string {
   return decoder.decode(writeCanonical(value, options.depthMax ?? documentDepthMax))
 }
@@ -37,7 +37,7 @@ export function encodeCanonical(value: Json, options: CanonicalOptions = {}): Ui
   return writeCanonical(value, options.depthMax ?? documentDepthMax).slice()
 }
 
-/** NON_CANONICAL when encoding again gives other bytes, VALUE_NOT_CANONICAL outside I-JSON. */
+/** Fails with NON_CANONICAL if encoding again gives other bytes, and with VALUE_NOT_CANONICAL outside I-JSON. */
 export function decodeCanonical(bytes: Uint8Array, options: CanonicalOptions = {}): Decoded {
   const value = parse(bytes)
   if (value === undefined) return refused('NON_CANONICAL', 'the bytes are not JSON in UTF-8')
@@ -51,7 +51,7 @@ export function decodeCanonical(bytes: Uint8Array, options: CanonicalOptions = {
   return refused('NON_CANONICAL', 'encoding the value again gives other bytes (RFC 8785)')
 }
 
-/** Levels of arrays and objects inside each other; a string or number has none. */
+/** Returns the nesting depth of arrays and objects, which is 0 for a scalar. */
 export function depthOf(value: Json): number {
   if (typeof value !== 'object' || value === null) return 0
   let deepest = 0

@@ -1,6 +1,6 @@
 /**
- * Writes a value as canonical JSON, byte by byte. Every entry of the log has several kilobytes of it, in rows and
- * leaves whose names are in no order; to put a text together first costs half as much again, and makes garbage.
+ * Writes canonical JSON directly as bytes. Every log entry produces several kilobytes of it, in rows and leaves with
+ * unsorted keys. Building a string first costs 50% more and creates garbage.
  */
 import { CountersignError } from '../base/errors.js'
 import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
@@ -8,7 +8,7 @@ import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './js
 const usualBytes = 64 * 1024
 let out = new Uint8Array(usualBytes)
 
-/** The bytes are good until the next call. Throws VALUE_NOT_CANONICAL for what I-JSON cannot say. */
+/** The result is valid until the next call. Throws VALUE_NOT_CANONICAL if the value is not I-JSON. */
 export function writeCanonical(value: Json, depthMax: number): Uint8Array {
   const end = writeValue(value, depthMax, 0)
   const bytes = out.subarray(0, end)
@@ -16,7 +16,7 @@ export function writeCanonical(value: Json, depthMax: number): Uint8Array {
   return bytes
 }
 
-/** Like all below, it writes from `at` on and returns where it ended. */
+/** Each write function starts at offset `at` and returns the end offset. */
 function writeValue(value: Json | undefined, depthLeft: number, at: number): number {
   if (typeof value === 'string') return writeString(value, at)
   if (typeof value === 'number') {
@@ -51,7 +51,7 @@ function writeObject(members: JsonObject, depthLeft: number, from: number): numb
   return writeByte(closeBrace, at)
 }
 
-/** Above this length the calls into V8 cost less than the loop. */
+/** Above this length, V8's native functions are faster than the loop. */
 const loopedLengthMax = 256
 
 function writeString(text: string, from: number): number {
@@ -71,7 +71,7 @@ function writeString(text: string, from: number): number {
 }
 
 const encoder = new TextEncoder()
-/** Bytes of UTF-8 that a UTF-16 code unit takes at the most. */
+/** The most UTF-8 bytes that one UTF-16 code unit needs. */
 const utf8BytesMax = 3
 
 function writeAnyString(text: string, at: number): number {
@@ -117,8 +117,8 @@ interface Order {
 }
 
 /**
- * By the first name. The names of our own forms come again and again in the same order, and sorting them costs as
- * much as writing the values; names that others choose must not fill memory.
+ * Caches sorted key lists by their first key. Our own objects repeat the same keys, and sorting them costs as much as
+ * writing the values. The cache is bounded, because users choose keys too.
  */
 const knownOrders = new Map<string, Order[]>()
 let knownCount = 0
@@ -133,7 +133,7 @@ function inOrder(given: readonly string[]): readonly string[] {
     const order = known[i] as Order
     if (isSameList(order.given, given)) return order.sorted
   }
-  // Before any value: which of two faults is named may be recorded in the audit log.
+  // Keys are checked before any value. The audit log may record which of two errors is reported.
   for (const name of given) checkWellFormed(name)
   const sorted = given.toSorted(compareCodeUnits)
   if (given.join().length <= knownNamesLengthMax) remember(first, { given, sorted })

@@ -1,7 +1,6 @@
 /**
- * What signing asks of libsodium, without a native package: for the verifier that is one file (scripts/build/bundle.js
- * puts this module in the place of `sodium-native`). Slower, and with the same answers: verify.ts decides
- * what libraries decide differently before it asks, and a test holds both together.
+ * Replaces `sodium-native` in the single-file verifier (scripts/build/bundle.js). It is slower and gives the same
+ * results: verify.ts first handles the cases on which libraries differ, and a test compares both.
  */
 import { createPublicKey, verify } from 'node:crypto'
 import byPoints from './in-browser/sodium.js'
@@ -17,7 +16,7 @@ export default {
     return verify(null, message, key, signature)
   },
 
-  /** Node has no such question. */
+  /** node:crypto has no equivalent of this check. */
   crypto_core_ed25519_is_valid_point: (key: Uint8Array) =>
     byPoints.crypto_core_ed25519_is_valid_point(key),
 }

@@ -1,4 +1,4 @@
-/** DSSE v1.0.2 envelopes: what exactly is signed, and the JSON form for files. */
+/** DSSE v1.0.2 envelopes: the signed bytes, and the JSON form for files. */
 import { refusal, type Refusal } from '../base/errors.js'
 import { assertionBytesMax, assertionBytesMin } from './assertion.js'
 import { fromBase64, fromHex, toBase64 } from './base64.js'
@@ -9,30 +9,30 @@ import { malformed, parsed, type Parsed } from './parsed.js'
 import { signatureBytes, verifyStrict, type PublicKey, type Verify } from './verify.js'
 
 /**
- * A DSSE envelope with exactly one signature (dsse v1.0.2). `body` are the exact signed bytes:
- * stored and hashed as they came, never encoded again.
+ * A DSSE envelope with exactly one signature. `body` is the exact signed bytes, which are stored and hashed as received
+ * and never re-encoded.
  */
 export interface Envelope {
   /** Full payload type, e.g. `application/vnd.countersign.propose.v1+json`. */
   readonly type: string
   readonly body: Uint8Array
-  /** 64 bytes of Ed25519, or what an authenticator has signed (assertion.ts). */
+  /** A 64-byte Ed25519 signature, or an authenticator's assertion (assertion.ts). */
   readonly signature: Uint8Array
-  /** In lower-case hex. A hint until the body's own `keyId` agrees. */
+  /** Lower-case hex. It is not signed, so it is only a hint until it matches the body's `keyId`. */
   readonly keyId: string
 }
 
-/** A private key that signs. It may stand in a file or in hardware; the bytes are never seen. */
+/** A private key, in a file or in hardware. Its bytes are not exposed. */
 export interface Signer {
   /** Lower-case hex SHA-256 of `publicKeySpki`. */
   readonly keyId: string
   /** SPKI DER. */
   readonly publicKeySpki: Uint8Array
-  /** 64 bytes, Ed25519. */
+  /** Returns a 64-byte Ed25519 signature. */
   sign(message: Uint8Array): Uint8Array
 }
 
-/** The signature alone; whether the key may sign this is for the caller to check. */
+/** Checks only the signature. The caller checks whether the key may sign this message. */
 export function verifyEnvelope(
   envelope: Envelope,
   publicKey: PublicKey,
@@ -61,16 +61,16 @@ export type DecodedEnvelope =
   | { readonly kind: 'ok'; readonly envelope: Envelope }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** `plain`: 64 bytes only. That is all that apply reads below feature level 10, as the builds of that time did. */
+/** `plain` allows only 64-byte signatures, which is all that the state machine accepts below feature level 10. */
 export type SignatureForms = 'plain' | 'any'
 
-/** Whether a key of some kind makes signatures of this length. */
+/** Reports whether any allowed kind of key makes signatures of this length. */
 export function isSignatureLength(length: number, forms: SignatureForms = 'any'): boolean {
   if (length === signatureBytes) return true
   return forms === 'any' && length >= assertionBytesMin && length <= assertionBytesMax
 }
 
-/** Exactly the fields of {@link envelopeToJson}, one signature, strict base64. BODY_INVALID. */
+/** The strict inverse of {@link envelopeToJson}. Fails with BODY_INVALID. */
 export function envelopeFromJson(json: Json, forms: SignatureForms = 'any'): DecodedEnvelope {
   const outer = membersOf(json, ['payload', 'payloadType', 'signatures'])
   if (outer === null) return refused('has exactly payload, payloadType and signatures')
@@ -115,7 +115,7 @@ const encoder = new TextEncoder()
 const prefix = 'application/vnd.countersign.'
 const suffix = '.v1+json'
 
-/** All but the last three are signed; `rules`, `genesis` and `detached` only separate digests. */
+/** All but the last three are signed. `rules`, `genesis` and `detached` only give digests their own domain. */
 export const payloadWords = [
   'propose',
   'approve',
@@ -149,16 +149,16 @@ export function payloadType(word: PayloadWord): string {
   return prefix + word + suffix
 }
 
-/** Null for a type that no version of this format knows. */
+/** Returns null for an unknown type. */
 export function payloadWord(type: string): PayloadWord | null {
   return wordByType.get(type) ?? null
 }
 
 /**
- * What exactly is signed: the pre-authentication encoding of DSSE v1.0.2. The type lies inside the signed bytes, so
- * a signature made for one purpose never passes for another.
+ * Returns the bytes that are signed: the pre-authentication encoding (PAE) of DSSE v1.0.2. They include the type, so a
+ * signature made for one purpose is not valid for another.
  *
- * `DSSEv1 LEN(type) type LEN(body) body`; LEN counts bytes, in decimal.
+ * The format is `DSSEv1 LEN(type) type LEN(body) body`, where LEN is a byte count in decimal.
  */
 export function pae(type: string, body: Uint8Array): Uint8Array {
   const head = `DSSEv1 ${Buffer.byteLength(type)} ${type} ${body.length} `
@@ -169,27 +169,27 @@ export function pae(type: string, body: Uint8Array): Uint8Array {
   return bytes
 }
 
-/** Names a message for ever: hex SHA-256 of its PAE. For `propose` this is the content digest. */
+/** Returns a message's permanent id, the hex SHA-256 of its PAE. For `propose`, this is the content digest. */
 export function messageDigest(type: string, body: Uint8Array): string {
   return sha256Hex(pae(type, body))
 }
 
 export interface JointSignature {
-  /** Both as in an {@link Envelope}. */
+  /** Both fields are as in an {@link Envelope}. */
   readonly keyId: string
   readonly signature: Uint8Array
 }
 
-/** A DSSE envelope that several people sign: the same bytes for all of them. */
+/** A DSSE envelope in which several people sign the same bytes. */
 export interface JointEnvelope {
   /** Full payload type. */
   readonly type: string
   readonly body: Uint8Array
-  /** By key id, and one for each. */
+  /** One signature per key, sorted by key id. */
   readonly signatures: readonly JointSignature[]
 }
 
-/** With the signature of one more; that of the same key is replaced. */
+/** Adds a signature, replacing an earlier one by the same key. */
 export function signJointly(envelope: JointEnvelope, signer: Signer): JointEnvelope {
   const signature = signer.sign(pae(envelope.type, envelope.body))
   return withSignatures(envelope, [{ keyId: signer.keyId, signature }])
@@ -215,7 +215,7 @@ export function jointToJson({ type, body, signatures }: JointEnvelope): JsonObje
   }
 }
 
-/** Exactly the fields of {@link jointToJson}. */
+/** The strict inverse of {@link jointToJson}. */
 export function jointFromJson(json: Json): Parsed<JointEnvelope> {
   const outer = membersOf(json, ['payload', 'payloadType', 'signatures'])
   const [type, body] = [outer?.['payloadType'], bytesOf(outer?.['payload'])]
@@ -239,12 +239,12 @@ export function jointFromJson(json: Json): Parsed<JointEnvelope> {
     : malformed('one key has signed it twice')
 }
 
-/** A detached part is one object around its value. */
+/** A detached part wraps its value in one object. */
 const partDepthMax = valueDepthMax + 1
 
 /**
- * A value, rationale or comment that is signed by digest only. It travels beside the envelope and may be deleted
- * later; every signature stays valid. The salt keeps a short text from being guessed from its digest.
+ * A value, reason or comment of which only the digest is signed. It is sent beside the envelope, and can be deleted
+ * later without invalidating a signature. The salt prevents guessing a short text from its digest.
  */
 export interface Detached {
   /** Canonical JSON `{salt, value}`. */
@@ -254,14 +254,14 @@ export interface Detached {
   readonly size: number
 }
 
-/** `salt` is 16 random bytes in lower-case hex; throws RangeError on another form. */
+/** `salt` must be 16 random bytes in lower-case hex. Throws RangeError for any other format. */
 export function encodeDetached(value: Json, salt: string): Detached {
   if (!isSalt(salt)) throw new RangeError('a salt is 16 bytes in lower-case hex')
   const bytes = encodeCanonical({ salt, value }, { depthMax: partDepthMax })
   return { bytes, digest: detachedDigest(bytes), size: bytes.length }
 }
 
-/** SHA-256 of the PAE of the part under its own type, in hex. */
+/** Returns the hex SHA-256 of the part's PAE under the type `detached`. */
 export function detachedDigest(bytes: Uint8Array): string {
   return messageDigest(payloadType('detached'), bytes)
 }
@@ -292,14 +292,14 @@ function refusedPart(): DecodedDetached {
 const previewType = 'application/vnd.countersign.preview'
 
 /**
- * What to sign for a preview instead of `message`, the encoding of a payload type and a body. A preview is asked for
- * before its author has said yes: a node that kept the message could otherwise submit what the author then declines.
+ * Returns what to sign for a preview in place of `message`, which is a PAE. A preview is requested before the author
+ * has confirmed. With a real signature, a node could submit a message that the author then declines.
  */
 export function previewBytes(message: Uint8Array): Uint8Array {
   return pae(previewType, message)
 }
 
-/** Of previews only. Takes real signatures too: programs that sign their previews so keep working. */
+/** Verifies a preview. It also accepts a real signature, because some programs sign their previews that way. */
 export const verifyPreview: Verify = (publicKey, message, signature) =>
   verifyStrict(publicKey, previewBytes(message), signature) ||
   verifyStrict(publicKey, message, signature)

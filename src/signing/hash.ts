@@ -9,25 +9,25 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
   return digest
 }
 
-/** The same of one input, a text as UTF-8, into 32 places of `target` from `at` on. */
+/** Writes the SHA-256 of `input` into `target` at offset `at`. A string is hashed as UTF-8. */
 export function sha256Into(target: Uint8Array, at: number, input: Uint8Array | string): void {
   const digest = sha256Latin1(input)
   for (let i = 0; i < sha256Bytes; i++) target[at + i] = digest.charCodeAt(i)
 }
 
-/** The same as 32 characters, one a byte: they cost a third of the buffer that node:crypto would make. */
+/** Returns the SHA-256 as a Latin-1 string, which costs a third as much as a Buffer from node:crypto. */
 export function sha256Latin1(input: Uint8Array | string): string {
   return hash('sha256', input, 'binary')
 }
 
-/** Of the parts, in lower-case hex. */
+/** Like {@link sha256}, in lower-case hex. */
 export function sha256Hex(...parts: readonly Uint8Array[]): string {
   return hash('sha256', joined(parts), 'hex')
 }
 
 const scratch = new Uint8Array(4096)
 
-/** What is hashed here is small: copying it costs less than a hash object with an update a part. */
+/** The inputs are small, so copying them is cheaper than a hash object with one update per part. */
 function joined(parts: readonly Uint8Array[]): Uint8Array {
   if (parts.length === 1) return parts[0] as Uint8Array
   let length = 0
@@ -45,14 +45,14 @@ const characters = 16
 const groupLength = 4
 
 /**
- * Sixteen characters that two people can compare by voice: the first 80 bits of a digest in Crockford's base32 (no
- * I, L, O, U). Shorter codes can be forged by search. `digestHex` is at least 20 hex digits; throws RangeError on
- * anything else.
+ * Returns sixteen characters that two people can compare aloud: the digest's first 80 bits in Crockford's base32 (no I,
+ * L, O, U). A shorter code could be forged by brute force. Throws RangeError unless `digestHex` has at least 20 hex
+ * digits.
  */
 export function shortCode(digestHex: string): string {
   const hexDigits = (characters * 5) / 4
   let code = ''
-  // Five hex digits are 20 bits, four characters: one group.
+  // Five hex digits are 20 bits, which make one group of four characters.
   for (let at = 0; at < hexDigits; at += 5) {
     const bits = Number(`0x${digestHex.slice(at, at + 5)}`)
     if (digestHex.length < hexDigits || Number.isNaN(bits)) throw new RangeError('not a hex digest')

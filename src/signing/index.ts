@@ -1,4 +1,7 @@
-/** Keys, DSSE envelopes, canonical JSON. Pure and synchronous; files and workers have side doors. */
+/**
+ * Keys, DSSE envelopes and canonical JSON, all pure and synchronous. key-file.ts and ssh/ do I/O and are imported
+ * directly.
+ */
 export type { AsyncSigner } from './async-signer.js'
 export { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
 export {

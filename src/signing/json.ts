@@ -1,4 +1,4 @@
-/** JSON values, and the order and form of their strings. */
+/** JSON types, and the ordering and validity of strings. */
 
 /** Any JSON value, as decoded from canonical bytes. */
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject
@@ -6,7 +6,7 @@ export interface JsonObject {
   readonly [name: string]: Json
 }
 
-/** No lone surrogate. */
+/** Checks that the text has no lone surrogate. */
 export function isWellFormed(text: string): boolean {
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i)
@@ -20,8 +20,8 @@ export function isWellFormed(text: string): boolean {
 }
 
 /**
- * The one order of names and sets: UTF-16 code units, as RFC 8785 3.2.3 asks. Never a locale.
- * `a < b` on JavaScript strings compares exactly that.
+ * The ordering of all keys and sets: by UTF-16 code units (RFC 8785, 3.2.3), never by locale. JavaScript's `<` compares
+ * strings that way.
  */
 export function compareCodeUnits(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0

@@ -1,7 +1,7 @@
 /**
- * Private keys in files: PKCS#8 PEM, mode 0600, or the container of sealed-key.ts where there is a
- * passphrase; encrypted PKCS#8, which earlier builds wrote, and OpenSSH's files are read. A side door,
- * because it reads and writes. The key itself never becomes a field of anything that could be printed.
+ * Private key files, with mode 0600. They are written as PKCS#8 PEM, or with a passphrase in the container of
+ * sealed-key.ts. Encrypted PKCS#8 and OpenSSH files can be read too. This file does I/O, so index.ts does not export
+ * it. The key is never stored in a field that could be printed.
  */
 import {
   createPrivateKey,
@@ -20,7 +20,7 @@ import { sealedLabel, type ScryptCost } from './sealed-container.js'
 import { openKey, sealKey } from './sealed-key.js'
 import { openOpenSshKey, openSshHeader, readOpenSshKey } from './ssh/index.js'
 
-/** An encrypted PKCS#8 Ed25519 key has about 400 bytes; anything much larger is another file. */
+/** An encrypted PKCS#8 Ed25519 key has about 400 bytes, so a much larger file is not a key. */
 export const keyFileBytesMax = 16 * 1024
 /** Read, write or execute for group or others. */
 const othersMask = 0o077
@@ -31,12 +31,12 @@ const privateKeys = new WeakMap<Signer, KeyObject>()
 
 export interface Passphrase {
   readonly passphrase?: string
-  /** Tried in turn when that one does not open the key. */
+  /** Further passphrases, tried in order if the first does not open the key. */
   readonly otherwise?: readonly string[]
 }
 
 export interface WriteOptions extends Pick<Passphrase, 'passphrase'> {
-  /** Less than usual, for tests. */
+  /** Lets tests use a cheaper key derivation. */
   readonly cost?: ScryptCost
 }
 
@@ -45,14 +45,14 @@ export function generateSigner(): Signer {
   return signerOf(generateKeyPairSync('ed25519').privateKey)
 }
 
-/** The key of RFC 8032's 32-byte secret: for fixtures and test vectors. */
+/** Creates a signer from RFC 8032's 32-byte secret. */
 export function signerFromSeed(seed: Uint8Array): Signer {
   if (seed.length !== 32) throw new RangeError('an Ed25519 seed has 32 bytes')
   const key = Buffer.concat([pkcs8Prefix, seed])
   return signerOf(createPrivateKey({ key, format: 'der', type: 'pkcs8' }))
 }
 
-/** Writes and syncs a new file; one that exists is never replaced. Throws KEY_FILE. */
+/** Writes and syncs a new file, and never overwrites an existing one. Throws KEY_FILE. */
 export async function writeKeyFile(
   path: string,
   signer: Signer,
@@ -78,7 +78,7 @@ export async function writeKeyFile(
   }
 }
 
-/** Refuses a file that others may read, or that holds another kind of key. Throws KEY_FILE. */
+/** Throws KEY_FILE if other users can access the file, or if it holds no usable Ed25519 key. */
 export async function readKeyFile(
   path: string,
   { passphrase, otherwise = [] }: Passphrase = {},
@@ -98,7 +98,7 @@ async function readPrivate(path: string): Promise<string> {
   try {
     // Without O_NONBLOCK opening a pipe would wait for its writer.
     file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK)
-    // The mode of the file that is open, not of whatever stands at the path a moment later.
+    // Check the open file, because the path may point to another file a moment later.
     const { mode, size } = await file.stat().then((stat) => {
       if (!stat.isFile()) throw keyFile(path, 'it is not a regular file')
       return stat
@@ -119,7 +119,7 @@ async function readPrivate(path: string): Promise<string> {
   }
 }
 
-/** Whether the text of a key file is one that a passphrase opens. */
+/** Reports whether the key file is encrypted. */
 export function needsPassphrase(pem: string): boolean {
   if (pem.includes(openSshHeader)) return readOpenSshKey(pem)?.needsPassphrase ?? false
   return isSealed(pem) || pem.includes('-----BEGIN ENCRYPTED PRIVATE KEY-----')

@@ -1,9 +1,8 @@
 /**
- * Signed notes, C2SP signed-note v1.0.0: a text that ends in a newline, an empty line, and one line
- * `— <name> <base64(key id || signature)>` for each signature. What is signed is the text with its
- * last newline, without the empty line.
+ * Signed notes (C2SP signed-note v1.0.0): a text that ends in a newline, an empty line, and one line `— <name>
+ * <base64(key id || signature)>` per signature. The signature covers the text and its final newline.
  *
- * The text of a note means nothing before {@link verifyNote} has accepted it.
+ * Do not trust a note's text until {@link verifyNote} has accepted it.
  */
 import { fromBase64, fromHex, toBase64, toHex, utf8Of } from './base64.js'
 import type { Signer } from './envelope.js'
@@ -16,12 +15,12 @@ export interface NoteSignature {
   readonly name: string
   /** Eight lower-case hex digits. */
   readonly keyId: string
-  /** What follows the key id, at least one byte; its form is the business of the key's type. */
+  /** The bytes after the key id, at least one. Their format depends on the key's type. */
   readonly signature: Uint8Array
 }
 
 export interface Note {
-  /** Ends in a newline; may hold empty lines. */
+  /** Ends in a newline, and may contain empty lines. */
   readonly text: string
   /** At least one, in the order of the note. */
   readonly signatures: readonly NoteSignature[]
@@ -34,7 +33,7 @@ export interface NoteVerifier {
   verify(text: string, signature: Uint8Array): boolean
 }
 
-/** C2SP asks for at least 16; Go's sumdb/note stops at 100 too. */
+/** C2SP requires support for at least 16. Go's sumdb/note also stops at 100. */
 export const noteSignaturesMax = 100
 /** A hundred lines of ML-DSA-44 are about 340 kB. */
 export const noteBytesMax = 1024 * 1024
@@ -44,7 +43,7 @@ const encoder = new TextEncoder()
 const dash = '\u2014'
 const signatureLine = new RegExp(`^${dash} ([^ ]+) ([^ ]+)$`)
 const keyIdBytes = 4
-/** Below U+0020, but for the newline. */
+/** Control characters below U+0020, except the newline. */
 const control = /[\u0000-\u0009\u000b-\u001f]/
 
 export function parseNote(bytes: Uint8Array): Parsed<Note> {
@@ -52,7 +51,7 @@ export function parseNote(bytes: Uint8Array): Parsed<Note> {
   const whole = utf8Of(bytes)
   if (whole === null) return malformed('the note is not UTF-8')
   if (control.test(whole)) return malformed('the note has a control character')
-  // The text may hold empty lines, so the last one is what separates.
+  // The text may contain empty lines, so the last one is the separator.
   const split = whole.lastIndexOf('\n\n')
   if (split < 0) return malformed('no empty line separates the text from its signatures')
   const signatures = parseSignatureLines(whole.slice(split + 2))
@@ -60,7 +59,7 @@ export function parseNote(bytes: Uint8Array): Parsed<Note> {
   return parsed({ text: whole.slice(0, split + 1), signatures: signatures.value })
 }
 
-/** At least one line, each with its newline: the signature part of a note. */
+/** Parses the signature part of a note: one or more lines, each ending in a newline. */
 export function parseSignatureLines(lines: string): Parsed<readonly NoteSignature[]> {
   if (lines === '') return malformed('there is no signature')
   if (!lines.endsWith('\n')) return malformed('the last signature line has no newline')
@@ -79,20 +78,20 @@ export function renderNote({ text, signatures }: Note): string {
   return `${text}\n${signatures.map(renderSignatureLine).join('')}`
 }
 
-/** With its newline. */
+/** The result ends in a newline. */
 export function renderSignatureLine({ name, keyId, signature }: NoteSignature): string {
   const payload = Buffer.concat([fromHex(keyId) ?? new Uint8Array(), signature])
   return `${dash} ${name} ${toBase64(payload)}\n`
 }
 
-/** A signature of type 0x01. Throws RangeError for a text without a final newline. */
+/** Returns a signature of type 0x01. Throws RangeError if the text does not end in a newline. */
 export function signNote(text: string, name: string, signer: Signer): NoteSignature {
   if (!text.endsWith('\n')) throw new RangeError('the text of a note ends in a newline')
   const { keyId } = noteKeyOf(name, signer)
   return { name, keyId, signature: signer.sign(encoder.encode(text)) }
 }
 
-/** The verifier key of a signer under a name: that of notes, or that of cosignatures. */
+/** Returns a signer's verifier key under this name, for notes or for cosignatures. */
 export function noteKeyOf(
   name: string,
   signer: Signer,
@@ -103,7 +102,7 @@ export function noteKeyOf(
   return verifierKey(name, type, publicKey)
 }
 
-/** For keys of type 0x01. */
+/** Returns the verifier for a key of type 0x01. */
 export function ed25519NoteVerifier({ name, keyId, publicKey }: VerifierKey): NoteVerifier {
   return {
     name,
@@ -115,17 +114,17 @@ export function ed25519NoteVerifier({ name, keyId, publicKey }: VerifierKey): No
 export type VerifiedNote =
   | {
       readonly kind: 'ok'
-      /** Good signatures of known keys: not empty, one a key, in the order of the note. */
+      /** The valid signatures of known keys, in the note's order: at least one, and one per key. */
       readonly verified: readonly NoteSignature[]
     }
   | (Malformed & {
-      /** The known key whose signature is bad; null when no known key has signed. */
+      /** The known key whose signature is invalid, or null if no known key has signed. */
       readonly by: NoteVerifier | null
     })
 
 /**
- * Signatures of unknown keys are ignored: a key is known by name and key id together. One bad
- * signature of a known key refuses the whole note, also beside good ones.
+ * Verifies the signatures whose name and key id are known, and ignores the others. One invalid signature by a known key
+ * rejects the whole note.
  */
 export function verifyNote(note: Note, known: readonly NoteVerifier[]): VerifiedNote {
   const verified = new Map<NoteVerifier, NoteSignature>()
@@ -153,13 +152,13 @@ function parseSignatureLine(line: string): NoteSignature | null {
   }
 }
 
-/** The signature types (C2SP signed-note) whose keys are read here; those of other types are refused. */
+/** The supported signature types of C2SP signed-note. Keys of other types are rejected. */
 export const noteKeyTypes = {
   /** Ed25519 over the text of the note. */
   ed25519: 0x01,
   /** Ed25519 over a time and the text: C2SP tlog-cosignature, `cosignature/v1`. */
   cosignature: 0x04,
-  /** ML-DSA-44. Such a key can be read and named, but no signature of it is verified yet. */
+  /** ML-DSA-44. Such keys can be parsed, but their signatures are not verified. */
   mlDsa44: 0x06,
 } as const
 
@@ -168,7 +167,7 @@ export type NoteKeyType = (typeof noteKeyTypes)[keyof typeof noteKeyTypes]
 export interface VerifierKey {
   /** Not empty, no Unicode space, no "+". */
   readonly name: string
-  /** Eight lower-case hex digits: four bytes, big-endian. With the name it stands for the key. */
+  /** Four big-endian bytes in lower-case hex. Together with the name, this identifies the key. */
   readonly keyId: string
   readonly type: NoteKeyType
   /** 32 bytes for Ed25519, 1,312 for ML-DSA-44. */
@@ -184,7 +183,7 @@ const publicKeyLengths: Readonly<Record<NoteKeyType, number>> = {
   [noteKeyTypes.mlDsa44]: mlDsa44PublicKeyBytes,
 }
 
-/** The key under its own id. Throws RangeError for a name that no note can carry. */
+/** Builds a verifier key and computes its id. Throws RangeError for a name that is invalid in a note. */
 export function verifierKey(name: string, type: NoteKeyType, publicKey: Uint8Array): VerifierKey {
   if (!isKeyName(name)) throw new RangeError('a key name is not empty, without spaces and "+"')
   return { name, keyId: noteKeyId(name, type, publicKey), type, publicKey }
@@ -195,12 +194,9 @@ export function encodeVerifierKey({ name, keyId, type, publicKey }: VerifierKey)
   return `${name}+${keyId}+${toBase64(Uint8Array.of(type, ...publicKey))}`
 }
 
-/**
- * Refuses a key id that is not that of the key, a type that is not read here, a key of a wrong
- * length, and an Ed25519 key of small order.
- */
+/** Rejects a wrong key id, an unsupported type, a wrong key length, and an Ed25519 key of small order. */
 export function decodeVerifierKey(text: string): Parsed<VerifierKey> {
-  // Base64 has "+" too, so only the first two of them separate.
+  // Base64 can contain "+", so only the first two are separators.
   const first = text.indexOf('+')
   const second = text.indexOf('+', first + 1)
   if (first < 0 || second < 0) return malformed('a verifier key is <name>+<key id>+<base64>')
@@ -223,7 +219,6 @@ export function decodeVerifierKey(text: string): Parsed<VerifierKey> {
   return parsed({ name, keyId, type, publicKey })
 }
 
-/** Not empty, no Unicode space, no "+". */
 function isKeyName(name: string): boolean {
   return name !== '' && !/[\p{White_Space}+]/u.test(name)
 }

@@ -1,7 +1,7 @@
 /**
- * ECDSA over P-256 with SHA-256 (ES256), with one encoding for each key and each signature. Libraries take more: DER
- * with spare bytes, compressed points, and (r, n - s) beside (r, s). So all of that is decided here, and the library
- * is asked only for the arithmetic.
+ * ECDSA over P-256 with SHA-256 (ES256), with exactly one encoding per key and per signature. Libraries also accept DER
+ * with extra bytes, compressed points, and (r, n - s) for (r, s). This file therefore checks the encodings itself, and
+ * uses the library only for the arithmetic.
  */
 import { verify } from 'node:crypto'
 import { toHex } from './base64.js'
@@ -17,12 +17,15 @@ const numberBytes = 32
 const spkiPrefix = '3059301306072a8648ce3d020106082a8648ce3d030107034200'
 const pointAt = spkiPrefix.length / 2
 
-/** `point`: uncompressed, as SEC 1 and OpenSSH write it. */
+/** `point` is uncompressed, as SEC 1 and OpenSSH write it. */
 export function p256SpkiOf(point: Uint8Array): Uint8Array {
   return Uint8Array.from([...Buffer.from(spkiPrefix, 'hex'), ...point])
 }
 
-/** The one encoding of a point on the curve. The group has prime order, so each such point is a sound key. */
+/**
+ * Checks for the canonical encoding of a point on the curve. The group has prime order, so any such point is a valid
+ * key.
+ */
 export function isP256Key(spki: Uint8Array): boolean {
   const xAt = pointAt + 1
   if (spki.length !== xAt + 2 * numberBytes) return false
@@ -32,7 +35,7 @@ export function isP256Key(spki: Uint8Array): boolean {
   return x < prime && y < prime && (x * x * x - 3n * x + b - y * y) % prime === 0n
 }
 
-/** `signature`: r and s in 32 bytes each, with s in the lower half. `spki` has passed {@link isP256Key}. */
+/** `signature` is r and s in 32 bytes each, with a low s. `spki` must have passed {@link isP256Key}. */
 export function verifyP256(spki: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (signature.length !== 2 * numberBytes) return false
   const r = numberOf(signature.subarray(0, numberBytes))
@@ -48,8 +51,8 @@ export function verifyP256(spki: Uint8Array, message: Uint8Array, signature: Uin
 }
 
 /**
- * The one encoding of what an authenticator has signed; half of its signatures have a high s. `r` and `s`: unsigned
- * and big-endian, of any length. Null when they are out of range.
+ * Returns the canonical (low s) encoding of a signature, since half of an authenticator's signatures have a high s. `r`
+ * and `s` are unsigned and big-endian, of any length. Returns null if they are out of range.
  */
 export function p256SignatureOf(r: Uint8Array, s: Uint8Array): Uint8Array | null {
   const [first, second] = [numberOf(r), numberOf(s)]
@@ -59,7 +62,7 @@ export function p256SignatureOf(r: Uint8Array, s: Uint8Array): Uint8Array | null
   return Uint8Array.from(Buffer.from(hex.join(''), 'hex'))
 }
 
-/** The same from `SEQUENCE { INTEGER r, INTEGER s }`, as WebAuthn gives it. All its lengths fit one byte. */
+/** Like {@link p256SignatureOf}, from WebAuthn's `SEQUENCE { INTEGER r, INTEGER s }`. Every length fits one byte. */
 export function p256SignatureFromDer(der: Uint8Array): Uint8Array | null {
   const [sequence, integer] = [0x30, 0x02]
   if (der[0] !== sequence || der[1] !== der.length - 2 || der[2] !== integer) return null

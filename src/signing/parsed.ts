@@ -1,7 +1,4 @@
-/**
- * What a parser of a text format gives: the value, or why the bytes are none. Formats of others
- * (C2SP) are refused in words; the code of errors.ts is chosen by the caller.
- */
+/** A parser's result: the value, or the reason for rejecting the input. The caller chooses the error code. */
 export type Parsed<Value> =
   | { readonly kind: 'ok'; readonly value: Value }
   | { readonly kind: 'refused'; readonly why: string }
@@ -12,7 +9,7 @@ export function parsed<Value>(value: Value): Parsed<Value> {
   return { kind: 'ok', value }
 }
 
-/** `why` completes "this is no note: ...", without a full stop. */
+/** `why` is a clause without a full stop, as after "this is not a note:". */
 export function malformed(why: string): Malformed {
   return { kind: 'refused', why }
 }

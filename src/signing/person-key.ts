@@ -1,6 +1,6 @@
 /**
- * The public half of a person's key, of any kind. The id of a passkey or security key covers its kind and all that
- * its signatures are held against. Each signed body names that id, so no signature counts under other terms.
+ * A person's public key, of any kind. The id of a passkey or security key covers its algorithm and all constraints on
+ * its signatures. Each signed body names that id, so a signature cannot count under other constraints.
  */
 import { refusal, type Refusal } from '../base/errors.js'
 import {
@@ -29,7 +29,7 @@ const rpIdLengthMax = 253
 
 const keyType = 'application/vnd.countersign.key.v1+json'
 
-/** BODY_INVALID. `algorithm` and `authenticator` may be any JSON: they are checked here. */
+/** Fails with BODY_INVALID. `algorithm` and `authenticator` may be any JSON, because they are validated here. */
 export function decodePersonKey(description: KeyDescription): DecodedPersonKey {
   const { algorithm = 'ed25519', publicKey, authenticator } = description
   if (algorithm === 'ed25519') {
@@ -59,7 +59,7 @@ export function decodePersonKey(description: KeyDescription): DecodedPersonKey {
   }
 }
 
-/** Only the members that describe the key, and none that a plain key does without. */
+/** Copies only the fields that describe the key. A plain key has just `publicKey`. */
 export function descriptionOf({
   algorithm,
   publicKey,
@@ -77,7 +77,7 @@ function decodeP256Key(base64: string) {
     : refused('publicKey is not the SPKI DER of an uncompressed P-256 point, in strict base64')
 }
 
-/** Follows the word `authenticator`. */
+/** Returns the rest of an error message that starts with "authenticator", or null. */
 function authenticatorFault(algorithm: AuthenticatorAlgorithm, json: unknown): string | null {
   const isPasskey = isWebAuthn(algorithm)
   const names = ['rpId', 'deviceBound', ...(isPasskey ? ['origins', 'credentialId'] : [])]
@@ -91,7 +91,7 @@ function authenticatorFault(algorithm: AuthenticatorAlgorithm, json: unknown): s
     return `.rpId must be text of at most ${rpIdLengthMax} characters`
   }
   if (!isPasskey) {
-    // No domain has a colon, so a web page can never ask for this key.
+    // A domain cannot contain a colon, so a web page can never request this key.
     const isApplication = rpId.startsWith('ssh:') && consistsOf(rpId, isVisible)
     return isApplication ? null : '.rpId must begin with ssh: and be ASCII without spaces'
   }
@@ -118,7 +118,7 @@ function originsFault(origins: unknown, rpId: string): string | null {
   return null
 }
 
-/** As a browser writes it: no path, and no port where that is the usual one. */
+/** Accepts only an origin as browsers serialize it: without a path or a default port. */
 export function isOriginUnder(origin: string, rpId: string): boolean {
   const [scheme, authority = '', ...more] = origin.split('://')
   const [host = '', port, ...others] = authority.split(':')
@@ -147,7 +147,7 @@ function isDomain(text: string): boolean {
 const isDigit = (char: string): boolean => char >= '0' && char <= '9'
 const isVisible = (char: string): boolean => char >= '!' && char <= '~'
 
-/** Not empty. No regular expression runs in apply. */
+/** False for the empty string. This replaces a regular expression, which the state machine must not run. */
 function consistsOf(text: string, holds: (char: string) => boolean): boolean {
   return text !== '' && text.split('').every(holds)
 }

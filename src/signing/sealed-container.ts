@@ -1,8 +1,8 @@
-/** The container of a private key under a passphrase, put together and taken apart; docs/protocol.md#signing has the bytes. */
+/** Encodes and decodes the container of a passphrase-protected key. docs/protocol.md#signing has the format. */
 
 export const sealedLabel = 'COUNTERSIGN SEALED KEY'
 
-/** The container's name and version, the first bytes of it. */
+/** The container's first bytes, which give its format and version. */
 export const magic = Uint8Array.from('CSK1', (char) => char.charCodeAt(0))
 export const saltBytes = 16
 export const nonceBytes = 12
@@ -14,10 +14,10 @@ export interface ScryptCost {
   readonly p: number
 }
 
-/** OWASP's first choice; about half a second. */
+/** OWASP's first recommendation. It takes about half a second. */
 export const usualCost: ScryptCost = { log2N: 17, r: 8, p: 1 }
 
-/** A file must not make its reader take all memory, or wait for ever. */
+/** The cost is bounded, so that a crafted file cannot exhaust memory or time. */
 export const costMin: ScryptCost = { log2N: 14, r: 8, p: 1 }
 const costMax: ScryptCost = { log2N: 20, r: 8, p: 4 }
 
@@ -25,9 +25,9 @@ export interface SealedKey {
   readonly cost: ScryptCost
   readonly salt: Uint8Array
   readonly nonce: Uint8Array
-  /** Authenticated with the ciphertext. */
+  /** The header, authenticated as associated data. */
   readonly head: Uint8Array
-  /** The tag at its end. */
+  /** The ciphertext, followed by the tag. */
   readonly ciphertext: Uint8Array
 }
 
@@ -39,7 +39,7 @@ export function containerHead({ log2N, r, p }: ScryptCost, salt: Uint8Array): Ui
   return Uint8Array.from([...magic, log2N, r, p, ...salt])
 }
 
-/** PEM around the container. */
+/** Returns the container as PEM. */
 export function writeContainer({
   head,
   nonce,

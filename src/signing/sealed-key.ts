@@ -1,7 +1,7 @@
 /**
- * A private key under a passphrase: our own container, because the encrypted PKCS#8 that Node
- * writes has PBKDF2 with 2,048 rounds, which a graphics card tries millions of times a second. Here
- * each try costs 128 MiB of memory. docs/protocol.md#signing has the bytes.
+ * Encrypts a private key with a passphrase, in our own container (docs/protocol.md#signing). Node's encrypted PKCS#8
+ * uses PBKDF2 with 2,048 rounds, so a GPU can try millions of passphrases per second. With scrypt, each try needs 128
+ * MiB of memory.
  */
 import { createCipheriv, createDecipheriv, randomBytes, scrypt } from 'node:crypto'
 import {
@@ -19,7 +19,7 @@ export type OpenedKey =
   | { readonly kind: 'opened'; readonly key: Buffer }
   | { readonly kind: 'not sealed' | 'damaged' | 'cost' | 'passphrase' }
 
-/** PEM around the container. */
+/** Returns the encrypted key as PEM. */
 export async function sealKey(
   key: Uint8Array,
   passphrase: string,
@@ -52,7 +52,7 @@ export async function openKey(pem: string, passphrase: string): Promise<OpenedKe
 
 function derived(passphrase: string, salt: Uint8Array, { log2N, r, p }: ScryptCost) {
   const N = 2 ** log2N
-  // What scrypt itself says that it needs is 128 N r, and a little.
+  // scrypt needs slightly more than 128 * N * r bytes.
   const maxmem = 128 * r * (N + p + 2)
   return new Promise<Buffer>((resolve, reject) => {
     scrypt(passphrase, salt, 32, { N, r, p, maxmem }, (error, key) => {

@@ -1,4 +1,4 @@
-/** sodium-native brings no types; these are the calls of libsodium that signing uses. */
+/** Types for the libsodium calls that we use, since sodium-native has none. */
 declare module 'sodium-native' {
   export interface Sodium {
     /** Never throws for a signature of 64 bytes and a key of 32. */
@@ -7,7 +7,7 @@ declare module 'sodium-native' {
       message: Uint8Array,
       publicKey: Uint8Array,
     ): boolean
-    /** Canonical, on the curve, of prime order and not of small order. */
+    /** Checks that the point is canonical, on the curve, of prime order and not of small order. */
     crypto_core_ed25519_is_valid_point(point: Uint8Array): boolean
   }
   const sodium: Sodium

@@ -1,15 +1,15 @@
 /**
- * The one place where a signature is checked. All nodes must agree on every input for ever, so the
- * rule is fixed here and not left to a library's taste (RFC 8032 leaves room; so do libraries):
+ * All signatures are verified here. Nodes must agree on every input forever, but RFC 8032 and its libraries differ on
+ * edge cases, so this file fixes the rule:
  *
- * - S < L, so a signature has one form only;
- * - R and A are canonical encodings (y < p), and neither has small order;
- * - the equation holds without the cofactor: R' = S*B - h*A encodes to exactly the bytes of R.
+ * - S < L, so that a signature has only one form.
+ * - R and A are canonical encodings (y < p), and neither has small order.
+ * - The equation holds without the cofactor: R' = S*B - h*A encodes to exactly the bytes of R.
  *
- * libsodium does the arithmetic. What it and other libraries decide differently, from version to version, is decided
- * here: encodings and small order before it is asked, the cofactor by {@link strictVerifier}.
+ * libsodium does the arithmetic. Encodings and small order are checked before it is called, and {@link strictVerifier}
+ * handles the cofactor, so the result does not depend on the library or its version.
  *
- * What a passkey or a security key signs has a form of its own, which assertion.ts takes apart.
+ * Signatures of passkeys and security keys have their own format (assertion.ts).
  */
 import sodium from 'sodium-native'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -20,7 +20,7 @@ import { sha256Hex } from './hash.js'
 /** The raw 32 bytes of a plain Ed25519 key, or the key of an authenticator. */
 export type PublicKey = Uint8Array | AuthenticatorKey
 
-/** Whether the key has signed `message`, by the strict rule of its kind. Deterministic; never throws. */
+/** Checks a signature by the strict rule for the key's kind. Deterministic, and never throws. */
 export type Verify = (publicKey: PublicKey, message: Uint8Array, signature: Uint8Array) => boolean
 
 export const publicKeyBytes = 32
@@ -41,8 +41,8 @@ const smallOrderY: readonly Uint8Array[] = [
 ]
 
 /**
- * Right only with the cofactor: R = r*B + T, where T has order 8, over no message. A library that takes it multiplies
- * the equation by 8, as RFC 8032 allows.
+ * A signature of the empty message that is valid only with the cofactor: R = r*B + T, where T has order 8. A library
+ * that accepts it multiplies the equation by 8, as RFC 8032 allows.
  */
 const cofactorProbe = {
   publicKey: Buffer.from('ce0835d5eef35d3d7194904428ab19ee30b76afce559883b3b3542994e42af45', 'hex'),
@@ -53,7 +53,9 @@ const cofactorProbe = {
   ),
 }
 
-/** The calls of libsodium that are needed; what the package names is free of that library's types. */
+/**
+ * The libsodium calls that we need. They are declared here so that our package's types do not depend on libsodium's.
+ */
 interface Ed25519Library {
   crypto_sign_verify_detached(
     signature: Uint8Array,
@@ -64,8 +66,8 @@ interface Ed25519Library {
 }
 
 /**
- * The rule above by any library. Keys have to be of the prime-order group, as {@link isPrimeOrderPoint} has it: then
- * the two equations differ only when R is not in it.
+ * Implements the rule above with any library. Keys must have passed {@link isPrimeOrderPoint}. The equations with and
+ * without the cofactor then differ only if R is outside the prime-order group.
  */
 export function strictVerifier(library: Ed25519Library): Verify {
   let hasCofactor: boolean | undefined
@@ -86,15 +88,15 @@ export function strictVerifier(library: Ed25519Library): Verify {
   return verify
 }
 
-/** See the rule above. Deterministic; never throws, whatever the lengths. */
+/** Verifies by the rule above. Deterministic, and never throws, whatever the lengths. */
 export const verifyStrict: Verify = strictVerifier(sodium)
 
-/** On the curve, canonical, in the prime-order group: what a key must be to be registered. */
+/** Checks what registration requires of a key: canonical, on the curve, and in the prime-order group. */
 export function isPrimeOrderPoint(publicKey: Uint8Array): boolean {
   return publicKey.length === publicKeyBytes && sodium.crypto_core_ed25519_is_valid_point(publicKey)
 }
 
-/** It begins with a canonical encoding of no point of small order. Whether that lies on the curve is seen later. */
+/** Checks that the first 32 bytes are canonical and not a point of small order. The library checks the curve. */
 function isSoundPoint(encoded: Uint8Array): boolean {
   // The top bit is the sign of x.
   const yBits = 0x7f
@@ -102,7 +104,10 @@ function isSoundPoint(encoded: Uint8Array): boolean {
   return compareAt(encoded, 0, prime, yBits) < 0
 }
 
-/** The number in the 32 bytes from `at` on against another: below 0 when it is smaller. `topBits`: of its last byte. */
+/**
+ * Compares the little-endian number in the 32 bytes at `at` with `other`, and is negative if it is smaller. `topBits`
+ * masks its last byte.
+ */
 function compareAt(bytes: Uint8Array, at: number, other: Uint8Array, topBits = 0xff): number {
   let difference = ((bytes[at + 31] as number) & topBits) - (other[31] as number)
   for (let i = 30; i >= 0 && difference === 0; i--) {
@@ -126,7 +131,7 @@ export type DecodedPublicKey =
   | { readonly kind: 'ok'; readonly publicKey: Uint8Array; readonly keyId: string }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** From strict base64 to the raw 32 bytes. A point of small or mixed order is refused here. */
+/** Decodes a base64 SPKI DER to the raw 32 bytes. Rejects points of small or mixed order. */
 export function decodePublicKey(spkiBase64: string): DecodedPublicKey {
   const spki = fromBase64(spkiBase64)
   if (spki === null) return refused('is not strict base64 (RFC 4648 section 4, with padding)')
@@ -150,7 +155,7 @@ export function spkiOf(rawPublicKey: Uint8Array): Uint8Array {
   return spki
 }
 
-/** The 32 bytes in an Ed25519 SPKI DER; null for anything else. Says nothing about the point. */
+/** Returns the 32 key bytes of an Ed25519 SPKI DER, or null. The point is not validated. */
 export function rawPublicKey(spkiDer: Uint8Array): Uint8Array | null {
   if (spkiDer.length !== spkiPrefix.length + publicKeyBytes) return null
   if (!spkiPrefix.every((byte, i) => spkiDer[i] === byte)) return null

@@ -1,13 +1,12 @@
 /**
- * Checks a proof file against a trust policy, offline, in the order of C2SP tlog-proof: leaf, log,
- * cosignatures, inclusion. Each step has its own finding, so that a reader sees what holds and what
- * is missing; the worst of them is the verdict.
+ * Checks a proof file against a trust policy, offline and in the order of C2SP tlog-proof: leaf, log, cosignatures,
+ * inclusion. Each step gives a finding, and the worst finding is the verdict.
  *
- * `invalid`: something in the file contradicts itself or a known key. `undecided`: nothing is wrong
- * and something is missing (a cosignature, a known log, the leaf). Undecided is never a yes.
+ * `invalid` means that the file contradicts itself or a known key. `undecided` means that something is missing (a
+ * cosignature, a known log, the leaf). It must never be treated as valid.
  *
- * Federation records the findings that are not valid, and the parser's messages, in the audit log. Do not reword
- * them here: src/cli/audit/plain-reason.ts does that for people.
+ * Federation records failed findings and parser messages in the audit log, so they must not be reworded.
+ * plain-reason.ts rewords them for display.
  */
 import { definedFields } from '../../base/defined-fields.js'
 import {
@@ -41,12 +40,12 @@ import { displayName, isQuorum, type TrustPolicy } from './trust-policy.js'
 
 export interface ProofReport {
   readonly verdict: Verdict
-  /** One for each step, in order. */
+  /** One finding per step, in order. */
   readonly findings: readonly Finding[]
   readonly cosignatures: readonly SeenCosignature[]
 }
 
-/** `leafHash`: of the entry that the caller holds; null when it holds none. */
+/** `leafHash` is the hash of the entry that the caller has, or null if it has none. */
 export function checkProof(
   proof: ProofFile,
   policy: TrustPolicy,
@@ -87,31 +86,31 @@ export type ProofStep = 'leaf' | 'log' | 'cosignatures' | 'inclusion' | 'state'
 export interface Finding<Step extends string = ProofStep> {
   readonly step: Step
   readonly verdict: Verdict
-  /** What was found, for people; a part of a sentence. */
+  /** A description for people, written as a sentence fragment. */
   readonly found: string
 }
 
 export interface SeenCosignature {
-  /** Name in the policy. */
+  /** The witness's name in the policy. */
   readonly witness: string
-  /** POSIX time that the witness states. Whether that is fresh enough is for the caller to say. */
+  /** The POSIX time that the witness states. The caller decides whether it is recent enough. */
   readonly seconds: bigint
 }
 
 interface SignedCheckpoint {
   readonly note: Note
-  /** The text of `note`. */
+  /** The parsed text of `note`. */
   readonly checkpoint: Checkpoint
 }
 
 export interface CheckpointReport {
   readonly verdict: Verdict
-  /** Of the log, then of the cosignatures. */
+  /** The finding for the log's signature, then the one for the cosignatures. */
   readonly findings: readonly Finding[]
   readonly cosignatures: readonly SeenCosignature[]
 }
 
-/** Whether the log is known and has signed it, and whether the witnesses that the policy asks for have cosigned it. */
+/** Checks that a known log signed the checkpoint, and that the witnesses required by the policy cosigned it. */
 export function checkCheckpoint(signed: SignedCheckpoint, policy: TrustPolicy): CheckpointReport {
   const cosigned = checkCosignatures(signed.note, policy)
   const findings = [checkLog(signed, policy), cosigned.finding]
@@ -127,7 +126,7 @@ export function worstOf(findings: readonly Finding<string>[]): Verdict {
 function checkLog({ note, checkpoint }: SignedCheckpoint, policy: TrustPolicy): Finding {
   const { origin } = checkpoint
   const finding = (verdict: Verdict, found: string): Finding => ({ step: 'log', verdict, found })
-  // tlog-policy: the name of a log's key is its origin.
+  // In tlog-policy, the name of a log's key is the log's origin.
   const keys = policy.logs.map(({ key }) => key).filter(({ name }) => name === origin)
   if (keys.length === 0) return finding('undecided', `the policy knows no log ${origin}`)
   const verified = verifyNote(note, ofType(keys, noteKeyTypes.ed25519).map(ed25519NoteVerifier))
@@ -180,7 +179,7 @@ function seenIn(
   return witness === undefined || seconds === null ? [] : [{ witness, seconds }]
 }
 
-/** A signature that would perhaps count, if its type were verified here. */
+/** Describes signatures that might count if this build could verify their type. */
 function unverified(note: Note, keys: readonly VerifierKey[]): string {
   const found = ofType(keys, noteKeyTypes.mlDsa44).filter((key) =>
     note.signatures.some((signature) => isBy(signature, key)),
@@ -195,18 +194,18 @@ function isBy(signature: NoteSignature, key: VerifierKey): boolean {
 }
 
 /**
- * Proof files, C2SP tlog-proof: index and inclusion path of an entry, and the checkpoint that it leads
- * to with all signatures. `.tlog-proof` is the usual ending of their names.
+ * A C2SP tlog-proof file (`.tlog-proof`): an entry's index and inclusion path, and the signed checkpoint that the path
+ * leads to.
  */
 export interface ProofFile {
-  /** Opaque, and authenticated by nothing: a hint at most. */
+  /** Opaque data. It is not authenticated, so it can only be a hint. */
   readonly extra?: Uint8Array
-  /** Of the entry in the log, from 0. */
+  /** The entry's index in the log, from 0. */
   readonly index: bigint
-  /** The leaf's sibling first; at most 64 hashes. */
+  /** At most 64 hashes, starting with the leaf's sibling. */
   readonly path: readonly Uint8Array[]
   readonly note: Note
-  /** The text of `note`. */
+  /** The parsed text of `note`. */
   readonly checkpoint: ParsedCheckpoint
 }
 
@@ -238,7 +237,7 @@ export function renderProofFile(proof: Omit<ProofFile, 'checkpoint'>): string {
   ].join('\n')
 }
 
-/** Position of the newline that is the first empty line. */
+/** Returns the offset of the first empty line. */
 function emptyLineAt(bytes: Uint8Array): number | null {
   for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, at + 1)) {
     if (bytes[at + 1] === newline) return at + 1
@@ -246,9 +245,9 @@ function emptyLineAt(bytes: Uint8Array): number | null {
   return null
 }
 
-/** The lines above the empty line, each with its newline. */
+/** Parses the lines before the empty line, each including its newline. */
 function parseHead(bytes: Uint8Array): Parsed<Pick<ProofFile, 'extra' | 'index' | 'path'>> {
-  // Latin-1 keeps byte and character one to one; all of these lines are ASCII.
+  // These lines are ASCII. Latin-1 maps each byte to one character.
   const lines = Buffer.from(bytes).toString('latin1').slice(0, -1).split('\n')
   if (lines.shift() !== header) return malformed(`the first line is not ${header}`)
   const extraLine = lines[0]?.startsWith('extra ') === true ? lines.shift() : undefined

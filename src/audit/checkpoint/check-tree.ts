@@ -1,6 +1,6 @@
 /**
- * Is a state that another node hands over the one that the cluster has certified? The state names its tree
- * and has a root of its own; a node that holds the log proves both against the latest checkpoint.
+ * Checks that a state received from another node is the one that the cluster certified. The state contains its audit
+ * tree's root and its own root, and a node with the log proves both against the latest checkpoint.
  */
 import {
   malformed,
@@ -19,35 +19,35 @@ import { isConsistent, isIncluded } from '../merkle/verify.js'
 import { parseCheckpoint } from './checkpoint.js'
 
 interface SizedRoot {
-  /** Leaves. */
+  /** Number of leaves. */
   readonly size: number
   readonly root: Uint8Array
 }
 
-/** What a state says of itself, worked out from its records. */
+/** The tree size and roots computed from a state's records. */
 export interface StatedTree extends SizedRoot {
   /** Root of the state map. */
   readonly post: Uint8Array
 }
 
-/** The last leaf of a tree, and the way to its root. */
+/** The last leaf of a tree, with its inclusion path. */
 export interface ProvedLeaf {
-  /** Empty when the holder does not keep it any more: then no state can be verified. */
+  /** Empty if the node no longer keeps the leaf. The state cannot be verified then. */
   readonly bytes: Uint8Array
   readonly inclusion: readonly Uint8Array[]
 }
 
-/** What a holder of the log shows for a tree of some size. */
+/** The proofs that a node with the log provides for a tree of a given size. */
 export interface TreeEvidence {
-  /** Of the holder's own tree at that size. */
+  /** The root of that node's own tree at this size. */
   readonly root: Uint8Array
   readonly last: ProvedLeaf
-  /** The latest certified checkpoint; null before the first. */
+  /** The latest certified checkpoint, or null if there is none yet. */
   readonly certified: {
-    /** Signed, with the cosignatures. */
+    /** The signed note, including the cosignatures. */
     readonly note: Uint8Array
     readonly last: ProvedLeaf
-    /** Between the tree and that of the checkpoint, whichever is smaller. */
+    /** Consistency proof between the tree and the checkpoint, from the smaller to the larger. */
     readonly consistency: readonly Uint8Array[]
   } | null
 }
@@ -55,19 +55,19 @@ export interface TreeEvidence {
 /** The nodes that the checking node trusts, according to its own state. */
 export interface KnownSigners {
   readonly origin: string
-  /** Keys with which nodes sign as the log. */
+  /** The keys with which nodes sign as the log. */
   readonly logs: readonly NoteVerifier[]
-  /** Of the voters, one each: a majority of them certifies. */
+  /** One key per voter. A majority of them certifies a checkpoint. */
   readonly cosigners: readonly NoteVerifier[]
 }
 
 export type TreeVerdict =
   | { readonly kind: 'certified'; readonly size: number }
-  /** Nothing is wrong, and not everything is cosigned by nodes that are known. */
+  /** Nothing is wrong, but known nodes have not cosigned all of the tree. */
   | { readonly kind: 'open'; readonly why: string }
   | { readonly kind: 'refused'; readonly why: string }
 
-/** `known`: who counted for a tree of that size; null when no keys are known. */
+/** `known` returns the signers for a tree of a given size. It is null if no keys are known. */
 export function checkTree(
   stated: StatedTree,
   evidence: TreeEvidence,
@@ -97,14 +97,14 @@ export function checkTree(
     return refused('the checkpoint belongs to another log')
   const unsigned = checkSigners(note.value, signers)
   if (unsigned !== null) return unsigned
-  // What came behind the checkpoint may have left the state as it was: the entry of the checkpoint does.
+  // Leaves after the checkpoint may leave the state unchanged, as the checkpoint's own entry does.
   const isCovered = stated.size <= certified.size || certifiedLeaf.value.post === post
   return isCovered
     ? { kind: 'certified', size: certified.size }
     : open(`its last ${stated.size - certified.size} leaves are not cosigned yet`)
 }
 
-/** Refused when it is not the last one of that tree. */
+/** Decodes the leaf after checking that it is the last one of the tree. */
 function readLast(
   { size, root }: SizedRoot,
   { bytes, inclusion: path }: ProvedLeaf,
@@ -118,7 +118,7 @@ function readLast(
   return leaf.kind === 'ok' ? leaf : malformed(`the last leaf of ${size} is malformed: ${leaf.why}`)
 }
 
-/** Null when a majority of the known voters has cosigned. */
+/** Returns null if a majority of the known voters has cosigned. */
 function checkSigners(note: Note, { logs, cosigners }: KnownSigners): TreeVerdict | null {
   const signed = verifyNote(note, logs)
   if (signed.kind === 'refused' && signed.by !== null) return refused(signed.why)
@@ -127,7 +127,7 @@ function checkSigners(note: Note, { logs, cosigners }: KnownSigners): TreeVerdic
   const have = cosigned.kind === 'ok' ? cosigned.verified.length : 0
   if (have > cosigners.length / 2) return null
   const of = `${have} of the ${cosigners.length} known voters have cosigned it`
-  // The members may be others, or fewer, today than those that are known.
+  // This is not an error: the membership may have changed since the known state.
   return open(of)
 }
 
@@ -146,15 +146,17 @@ const open = (why: string): TreeVerdict => ({ kind: 'open', why })
 const refused = (why: string): TreeVerdict => ({ kind: 'refused', why })
 
 /**
- * `other-root`: two trees of one size. `other-history`: the larger one does not begin with the leaves of the smaller.
- * `smaller`: nothing can be said without what was there before. `unproven`: the hashes are not those of the tree.
+ * How a tree relates to an earlier one, other than `same` or `grown`:
+ * - `other-root`: they have the same size and different roots.
+ * - `other-history`: the larger tree does not start with the leaves of the smaller.
+ * - `smaller`: the tree has shrunk, so they cannot be compared.
+ * - `unproven`: the hashes provided do not belong to the tree.
  */
 export type Growth = 'same' | 'grown' | 'smaller' | 'other-root' | 'other-history' | 'unproven'
 
 /**
- * How the tree `now` relates to one that was seen before. `read` gives its hashes, and is asked for the same ones,
- * whatever they are. They need no trust: what does not lead to the signed root is noticed, and then nothing is
- * said about the past.
+ * Compares the tree `now` with one seen before. `read` supplies the hashes of `now`; which ones are requested depends
+ * only on the sizes. They need not be trusted: if they do not lead to the signed root, the result is `unproven`.
  */
 export function checkGrowth(before: SizedTree, now: SizedTree, read: HashReader): Growth {
   if (now.size < before.size) return 'smaller'
@@ -162,7 +164,7 @@ export function checkGrowth(before: SizedTree, now: SizedTree, read: HashReader)
   const path = proveConsistency(before.size, now.size, read)
   const firstRoot = rangeRoot(0n, before.size, read)
   const sizes = { first: before.size, second: now.size }
-  // Only the root of its own first leaves leads to the root of the tree.
+  // Only the true root of the tree's first leaves can lead to its signed root.
   if (!isConsistent({ ...sizes, firstRoot, secondRoot: now.root, path })) return 'unproven'
   return isSameHash(firstRoot, before.root) ? 'grown' : 'other-history'
 }

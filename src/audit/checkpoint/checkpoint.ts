@@ -1,7 +1,4 @@
-/**
- * The text of a checkpoint, C2SP tlog-checkpoint: origin, size and root hash, a line each. It is the
- * text of a signed note, and others cosign it.
- */
+/** A C2SP tlog-checkpoint: origin, size and root hash, one line each. It is the text of a signed note. */
 import {
   fromBase64,
   malformed,
@@ -20,9 +17,9 @@ import {
 import { isHash, isUint64, uint64Max } from '../merkle/hash.js'
 
 export interface Checkpoint {
-  /** The log's identity, one line; also the name of its keys, most often. */
+  /** The log's identity, on one line. It is usually also the name of the log's keys. */
   readonly origin: string
-  /** Leaves, uint64. */
+  /** Number of leaves (uint64). */
   readonly size: bigint
   /** 32 bytes. */
   readonly root: Uint8Array
@@ -30,8 +27,8 @@ export interface Checkpoint {
 
 export interface ParsedCheckpoint extends Checkpoint {
   /**
-   * Lines below the root. Signatures may cover them, but nobody audits them, so their content is
-   * never used here; and no checkpoint of ours has any.
+   * The lines after the root. They may be signed but are not audited, so they are ignored. Our own checkpoints have
+   * none.
    */
   readonly extensions: readonly string[]
 }
@@ -50,7 +47,7 @@ export function parseCheckpoint(text: string): Parsed<ParsedCheckpoint> {
   return parsed({ origin, size, root, extensions })
 }
 
-/** Throws RangeError for what no checkpoint can say. */
+/** Throws RangeError for an invalid origin, size or root. */
 export function renderCheckpoint({ origin, size, root }: Checkpoint): string {
   if (!isOrigin(origin)) throw new RangeError('this cannot be the origin of a log')
   if (!isUint64(size) || !isHash(root)) throw new RangeError('a size is uint64, a root 32 bytes')
@@ -58,19 +55,19 @@ export function renderCheckpoint({ origin, size, root }: Checkpoint): string {
 }
 
 /**
- * One line that is not empty. The first line of a cosigned message is no origin either: a log of that
- * name could have its checkpoint pass for a cosignature.
+ * An origin is one non-empty line. It must differ from the cosignature header, or a checkpoint of that log could pass
+ * for a cosignature.
  */
 export function isOrigin(text: string): boolean {
   return text !== '' && text !== cosignatureHeader && !/[\u0000-\u001f]/.test(text)
 }
 
-/** For sentences: the cluster id in an origin is cut to eight digits. */
+/** Shortens the cluster id in an origin to eight digits, for messages. */
 export function shortOrigin(origin: string): string {
   return origin.replace(/(\/[0-9a-f]{8})[0-9a-f]{56}\b/, '$1')
 }
 
-/** First line of what a cosigner signs. */
+/** The first line of a cosigned message. */
 const cosignatureHeader = 'cosignature/v1'
 
 const timeBytes = 8
@@ -78,10 +75,11 @@ const timeBytes = 8
 const secondsMax = 2n ** 63n - 1n
 
 /**
- * What a cosigner signs, C2SP tlog-cosignature: "at this time this was the largest consistent tree that I have seen of
- * this log". It does not name the cosigner, so a key belongs to one cosigner and has no other use.
+ * Returns the message that a cosigner signs (C2SP tlog-cosignature). It means "at this time, this was the largest
+ * consistent tree that I had seen for this log". It does not name the cosigner, so a key must belong to one cosigner
+ * and have no other use.
  *
- * `text` is the whole text of the checkpoint, extension lines and last newline included.
+ * `text` is the whole checkpoint, including extension lines and the final newline.
  */
 export function cosignatureMessage(text: string, seconds: bigint): Uint8Array {
   return new TextEncoder().encode(cosignedText(text, seconds))
@@ -91,7 +89,7 @@ function cosignedText(text: string, seconds: bigint): string {
   return `${cosignatureHeader}\ntime ${seconds}\n${text}`
 }
 
-/** The 0x04 verifier key of a cosigner. Throws RangeError for a name that no note can carry. */
+/** Returns a cosigner's verifier key (type 0x04). Throws RangeError for a name that is invalid in a note. */
 export function cosignerKeyOf(name: string, signer: Signer): VerifierKey {
   return noteKeyOf(name, signer, noteKeyTypes.cosignature)
 }
@@ -101,7 +99,7 @@ export interface Cosigner {
   readonly signer: Signer
 }
 
-/** `seconds`: POSIX time. Throws RangeError outside 0 to 2^63-1. */
+/** `seconds` is POSIX time. Throws RangeError outside 0 to 2^63-1. */
 export function cosign(text: string, seconds: bigint, { name, signer }: Cosigner): NoteSignature {
   if (seconds < 0n || seconds > secondsMax) throw new RangeError('the time is out of range')
   const payload = new Uint8Array(timeBytes + signatureBytes)
@@ -110,14 +108,14 @@ export function cosign(text: string, seconds: bigint, { name, signer }: Cosigner
   return { name, keyId: cosignerKeyOf(name, signer).keyId, signature: payload }
 }
 
-/** The time that a payload claims, in seconds; null when it has not the form of a cosignature. */
+/** Returns the POSIX time in a cosignature, or null if the payload is malformed. */
 export function cosignedAt(payload: Uint8Array): bigint | null {
   if (payload.length !== timeBytes + signatureBytes) return null
   const seconds = new DataView(payload.buffer, payload.byteOffset).getBigUint64(0)
   return seconds <= secondsMax ? seconds : null
 }
 
-/** For keys of type 0x04. */
+/** Returns the verifier for a key of type 0x04. */
 export function cosignatureVerifier({ name, keyId, publicKey }: VerifierKey): NoteVerifier {
   return {
     name,
@@ -131,17 +129,17 @@ export function cosignatureVerifier({ name, keyId, publicKey }: VerifierKey): No
   }
 }
 
-/** 2^64-1 has 20 digits; a longer text is refused before it becomes a number. */
+/** 2^64-1 has 20 digits. Longer text is rejected before it is converted. */
 const digitsMax = 20
 
-/** Sizes and indices in C2SP's formats: ASCII decimal, no leading zero, uint64. */
+/** Parses a C2SP size or index: an ASCII decimal uint64 without leading zeros. */
 export function parseDecimal(text: string): bigint | null {
   if (text.length > digitsMax || !/^(0|[1-9][0-9]*)$/.test(text)) return null
   const value = BigInt(text)
   return value <= uint64Max ? value : null
 }
 
-/** Proof paths in C2SP's formats, one hash a line. Null when one of them is not strict base64 of 32 bytes. */
+/** Parses a C2SP proof path, one hash per line. Returns null unless each is 32 bytes in strict base64. */
 export function parseHashLines(lines: readonly string[]): readonly Uint8Array[] | null {
   const hashes: Uint8Array[] = []
   for (const line of lines) {

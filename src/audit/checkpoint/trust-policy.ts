@@ -1,9 +1,9 @@
 /**
- * Trust policies, C2SP tlog-policy: which logs are known, which witnesses, and which of them must have
- * cosigned a checkpoint for it to count. Not to be confused with the approval policies of a cluster.
+ * A trust policy (C2SP tlog-policy) lists the known logs and witnesses, and says which witnesses must cosign a
+ * checkpoint. It is unrelated to a cluster's approval policies.
  *
- * The file is octets: bytes above 0x7F may appear in names and comments and mean nothing but
- * themselves. So it is read as Latin-1, where a character is a byte, and names are compared as such.
+ * The format is defined on bytes: names and comments may contain bytes above 0x7F in no particular encoding. The file
+ * is therefore read as Latin-1, one character per byte.
  */
 import { isRestoreName, restoreNameForm } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
@@ -23,34 +23,34 @@ import {
 import { policyBytesMax } from '../limits.js'
 
 interface TrustedLog {
-  /** Type 0x01 or 0x06. Its name is the origin of the log. */
+  /** A key of type 0x01 or 0x06. Its name is the log's origin. */
   readonly key: VerifierKey
   readonly url?: string
 }
 
 interface TrustedWitness {
-  /** Type 0x04 or 0x06. */
+  /** A key of type 0x04 or 0x06. */
   readonly key: VerifierKey
   readonly url?: string
 }
 
 interface WitnessGroup {
-  /** How many members it takes: 1 to the number of members. */
+  /** The number of members required, from 1 to all. */
   readonly threshold: number
-  /** Names of witnesses and groups that were defined before. */
+  /** Names of witnesses and groups defined earlier in the file. */
   readonly members: readonly string[]
 }
 
-/** Names are Latin-1 readings of the file's bytes; {@link displayName} makes them readable. */
+/** Names are the file's bytes read as Latin-1. Use {@link displayName} to show them. */
 export interface TrustPolicy {
   readonly logs: readonly TrustedLog[]
   readonly witnesses: ReadonlyMap<string, TrustedWitness>
   readonly groups: ReadonlyMap<string, WitnessGroup>
-  /** Name of a witness or group; null: no cosignature is asked for. */
+  /** The name of a witness or group, or null if no cosignature is required. */
   readonly quorum: string | null
-  /** Names of the restores that are believed. These lines are an extension of the C2SP format. */
+  /** Names of the trusted restores. The `restore` line is our extension of the C2SP format. */
   readonly restores?: readonly string[]
-  /** The line `require lineage`, which is not C2SP's: receipts must prove keys and rules from genesis. */
+  /** Receipts must prove keys and rules from genesis. The line `require lineage` is also our extension. */
   readonly requiresLineage?: true
 }
 
@@ -73,32 +73,32 @@ export function parseTrustPolicy(file: Uint8Array): Parsed<TrustPolicy> {
   return reader.end()
 }
 
-/** Whether the quorum is reached when exactly these witnesses (names of the policy) have cosigned. */
+/** Reports whether cosignatures from the witnesses with these names reach the quorum. */
 export function isQuorum(policy: TrustPolicy, cosigned: ReadonlySet<string>): boolean {
   const reached = new Set(cosigned)
-  // A group names only what is defined before it, so one pass in the order of the file is enough.
+  // A group refers only to earlier definitions, so one pass in file order is enough.
   for (const [name, { threshold, members }] of policy.groups) {
     if (members.filter((member) => reached.has(member)).length >= threshold) reached.add(name)
   }
   return policy.quorum === null || reached.has(policy.quorum)
 }
 
-/** The name as UTF-8 where its bytes are that; bytes that are not show as U+FFFD. */
+/** Decodes a name as UTF-8. Invalid bytes appear as U+FFFD. */
 export function displayName(name: string): string {
   return Buffer.from(name, 'latin1').toString('utf8')
 }
 
-/** Tab, newline, and everything from the space on but DEL. */
+/** Allows tab, newline, and every byte from space upwards except DEL. */
 function isAllowed(byte: number): boolean {
   return byte === 0x09 || byte === 0x0a || (byte >= 0x20 && byte !== 0x7f)
 }
 
-/** Takes the lines in order; each method returns null, or what is wrong with its line. */
+/** Reads the lines in order. Each method returns an error message, or null if its line is valid. */
 class PolicyReader {
   readonly #logs: TrustedLog[] = []
   readonly #witnesses = new Map<string, TrustedWitness>()
   readonly #groups = new Map<string, WitnessGroup>()
-  /** Members of some group: each name is a member of one at most, so that it counts once. */
+  /** All group members so far. A name may be in only one group, so that it counts once. */
   readonly #members = new Set<string>()
   readonly #publicKeys = new Set<string>()
   readonly #restores: string[] = []
@@ -224,14 +224,14 @@ function thresholdOf(wanted: string, members: number): number | null {
   return threshold !== null && threshold <= members ? threshold : null
 }
 
-/** Its meaning is the application's; but a word that is no URL is a comment or a slip. */
+/** The URL's meaning is up to the application. Any other word here is probably a comment or a typo. */
 function isUrl(word: string | undefined): boolean {
   return word === undefined || /^[A-Za-z][A-Za-z0-9+.-]*:\/\/./.test(word)
 }
 
 const notUtf8: Malformed = malformed('the key is not UTF-8')
 
-/** The file that `parseTrustPolicy` reads as this. */
+/** The inverse of `parseTrustPolicy`. */
 export function renderTrustPolicy(policy: TrustPolicy): string {
   const { logs, witnesses, groups, quorum, restores = [] } = policy
   const at = (url: string | undefined): string => (url === undefined ? '' : ` ${url}`)

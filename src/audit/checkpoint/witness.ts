@@ -1,7 +1,7 @@
 /**
- * What a witness answers, C2SP tlog-witness: (what it has stored, a request) -> status, body, and what
- * it must have stored, durably, before the answer leaves. No I/O: the caller must handle one request
- * at a time, from reading the stored state until the new one is on disk.
+ * Both sides of the C2SP tlog-witness protocol, without I/O. The witness maps its stored state and a request to a
+ * response and a new state. The caller must handle one request at a time, and must sync the new state before it sends
+ * the response.
  */
 import {
   ed25519NoteVerifier,
@@ -35,25 +35,25 @@ import {
 /** A log that the witness knows. */
 export interface WitnessedLog {
   readonly origin: string
-  /** Of type 0x01; their name need not be the origin. At least one. */
+  /** At least one key of type 0x01. Their names may differ from the origin. */
   readonly keys: readonly VerifierKey[]
 }
 
-/** The latest checkpoint that was cosigned of one origin. */
+/** The latest checkpoint that the witness cosigned for one origin. */
 export interface Witnessed {
   readonly size: bigint
   readonly root: Uint8Array
-  /** As it is served: the signatures of the log that were verified, and the own cosignature. */
+  /** The note as the witness serves it: the log's verified signatures, and the witness's cosignature. */
   readonly note: Note
 }
 
 export interface Submission {
-  /** Size of the checkpoint that the client takes for the latest. */
+  /** The size that the client thinks the witness cosigned last. */
   readonly old: bigint
   /** Consistency path from `old` to the checkpoint, at most 63 hashes. */
   readonly path: readonly Uint8Array[]
   readonly note: Note
-  /** The text of `note`. */
+  /** The parsed text of `note`. */
   readonly checkpoint: Checkpoint
 }
 
@@ -62,19 +62,19 @@ export type WitnessAnswer =
   | { readonly status: 400 | 403 | 404 | 409 | 422; readonly body: string; readonly next: null }
 
 export interface WitnessContext {
-  /** The log of the submission's origin; undefined when it is not known. */
+  /** The log with the submission's origin, or undefined if it is unknown. */
   readonly log: WitnessedLog | undefined
-  /** What was cosigned last of this origin; null when nothing was. */
+  /** The last checkpoint cosigned for this origin, if any. */
   readonly stored: Witnessed | null
   readonly cosigner: Cosigner
   /** POSIX time. */
   readonly seconds: bigint
 }
 
-/** Content type of the size that answers a conflict. */
+/** Content type of a 409 response, whose body is a tree size. */
 export const treeSizeType = 'text/x.tlog.size'
 
-/** `old <size>`, 0 to 63 hash lines, an empty line, a checkpoint. What is refused here is a 400. */
+/** Parses `old <size>`, up to 63 hash lines, an empty line and a checkpoint. A failure here is HTTP 400. */
 export function parseSubmission(bytes: Uint8Array): Parsed<Submission> {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const split = buffer.indexOf('\n\n')
@@ -92,7 +92,7 @@ export function parseSubmission(bytes: Uint8Array): Parsed<Submission> {
   return parsed({ old, path, note: note.value, checkpoint: checkpoint.value })
 }
 
-/** The checks run in the order of the specification: the first that fails is the answer. */
+/** Runs the checks in the order of the specification. The first failure is the response. */
 export function answerSubmission(
   { old, path, note, checkpoint }: Submission,
   { log, stored, cosigner, seconds }: WitnessContext,
@@ -120,8 +120,8 @@ export function answerSubmission(
 }
 
 /**
- * What a stored note says, if the witness's own cosignature on it is good: the record needs no other
- * checksum, and a record that another key has made is not taken for one's own.
+ * Parses a stored note and verifies the witness's own cosignature on it. That serves as the checksum, and rejects a
+ * record made with another key.
  */
 export function witnessedOf(bytes: Uint8Array, cosigner: Cosigner): Parsed<Witnessed & Checkpoint> {
   const note = parseNote(bytes)
@@ -135,10 +135,7 @@ export function witnessedOf(bytes: Uint8Array, cosigner: Cosigner): Parsed<Witne
   return parsed({ ...checkpoint.value, note: note.value })
 }
 
-/**
- * From nothing every tree may follow, without a proof. Otherwise the proof must hold; between equal
- * sizes it is empty and the roots are the same.
- */
+/** Any tree may follow the empty one, without a proof. Otherwise the consistency proof must verify. */
 function continues(
   old: bigint,
   oldRoot: Uint8Array,
@@ -154,14 +151,13 @@ function refused(status: 400 | 403 | 404 | 422, why: string): WitnessAnswer {
 }
 
 /**
- * The other side of a witness, C2SP tlog-witness: what a log sends it, and what the log makes of the
- * answer. Two answers say something about the log itself: the size of a tree that the log does not have,
- * and that the log's tree does not continue the one that was cosigned.
+ * The request that a log sends to a witness. Two replies point to a problem with the log itself: a size that the log
+ * does not have, and a tree that does not extend the cosigned one.
  */
 export interface WitnessQuestion {
-  /** Size of the checkpoint that the witness is taken to have cosigned last. */
+  /** The size that the witness is assumed to have cosigned last. */
   readonly old: number
-  /** Consistency path from `old`; empty for 0 and for the size of the checkpoint. */
+  /** Consistency path from `old`. It is empty if `old` is 0 or the checkpoint's size. */
   readonly path: readonly Uint8Array[]
   readonly checkpoint: {
     readonly size: number
@@ -179,11 +175,11 @@ export type WitnessReply =
       /** POSIX time that the witness states. */
       readonly seconds: number
     }
-  /** It has cosigned a checkpoint of another size last. */
+  /** The last checkpoint that the witness cosigned has a different size than `old`. */
   | { readonly kind: 'otherSize'; readonly size: bigint }
-  /** What it has cosigned last is not the beginning of this tree. */
+  /** The last tree that the witness cosigned is not a prefix of this one. */
   | { readonly kind: 'contradicted' }
-  /** Says nothing about the log. */
+  /** Any other failure. It implies nothing about the log. */
   | { readonly kind: 'refused'; readonly why: string }
 
 export function renderQuestion({ old, path, checkpoint }: WitnessQuestion): string {
@@ -202,7 +198,7 @@ export function readReply(
     case 409: {
       const size = body.endsWith('\n') ? parseDecimal(body.slice(0, -1)) : null
       if (size !== null && size !== BigInt(old)) return { kind: 'otherSize', size }
-      // By the specification another root at the same size is a 409 too; witnesses answer 422.
+      // The specification also uses 409 for a different root at the same size. Real witnesses answer 422.
       if (old === checkpoint.size) return { kind: 'contradicted' }
       return refusedReply('it answered HTTP 409 without a new size')
     }

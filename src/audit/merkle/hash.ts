@@ -1,6 +1,6 @@
 /**
- * Hashes of the Merkle tree, RFC 9162 section 2.1.1 with SHA-256. The prefixes keep a node from
- * being passed off as a leaf.
+ * Merkle tree hashes of RFC 9162, section 2.1.1, with SHA-256. The prefixes stop an interior node from being passed off
+ * as a leaf.
  */
 import { sha256 } from '../../signing/index.js'
 
@@ -12,17 +12,17 @@ export const uint64Max = 2n ** 64n - 1n
 const leafPrefix = Uint8Array.of(0x00)
 const nodePrefix = Uint8Array.of(0x01)
 
-/** MTH of a tree with this one entry. */
+/** Returns the Merkle Tree Hash (MTH) of a tree with this one entry. */
 export function leafHash(entry: Uint8Array): Uint8Array {
   return sha256(leafPrefix, entry)
 }
 
-/** Of two hashes of 32 bytes each. */
+/** Both hashes must have 32 bytes. */
 export function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   return sha256(nodePrefix, left, right)
 }
 
-/** MTH({}), the hash of nothing. */
+/** Returns MTH({}), the hash of the empty string. */
 export function emptyRoot(): Uint8Array {
   return sha256()
 }
@@ -37,7 +37,7 @@ export function concatenated(hashes: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** Of two public values: nothing is learnt from the time that it takes. */
+/** Not constant-time, which is fine for public hashes. */
 export function isSameHash(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
@@ -51,16 +51,15 @@ export function isUint64(value: bigint): boolean {
 /** Gives the hash of a perfect subtree: leaves [index * 2^level, (index + 1) * 2^level). */
 export type HashReader = (level: number, index: bigint) => Uint8Array
 
-/** A perfect subtree. Ranges of leaves are made of them, and so are frontiers, proofs and tiles. */
+/** A perfect subtree. Leaf ranges, frontiers, proofs and tiles are all built from these. */
 export interface Subtree {
   readonly level: number
   readonly index: bigint
 }
 
 /**
- * The perfect subtrees that together are the tree over leaves [start, end), left to right. `start`
- * must be a multiple of the largest of them, as it is wherever RFC 9162 splits a tree: the sizes
- * then are the bits of `end - start`, largest first.
+ * Splits the leaves [start, end) into perfect subtrees, left to right. `start` must be a multiple of the largest one,
+ * as it is wherever RFC 9162 splits a tree. Their sizes are then the bits of `end - start`, largest first.
  */
 export function subtreesOf(start: bigint, end: bigint): readonly Subtree[] {
   const subtrees: Subtree[] = []
@@ -74,12 +73,12 @@ export function subtreesOf(start: bigint, end: bigint): readonly Subtree[] {
   return subtrees
 }
 
-/** Bits that are needed to write the number; 0 for 0. */
+/** Returns 0 for 0. */
 export function bitLength(value: bigint): number {
   return value === 0n ? 0 : value.toString(2).length
 }
 
-/** Ones in the binary form of the number. */
+/** Counts the set bits. */
 export function onesOf(value: bigint): number {
   return value.toString(2).replaceAll('0', '').length
 }

@@ -1,7 +1,6 @@
 /**
- * A tree as somebody knows it who has never had its leaves: by consistency proofs, from each of its sizes to
- * the next. They hold enough to prove in turn, between any two of these sizes, that all is one history.
- * Sizes that are only passed through are forgotten after a while.
+ * A Merkle tree known only through consistency proofs between successive sizes, without its leaves. These are enough to
+ * prove consistency between any two of those sizes. Sizes that are not marked as kept are dropped after a while.
  */
 import { invariant } from '../../base/invariant.js'
 import { isSameHash, nodeHash } from './hash.js'
@@ -9,31 +8,31 @@ import { consistencyRanges, splitOf, type LeafRange } from './tree.js'
 import { isConsistent } from './verify.js'
 
 export interface SizedTree {
-  /** Leaves, at least 1. */
+  /** Number of leaves, at least 1. */
   readonly size: bigint
   readonly root: Uint8Array
 }
 
-/** Roots of ranges of leaves, by `start-end`. */
+/** Roots of leaf ranges, keyed by `start-end`. */
 export type RangeRoots = ReadonlyMap<string, Uint8Array>
 
 export interface TreeStep extends SizedTree {
-  /** What the proof from the step before consists of. */
+  /** The hashes of the consistency proof from the previous step. */
   readonly way: RangeRoots
-  /** Else it is passed through. */
+  /** If false, the step is temporary and may be dropped. */
   readonly isKept: boolean
 }
 
 export interface TreeChange {
   readonly written: readonly TreeStep[]
-  /** Sizes of steps that are forgotten. */
+  /** Sizes of the dropped steps. */
   readonly gone: readonly bigint[]
 }
 
 export class TreeByProofs {
-  /** In rising order. One for each activation in the end: nothing looks at all of them. */
+  /** Ascending by size. There can be one per activation, so no operation should scan them all. */
   readonly #steps: TreeStep[]
-  /** Sizes of those that are passed through, in rising order. */
+  /** Sizes of the temporary steps, ascending. */
   #passing: readonly bigint[]
   readonly #passingMax: number
 
@@ -48,12 +47,12 @@ export class TreeByProofs {
     return this.#steps.at(-1) ?? null
   }
 
-  /** Null for a size that is not known. */
+  /** Returns null for an unknown size. */
   rootAt(size: bigint): Uint8Array | null {
     return this.#steps[this.#placeOf(size)]?.root ?? null
   }
 
-  /** Null unless both sizes are known. */
+  /** Returns the consistency proof, or null unless both sizes are known. */
   prove(first: bigint, second: bigint): readonly Uint8Array[] | null {
     const [from, to] = [this.#placeOf(first), this.#placeOf(second)]
     if (from < 0 || to < from) return null
@@ -61,8 +60,8 @@ export class TreeByProofs {
   }
 
   /**
-   * `path` leads from the smaller to the larger of this tree and the tip; there is none before the first
-   * tree. Null when it does not prove that both are of one history, and then nothing has changed.
+   * Adds a tree. `path` is the consistency proof between it and the tip, and is unused for the first tree. If the proof
+   * fails, this returns null and changes nothing.
    */
   take(tree: SizedTree, path: readonly Uint8Array[], isKept: boolean): TreeChange | null {
     const tip = this.tip ?? tree
@@ -103,7 +102,7 @@ export class TreeByProofs {
     }
   }
 
-  /** Forgets the oldest one that is passed through when there are too many. */
+  /** Drops the oldest temporary step if there are too many. */
   #thin(): TreeChange {
     const [oldest, ...others] = this.#passing
     if (oldest === undefined || others.length < this.#passingMax) return { written: [], gone: [] }
@@ -117,13 +116,13 @@ export class TreeByProofs {
     return { written: [joined], gone: [oldest] }
   }
 
-  /** -1 when it is not there. */
+  /** Returns the position of the step with this size, or -1. */
   #placeOf(size: bigint): number {
     const place = this.#firstFrom(size)
     return this.#steps[place]?.size === size ? place : -1
   }
 
-  /** Place of the first step that is as large, or larger. */
+  /** Returns the position of the first step with at least this size. */
   #firstFrom(size: bigint): number {
     let [low, high] = [0, this.#steps.length]
     while (low < high) {

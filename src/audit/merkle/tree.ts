@@ -1,7 +1,4 @@
-/**
- * The frontier (compact range) of a tree: all that is needed to append to it and to know its root.
- * At most 64 hashes, whatever the size.
- */
+/** The frontier (compact range) of a tree: at most 64 hashes, enough to append to it and to compute its root. */
 import {
   bitLength,
   emptyRoot,
@@ -16,29 +13,25 @@ import {
 } from './hash.js'
 
 export interface Frontier {
-  /** Leaves in the tree, uint64. */
+  /** Number of leaves (uint64). */
   readonly size: bigint
-  /**
-   * Roots of the perfect subtrees, the largest first.
-   * Invariant: as many as `size` has ones in binary, 32 bytes each.
-   */
+  /** Roots of the perfect subtrees, largest first: one 32-byte hash for each set bit of `size`. */
   readonly hashes: readonly Uint8Array[]
 }
 
 export const emptyFrontier: Frontier = { size: 0n, hashes: [] }
 
-/** Null when the hashes cannot be those of a tree of that size. */
+/** Returns null if the hashes do not fit a tree of that size. */
 export function frontierOf(size: bigint, hashes: readonly Uint8Array[]): Frontier | null {
   const fits = isUint64(size) && hashes.length === onesOf(size) && hashes.every(isHash)
   return fits ? { size, hashes } : null
 }
 
-/** Out of the tree itself. */
 export function readFrontier(size: bigint, read: HashReader): Frontier {
   return { size, hashes: subtreesOf(0n, size).map(({ level, index }) => read(level, index)) }
 }
 
-/** The tree with one more leaf, given by its leaf hash; two hashes a leaf in the long run. */
+/** Appends a leaf hash. The amortized cost is two hashes per leaf. */
 export function appendLeaf({ size, hashes }: Frontier, leaf: Uint8Array): Frontier {
   if (!isHash(leaf)) throw new RangeError('a leaf hash has 32 bytes')
   if (size === uint64Max) throw new RangeError('a tree has at most 2^64-1 leaves')
@@ -51,12 +44,12 @@ export function appendLeaf({ size, hashes }: Frontier, leaf: Uint8Array): Fronti
   return { size: size + 1n, hashes: [...hashes.slice(0, kept), hash] }
 }
 
-/** MTH of the whole tree. */
+/** Returns the Merkle Tree Hash of the whole tree. */
 export function rootOf({ hashes }: Frontier): Uint8Array {
   return foldRight(hashes)
 }
 
-/** The root above perfect subtrees that stand side by side, the largest first. */
+/** Returns the root over adjacent perfect subtrees, given largest first. */
 function foldRight(hashes: readonly Uint8Array[]): Uint8Array {
   let root = hashes.at(-1) ?? emptyRoot()
   for (let at = hashes.length - 2; at >= 0; at--) root = nodeHash(hashes[at] as Uint8Array, root)
@@ -64,13 +57,13 @@ function foldRight(hashes: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * The tree of leaves that come one by one, for comparing signed roots with it in the order of
- * their sizes. A leaf is hashed into the tree once, however many roots are asked for.
+ * Builds a tree leaf by leaf, so that signed roots can be compared with it in order of size. Each leaf is hashed into
+ * the tree once, however many roots are requested.
  */
 export class GrowingTree {
-  /** Up to the last root that was asked for. */
+  /** The tree up to the last requested root. */
   #frontier: Frontier
-  /** Hashes of the leaves behind it. */
+  /** Hashes of the leaves after the frontier. */
   #ahead: Uint8Array[]
 
   constructor(frontier = emptyFrontier, ahead: readonly Uint8Array[] = []) {
@@ -86,7 +79,7 @@ export class GrowingTree {
     this.#ahead.push(leafHash(leaf))
   }
 
-  /** Null for a size that is not there yet, or below one that was asked for before. */
+  /** Returns null for a size beyond the tree, or below a size requested earlier. */
   rootAt(size: bigint): Uint8Array | null {
     if (size < this.#frontier.size || size > this.size) return null
     const count = Number(size - this.#frontier.size)
@@ -97,8 +90,8 @@ export class GrowingTree {
 }
 
 /**
- * RFC 9162, section 2.1.3.1 (PATH): the hash next to the leaf comes first, the child of the root last. Throws
- * RangeError unless `index` is a leaf of a tree of `size` leaves.
+ * Returns PATH of RFC 9162, section 2.1.3.1, from the leaf's sibling up to the child of the root. Throws RangeError if
+ * `index` is not in the tree.
  */
 export function proveInclusion(
   index: bigint,
@@ -122,8 +115,8 @@ export function proveInclusion(
 }
 
 /**
- * RFC 9162, section 2.1.4.1 (SUBPROOF), in the same order. Throws RangeError unless 0 < first <= second. Empty
- * when both are the same.
+ * Returns SUBPROOF of RFC 9162, section 2.1.4.1, which is empty for equal sizes. Throws RangeError unless 0 < first <=
+ * second.
  */
 export function proveConsistency(
   first: bigint,
@@ -139,14 +132,14 @@ export interface LeafRange {
   readonly end: bigint
 }
 
-/** What the hashes of a consistency proof are the roots of, in their order. Throws as the proof does. */
+/** Returns the leaf ranges whose roots form the consistency proof, in order. Throws like {@link proveConsistency}. */
 export function consistencyRanges(first: bigint, second: bigint): readonly LeafRange[] {
   if (first <= 0n || first > second || !isUint64(second)) {
     throw new RangeError('a consistency proof leads from a tree with leaves to one not smaller')
   }
   const ranges: LeafRange[] = []
   let [start, end] = [0n, second]
-  // Whether the subtree under the loop is the whole first tree, whose root the verifier has.
+  // True while the current subtree may be the whole first tree, whose root the verifier already has.
   let isWhole = true
   while (first < end) {
     const middle = start + splitOf(end - start)
@@ -163,12 +156,12 @@ export function consistencyRanges(first: bigint, second: bigint): readonly LeafR
   return ranges.reverse()
 }
 
-/** MTH(D[start:end]) for a range as RFC 9162 splits one; the root of the tree for start 0. */
+/** Returns MTH(D[start:end]) for a range at which RFC 9162 splits a tree. With start 0, that is the tree's root. */
 export function rangeRoot(start: bigint, end: bigint, read: HashReader): Uint8Array {
   return foldRight(subtreesOf(start, end).map(({ level, index }) => read(level, index)))
 }
 
-/** The largest power of two below n; n is at least 2. */
+/** Returns the largest power of two below n, for n >= 2. */
 export function splitOf(n: bigint): bigint {
   return 1n << BigInt(bitLength(n - 1n) - 1)
 }

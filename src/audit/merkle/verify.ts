@@ -1,6 +1,6 @@
 /**
- * Verifying proofs of the Merkle tree. There are two verifiers, written in different ways: step by step as
- * RFC 9162 has it, and by the shape that a proof must have. A proof counts when both accept it.
+ * Verifies Merkle proofs with two independent verifiers. One follows RFC 9162 step by step, and the other computes the
+ * shape that the proof must have. A proof is valid only if both accept it.
  */
 import { consistencyPathMax, inclusionPathMax } from '../limits.js'
 import { bitLength, isHash, isSameHash, isUint64, nodeHash, onesOf } from './hash.js'
@@ -22,12 +22,12 @@ export interface ConsistencyProof {
   readonly path: readonly Uint8Array[]
 }
 
-/** The leaf is at this index of the tree with this root. */
+/** Checks that the leaf is at this index of the tree with this root. */
 export function isIncluded(proof: InclusionProof): boolean {
   return verifyInclusion(proof) && verifyInclusionByShape(proof)
 }
 
-/** The second tree begins with the leaves of the first. */
+/** Checks that the second tree starts with the leaves of the first. */
 export function isConsistent(proof: ConsistencyProof): boolean {
   return verifyConsistency(proof) && verifyConsistencyByShape(proof)
 }
@@ -35,10 +35,7 @@ export function isConsistent(proof: ConsistencyProof): boolean {
 type VerifyInclusion = (proof: InclusionProof) => boolean
 type VerifyConsistency = (proof: ConsistencyProof) => boolean
 
-/**
- * RFC 9162, 2.1.3.2, with its names: fn and sn walk from the leaf to the root, in the smaller and the larger tree.
- * False for any input that is not of the right form.
- */
+/** Follows RFC 9162, 2.1.3.2, with its variable names. Returns false for malformed input. */
 export const verifyInclusion: VerifyInclusion = (proof) => {
   const { index, size, path, root } = proof
   if (!isWellFormedInclusion(proof)) return false
@@ -49,7 +46,7 @@ export const verifyInclusion: VerifyInclusion = (proof) => {
     if (sn === 0n) return false
     if (isOdd(fn) || fn === sn) {
       r = nodeHash(p, r)
-      // Levels at which the last node of the tree has no sibling: it moves up as it is.
+      // Skip the levels at which the tree's last node has no sibling and moves up unchanged.
       while (!isOdd(fn) && fn !== 0n) {
         fn >>= 1n
         sn >>= 1n
@@ -64,8 +61,8 @@ export const verifyInclusion: VerifyInclusion = (proof) => {
 }
 
 /**
- * RFC 9162, 2.1.4.2. False for any input that is not of the right form, and for `first` = 0: from an
- * empty tree there is nothing to prove, and the witness has its own rule for that.
+ * Follows RFC 9162, 2.1.4.2. Returns false for malformed input, and for `first` = 0: an empty tree needs no proof, and
+ * the witness handles that case itself.
  */
 export const verifyConsistency: VerifyConsistency = (proof) => {
   const { first, second, firstRoot, secondRoot } = proof
@@ -99,7 +96,7 @@ export const verifyConsistency: VerifyConsistency = (proof) => {
   return sn === 0n && isSameHash(fr, firstRoot) && isSameHash(sr, secondRoot)
 }
 
-/** Sizes, lengths and bounds, before anything is hashed. */
+/** Checks sizes, lengths and bounds before anything is hashed. */
 function isWellFormedInclusion({ index, size, leafHash, path, root }: InclusionProof): boolean {
   return (
     isUint64(index) &&
@@ -126,9 +123,9 @@ const isOdd = (n: bigint): boolean => (n & 1n) === 1n
 const isPowerOfTwo = (n: bigint): boolean => (n & (n - 1n)) === 0n
 
 /**
- * The second form: it computes first what a proof must look like, and then folds it. The way from a leaf to the root first runs inside a perfect subtree (`inner`
- * hashes, on either side), then along the right border of the tree (`border` hashes, all on the left).
- * The form is that of transparency-dev/merkle.
+ * The second verifier, in the style of transparency-dev/merkle, computes the proof's shape and then folds it. The path
+ * from a leaf to the root first runs inside a perfect subtree (`inner` hashes, on either side), then along the tree's
+ * right border (`border` hashes, all on the left).
  */
 export const verifyInclusionByShape: VerifyInclusion = (proof) => {
   if (!isWellFormedInclusion(proof)) return false
@@ -164,7 +161,7 @@ function shapeOf(index: bigint, size: bigint): { inner: number; border: number }
   return { inner, border: onesOf(index >> BigInt(inner)) }
 }
 
-/** Bit i of `at` says on which side the sibling of level i stands. */
+/** Bit i of `at` gives the side of the sibling at level i. */
 function foldInner(seed: Uint8Array, path: readonly Uint8Array[], at: bigint): Uint8Array {
   return path.reduce(
     (hash, sibling, i) => (isRightChild(at, i) ? nodeHash(sibling, hash) : nodeHash(hash, sibling)),
@@ -172,7 +169,7 @@ function foldInner(seed: Uint8Array, path: readonly Uint8Array[], at: bigint): U
   )
 }
 
-/** The same with the siblings on the left alone: those on the right were not there yet. */
+/** Like `foldInner`, but skips the right siblings, which the older tree did not have. */
 function foldLeftSiblings(seed: Uint8Array, path: readonly Uint8Array[], at: bigint): Uint8Array {
   return path.reduce(
     (hash, sibling, i) => (isRightChild(at, i) ? nodeHash(sibling, hash) : hash),
@@ -188,7 +185,7 @@ function isRightChild(at: bigint, level: number): boolean {
   return ((at >> BigInt(level)) & 1n) === 1n
 }
 
-/** Of a number above 0. */
+/** `n` must be positive. */
 function trailingZeros(n: bigint): number {
   return bitLength(n & -n) - 1
 }

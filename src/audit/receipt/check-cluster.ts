@@ -1,4 +1,4 @@
-/** Whether a file is of the cluster that its reader means, by the genesis in it, and which nodes count for that log. */
+/** Uses the genesis in a file to check that it belongs to the expected cluster, and finds that log's first nodes. */
 import {
   decodeGenesis,
   checkRecoveryByGenesis,
@@ -30,31 +30,31 @@ import {
   type RestoreTrust,
 } from './restores.js'
 
-/** As a file has it. */
+/** The documents in a file that identify its cluster. */
 export interface Founding {
   readonly genesis: JsonObject
-  /** The signed document that restored the cluster; null when it was never restored. */
+  /** The signed restore document, or null if the cluster was never restored. */
   readonly epoch: JsonObject | null
 }
 
 export interface Cluster {
   readonly genesis: Genesis
   readonly clusterId: Hex32
-  /** Of its log. */
+  /** The origin of the cluster's current log. */
   readonly origin: string
-  /** With which that log began; none after a restore that the reader does not believe. */
+  /** The nodes that this log started with. Empty after a restore that the verifier does not trust. */
   readonly nodes: readonly GenesisNode[]
-  /** The restore with which that log began, if the reader believes it. */
+  /** The restore that started this log, if the verifier trusts it. */
   readonly begun: RecoverBody | null
-  /** Root of the state that this restore began with. */
+  /** The root of the state that this restore started from. */
   readonly stood: Hex32 | null
-  /** Set if a trust policy lists the log of a restore and does not name its document: what to add. */
+  /** Set if the trust policy lists a restored log but not its restore document. It tells the user what to add. */
   readonly unnamed?: string
 }
 
 interface ClusterCheck {
   readonly finding: ReceiptFinding
-  /** Null unless the finding is good. */
+  /** Null unless the finding is valid. */
   readonly cluster: Cluster | null
 }
 
@@ -62,15 +62,15 @@ const lastRestore = new LastCheck<Trust, Parsed<RestoreDocument>>()
 const lastFounding = new LastCheck<Trust, ClusterCheck>()
 
 /**
- * The hash of genesis is the cluster id, so a reader who knows the id can verify it. A later epoch counts if the
- * reader believes its restore, or if the reader's trust policy lists the keys of its log.
+ * The cluster id is the hash of genesis, so the id is enough to verify genesis. A later epoch is accepted if the
+ * verifier trusts its restore, or if the trust policy lists the keys of its log.
  */
 export function checkCluster({ genesis, epoch }: Founding, trust: Trust): ClusterCheck {
   const epochText = JSON.stringify(epoch)
   const read = epoch && lastRestore.of(trust, epochText, () => readRestore(epoch))
   if (read?.kind === 'refused') return refused(bad('cluster', `the restore document: ${read.why}`))
   const restore = read?.value ?? null
-  // Asked each time, because what an edge knows of the signers changes.
+  // This is not cached, because an edge's knowledge of the signers changes.
   const isBelieved =
     restore !== null &&
     (believesRestore(trust, restore) ||
@@ -114,7 +114,7 @@ function checkFounding(
     return refused(missing('cluster', `the trust policy does not list the log ${origin}${next}`))
   }
   if (restore === null) return { finding: good('cluster', name), cluster: known }
-  // The policy's keys vouch for the log. Anybody can write another document with the same epoch number.
+  // The policy's keys authenticate the log, but not this document: another one could claim the same epoch.
   if (unnamed !== null) {
     return { finding: good('cluster', name), cluster: { ...known, nodes: [], unnamed } }
   }
@@ -133,7 +133,7 @@ function refused(finding: ReceiptFinding): ClusterCheck {
   return { finding, cluster: null }
 }
 
-/** Whom the reader of a receipt trusts: a policy file, or the nodes of a known genesis. */
+/** The verifier's root of trust: a trust policy, or the nodes of a known genesis. */
 export type Trust = RestoreTrust &
   (
     | { readonly kind: 'policy'; readonly policy: TrustPolicy }
@@ -144,7 +144,7 @@ const nodesGroup = 'nodes'
 
 type SigningNode = Pick<GenesisNode, 'id' | 'role' | 'logKey' | 'cosignerKey'>
 
-/** Any node may sign as the log, and a majority of the voters must have cosigned. */
+/** Returns a policy in which any node may sign as the log, and a majority of the voters must cosign. */
 export function policyOfNodes(origin: string, nodes: readonly SigningNode[]): TrustPolicy {
   const voters = nodes.filter(({ role }) => role === 'voter')
   const members = voters.map(({ id }) => id)
@@ -162,12 +162,12 @@ export function policyOfNodes(origin: string, nodes: readonly SigningNode[]): Tr
   }
 }
 
-/** All nodes together do not reach the quorum: it takes somebody from outside of the cluster. */
+/** Reports whether the quorum needs a witness outside the cluster, even if all nodes cosign. */
 export function asksForWitnesses(policy: TrustPolicy, origin: string): boolean {
   return !isQuorum(policy, new Set(namesOf(policy, (name) => isNode(name, origin))))
 }
 
-/** The quorum would be reached if everybody from outside of the cluster had cosigned. */
+/** Reports whether the quorum would be reached if all external witnesses had cosigned too. */
 export function lacksOnlyWitnesses(
   policy: TrustPolicy,
   origin: string,

@@ -1,4 +1,4 @@
-/** What a change put where: whether the signed revision is the one that the leaf names, and whether it was rolled back. */
+/** Checks what a change wrote: that the signed revision is the one in the leaf, and whether it was rolled back. */
 import {
   decodeBody,
   featureLevelMax,
@@ -35,7 +35,7 @@ export type StandingContent =
   | { readonly kind: 'sealed'; readonly ciphertext: string; readonly keyReference: string }
   | { readonly kind: 'deleted' }
 
-/** The value of a path from the activation on. */
+/** The value that the activation wrote at a path. */
 export interface StandingValue {
   readonly path: Path
   readonly modRevision: number
@@ -50,11 +50,11 @@ export interface ProvenContent {
 
 interface ContentCheck {
   readonly finding: ReceiptFinding
-  /** Null unless the finding is good. */
+  /** Null unless the finding is valid. */
   readonly content: ProvenContent | null
 }
 
-/** Says nothing about who signed, nor whether the leaf is in the log. */
+/** Checks the revision against the leaf. Signatures and the leaf's inclusion are checked elsewhere. */
 export function checkContent(
   { leaf, revision, parts }: ProvenActivation,
   { origin, clusterId }: { readonly origin: string; readonly clusterId: Hex32 },
@@ -91,7 +91,7 @@ export function checkContent(
   return { finding: good('content', found), content: { facts, body, written } }
 }
 
-/** Null when a part belongs to no op. */
+/** Decodes the detached values by digest. Returns null if a part is malformed or belongs to no op. */
 function valuesOf(
   ops: readonly Op[],
   parts: readonly Uint8Array[],
@@ -124,7 +124,7 @@ export interface CountedApproval {
   readonly messageDigest: Hex32
 }
 
-/** What the leaf of an activation says, with the form of each field checked. */
+/** The fields of an `activated` leaf, with their types checked. */
 export interface ActivationFacts {
   readonly origin: string
   readonly changeId: Hex16
@@ -132,14 +132,14 @@ export interface ActivationFacts {
   readonly contentDigest: Hex32
   readonly rulesDigest: Hex32
   readonly riskDigest: Hex32 | 'none'
-  /** `none`: no rule asked for the risk. */
+  /** `none` if no rule depends on the risk. */
   readonly tier: Tier | 'none'
-  /** Log index and log time at which it took effect. */
+  /** Log index and log time of the activation. */
   readonly index: number
   readonly at: number
   readonly counted: readonly CountedApproval[]
   readonly written: readonly { readonly path: Path; readonly modRevision: number }[]
-  /** Of all nodes after it, where it changed them. */
+  /** Digest of all nodes after the change, if it changed them. */
   readonly nodes?: Hex32
 }
 
@@ -179,7 +179,7 @@ function isListOf(
   )
 }
 
-/** As the state machine keeps it. */
+/** A restored value in the state machine's stored form. */
 type RestoredContent =
   | StandingContent
   | {
@@ -189,7 +189,7 @@ type RestoredContent =
       readonly value: Json
     }
 
-/** What a rollback wrote, at another index than the change. */
+/** The writes of a rollback, which has its own log index. */
 export interface ProvenRollback {
   readonly index: number
   readonly at: number
@@ -205,11 +205,11 @@ export type RollbackCheck =
   | { readonly kind: 'not'; readonly finding: ReceiptFinding }
 
 /**
- * Whether a change was rolled back as its approvers had signed with it, or an emergency because nobody ratified it,
- * and which values its paths got. Who asked for it is not verified: a rollback can only write the earlier values,
- * or those that the change itself names.
+ * Checks that the rollback was approved in advance with the change, or undid an unratified emergency, and finds the
+ * restored values. The requester is not verified, because a rollback can only write the earlier values or those that
+ * the change itself names.
  *
- * `rules`: the effective ones, checked already; so are the records of the receipt.
+ * The caller has already verified `rules` (the effective ones) and the receipt's records.
  */
 export function checkRollback(
   { proof, state }: Receipt,
@@ -228,7 +228,7 @@ export function checkRollback(
     rollback.changeId === facts.changeId &&
     rollback.contentDigest === facts.contentDigest
   if (!isThis) return not(bad('way-back', 'the leaf is not a rollback of this change'))
-  // Nobody asked for it: the rules of an emergency say that it is undone.
+  // An unratified emergency is rolled back automatically, without a request.
   const isUnratified = rollback.counted.length === 0 && body.kind === 'emergency'
   if (!isUnratified && grantTermsOf(rules, body).kind === 'none') {
     return not(bad('way-back', 'the approvals did not include a rollback'))
@@ -268,7 +268,7 @@ interface RollbackFacts {
   readonly written: readonly { readonly path: Path; readonly previousModRevision: number }[]
 }
 
-/** What the leaf of a rollback says; null when it is of something else. */
+/** Returns null unless the leaf is a well-formed `rolled_back` leaf. */
 function rollbackIn(leaf: JsonObject): RollbackFacts | null {
   const decoded = decodeLeaf(encodeCanonical(leaf))
   if (decoded.kind === 'refused' || decoded.value.type !== 'rolled_back') return null

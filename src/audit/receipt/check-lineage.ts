@@ -1,6 +1,6 @@
 /**
- * Proves a receipt a second time, without the word of any node: from genesis, by the approved changes that brought
- * its people, keys, groups and rules (docs/audit.md#lineage). Nodes can leave steps out, so this does not show that
+ * Verifies a receipt again without trusting any node. It replays, from genesis, the approved changes that introduced
+ * the receipt's people, keys, groups and rules (docs/audit.md#lineage). Nodes can omit steps, so this cannot prove that
  * a key was not revoked.
  */
 import {
@@ -23,10 +23,10 @@ import { LineageState, Unproven } from './lineage-state.js'
 import { emptyLineage, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
 import type { Receipt } from './receipt.js'
 
-/** Whose word the people, keys, groups and rules of a valid file rest on. */
+/** The source that is trusted for the people, keys, groups and rules of a valid file. */
 export type KeysFrom = 'genesis' | 'nodes' | 'restore'
 
-/** What the other steps have found, all of them good. */
+/** The results of the earlier steps, which were all valid. */
 interface Claims {
   readonly content: ProvenContent
   readonly takenBack: ProvenRollback | null
@@ -38,7 +38,7 @@ interface LineageCheck {
   readonly keysFrom: KeysFrom
 }
 
-/** A cluster that was founded at this level has never made a receipt without the proof. */
+/** A cluster created at this feature level or later includes the lineage in every receipt. */
 export function requiresLineage({ featureLevel }: Pick<Genesis, 'featureLevel'>): boolean {
   return hasFeature(featureLevel, 'safeguards')
 }
@@ -71,7 +71,7 @@ export function checkLineage(
   return { finding, keysFrom: 'nodes' }
 }
 
-/** A step that does not hold is `invalid`. Where all hold and do not suffice, one may be missing: `undecided`. */
+/** A step that fails is `invalid`. If all steps pass but are not enough, one may be missing, which is `undecided`. */
 function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFinding | null {
   const { before, after, ratifications, salts } = receipt.lineage ?? emptyLineage
   const { facts, body } = claims.content
@@ -98,7 +98,7 @@ function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFin
 
 class BrokenStep extends Unproven {}
 
-/** The receipts of a watch or an edge repeat a few lineages, one for each set of approvers. */
+/** A cache. The receipts of a watch or an edge repeat a few lineages, one per set of approvers. */
 const knownStates = new WeakMap<Genesis, Map<string, LineageState>>()
 const knownStatesMax = 64
 
@@ -116,7 +116,7 @@ function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageSta
   return state.copy()
 }
 
-/** `earlier`: how many steps came before these. */
+/** `earlier` is the number of steps before these, for error messages. */
 function takeSteps(
   state: LineageState,
   steps: readonly LineageStep[],
@@ -143,7 +143,7 @@ function takeChange(
 ): void {
   const rules = proveApproved(proposal, step, { ...how, governed: state.governed })
   const { body } = proposal
-  // A rollback brings nothing new, not by a plan of its own either.
+  // A rollback must not introduce new values, not even through its own rollback plan.
   const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
   state.takeChange(body, mayPlan && grantTermsOf(rules, body).kind === 'granted')
 }
@@ -159,7 +159,10 @@ function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {
   return { body: signed.body, contentDigest: messageDigest(revision.type, revision.body) }
 }
 
-/** What people approve in a drill has real signatures. Its proposal asserts an epoch that this log has not reached. */
+/**
+ * Rejects changes approved in a restore drill. Their signatures are real, but their proposal asserts an epoch that this
+ * log has not reached.
+ */
 function checkEpoch({ asserts }: Proposal['body'], { begun, unnamed }: Cluster): void {
   const signedIn = asserts?.find(({ path }) => path === epochPath)?.modRevision ?? 0
   if (unnamed === undefined ? signedIn > (begun?.index ?? 0) : isInDrill(signedIn)) {
@@ -170,7 +173,7 @@ function checkEpoch({ asserts }: Proposal['body'], { begun, unnamed }: Cluster):
 /** Detectors write freezes themselves, so a rollback may restore one that no person signed. */
 const freezesPrefix = '/sys/freezes/'
 
-/** Nodes say that a change was rolled back, but they cannot make up the values that came back. */
+/** Checks that every restored value was signed, so that nodes cannot invent values by claiming a rollback. */
 function proveRestored(
   { written }: ProvenRollback,
   { body }: Proposal,
@@ -188,7 +191,7 @@ function proveRestored(
   }
 }
 
-/** Null unless the content is whole: nodes that lie may certify a record of any form. */
+/** Returns null for incomplete content. Dishonest nodes can certify a record of any shape. */
 function opOf(
   path: string,
   content: ProvenRollback['written'][number]['content'],

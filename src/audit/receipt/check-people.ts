@@ -1,6 +1,6 @@
 /**
- * Whether the people who proposed and approved did so with their own keys, for exactly this, and whether
- * they suffice. It calls the same functions as the state machine.
+ * Checks that the author and the approvers signed exactly this revision with their own keys, and that the approvals
+ * satisfy the rules. It uses the same functions as the state machine.
  */
 import {
   decodeBody,
@@ -42,14 +42,14 @@ import type { Receipt } from './receipt.js'
 interface PeopleInput {
   readonly receipt: Pick<Receipt, 'revision' | 'approvals' | 'rules' | 'risk'>
   readonly facts: ActivationFacts
-  /** Of the revision. */
+  /** The revision's body. */
   readonly body: ProposeBody
   readonly genesis: Genesis
-  /** As the entry of the activation found it. */
+  /** The state just before the activation. */
   readonly past: PastState
 }
 
-/** Of the signatures, then of the rules. */
+/** Returns the finding for the signatures, then the one for the rules. */
 export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   const { receipt, facts, body, past } = input
   const rules = rulesIn(receipt.rules)
@@ -64,7 +64,7 @@ export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   return [finding, checkRules(input, rules)]
 }
 
-/** Everybody who cannot approve because the change is their own. Refused when one of them is not known. */
+/** Returns the authors and their sponsors, who may not approve. Fails if one of them is not in the receipt. */
 function authorsOf(
   recorded: readonly Id[],
   { person, sponsor }: ProposeBody,
@@ -105,7 +105,7 @@ function checkSignature(envelope: Envelope, person: Id, past: PastState): Receip
     : bad('signatures', `the signature of ${person} is not valid`)
 }
 
-/** By their documents, which the past state keeps: to decode a key costs as much as to check a signature. */
+/** Caches decoded keys by document, because decoding a key costs as much as verifying a signature. */
 const publicKeys = new WeakMap<PersonKey, PublicKey>()
 
 export function isSignedWith(key: PersonKey, envelope: Envelope): boolean {
@@ -142,7 +142,7 @@ function evaluateApprovals(
     if (wrong !== null) return wrong
     const key = past.key(counted.keyId)
     const { registeredAt, acknowledgedAt } = past.keyTimes(counted.keyId) ?? {}
-    // Where no rule asks for the risk, the report that was looked at decides nothing.
+    // If no rule depends on the risk, it does not matter which report the approver saw.
     const riskDigest = facts.tier === 'none' ? approval.value.riskDigest : facts.riskDigest
     const why = whyNotCounted({
       named: approval.value,
@@ -165,7 +165,7 @@ function evaluateApprovals(
   return good('signatures', `proposed by ${body.person}, approved by ${names}`)
 }
 
-/** What the approval names. Refused when it is not the one that was counted. */
+/** Decodes an approval, and checks that it is the one that the leaf counted. */
 function decodeApproval(
   envelope: Envelope,
   { person, keyId }: CountedApproval,
@@ -213,7 +213,7 @@ function checkRules(
   return reached ? good('rules', found) : bad('rules', found)
 }
 
-/** Null when they are no rules. */
+/** Returns null if the JSON is not a list of rules. */
 export function rulesIn(json: Json): readonly EffectiveRule[] | null {
   if (!Array.isArray(json)) return null
   const rules: EffectiveRule[] = []
@@ -227,7 +227,7 @@ export function rulesIn(json: Json): readonly EffectiveRule[] | null {
 }
 
 interface RiskInput {
-  /** The report that counted, where one did. */
+  /** The risk report that counted, if any. */
   readonly risk: Envelope | null
   readonly facts: ActivationFacts
   readonly rules: readonly EffectiveRule[]
@@ -239,7 +239,7 @@ type TierCheck =
   | { readonly kind: 'ok'; readonly tier: Tier; readonly found: string }
   | { readonly kind: 'wrong'; readonly finding: ReceiptFinding }
 
-/** Which risk tier the rules had to be held against, and whether the report that says so is an analyser's own. */
+/** Determines the risk tier that applied to the rules, and checks that an analyser signed the report for it. */
 function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck {
   const { tier, riskDigest } = facts
   const mismatch = `the risk tier ${tier} in the leaf does not match the rules`
@@ -262,7 +262,7 @@ function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck 
   }
   const { body } = decoded.signed
   const isThis = body.changeId === facts.changeId && body.contentDigest === facts.contentDigest
-  // The top tier is asked too when the analyser lost its key: no report can ask for more.
+  // The top tier also applies if the analyser's key is no longer valid. No report can require more.
   if (!isThis || (body.tier !== tier && tier !== 'high')) {
     return wrong(bad('rules', 'the risk report is for another change or another tier'))
   }

@@ -1,7 +1,7 @@
 /**
- * Checks a receipt offline, step by step: each says what it found, and the worst of them is the verdict.
- * `invalid`: something contradicts itself or a trusted key. `undecided`: nothing is wrong and something is
- * missing. Undecided is never a yes.
+ * Verifies a receipt offline. Each step gives a finding, and the worst finding is the verdict. `invalid` means that the
+ * receipt contradicts itself or a trusted key. `undecided` means that something is missing, and must never be treated
+ * as valid.
  */
 import {
   decodeDocument,
@@ -50,7 +50,7 @@ import { checkPromise, type PromisedPlace } from './promise.js'
 import { activationJson, type ProvenActivation, type Receipt } from './receipt.js'
 import { checkStood, type StoodEntry, type StoodFile } from './stood.js'
 
-/** `certified` by a majority of the nodes; `witnessed` by outsiders too, as the policy asks. */
+/** `certified`: cosigned by a majority of the nodes. `witnessed`: also by the policy's external witnesses. */
 export type ProvenLevel = 'certified' | 'witnessed'
 
 const noWitnessAsked = missing(
@@ -58,44 +58,44 @@ const noWitnessAsked = missing(
   'the level witnessed needs a trust policy that requires an external witness',
 )
 
-/** What a valid receipt proves. */
+/** The change that a valid receipt proves. */
 export interface ProvenChange {
   readonly changeId: Hex16
   readonly revision: number
   readonly title: string
   readonly author: Id
   readonly approvers: readonly Id[]
-  /** Log index and log time at which it took effect. */
+  /** Log index and log time of the activation. */
   readonly index: number
   readonly at: number
   readonly written: readonly StandingValue[]
-  /** Absent unless it went out in stages: when those after the first one began. */
+  /** For a staged rollout, the start of each stage after the first. */
   readonly laterStages?: readonly StageBegun[]
-  /** Absent unless it was an emergency. `ratifiedBy`: nobody, as long as not enough have. */
+  /** Set for an emergency change. `ratifiedBy` is empty until enough people have ratified it. */
   readonly emergency?: { readonly ratifiedBy: readonly Id[] }
-  /** Absent unless it was rolled back since, as its approvers had signed with it. */
+  /** Set if the change was rolled back, as approved in advance. */
   readonly takenBack?: ProvenRollback
-  /** Absent unless another change has rolled it back since. The receipt of that change has the values. */
+  /** Set if another change rolled it back. That change's receipt has the restored values. */
   readonly undoneBy?: UndoingChange
 }
 
 export interface ReceiptReport {
   readonly verdict: Verdict
-  /** In order; a step that nothing can be said about is left out. */
+  /** The findings in order. Steps that could not be checked are omitted. */
   readonly findings: readonly ReceiptFinding[]
   readonly cosignatures: readonly SeenCosignature[]
-  /** Null unless the verdict is `valid`; so is `change`. */
+  /** `level` and `change` are null unless the verdict is `valid`. */
   readonly level: ProvenLevel | null
   readonly change: ProvenChange | null
-  /** Null unless the verdict is `valid`, and for a promise. */
+  /** Null unless the verdict is `valid`. Also null for a promise. */
   readonly keysFrom: KeysFrom | null
-  /** Undecided, and cosignatures from outside of the cluster are all that is missing. */
+  /** True if the verdict is `undecided` only because external cosignatures are missing. */
   readonly isUnwitnessed: boolean
 }
 
 /**
- * `level`: what the reader wants at least. `asHistory`: the reader replays the log and gets a rollback as a write of
- * its own, so the receipt need not include it. Older nodes leave out a rollback that was another change.
+ * `level` is the minimum that the caller accepts. Set `asHistory` when replaying the log: a rollback then arrives as a
+ * separate write, so the receipt need not include it. Older nodes omit a rollback that was made by another change.
  */
 export function checkReceipt(
   receipt: Receipt,
@@ -162,8 +162,8 @@ export function checkReceipt(
 }
 
 /**
- * The signers of the log at the time of this valid receipt. A follower of the log checks the next checkpoints
- * against them. For a proof of restored values, they are the nodes that the restore began with.
+ * Returns the log's signers at the time of this valid receipt, for checking later checkpoints. For a proof of restored
+ * values, these are the nodes that the restore started with.
  */
 export function signersOf(file: Receipt | StoodFile, trust: Trust): TrustPolicy | null {
   const { cluster } = checkCluster(file, trust)
@@ -171,7 +171,7 @@ export function signersOf(file: Receipt | StoodFile, trust: Trust): TrustPolicy 
   return cluster === null ? null : trustedNow({ members }, trust, cluster).policy
 }
 
-/** Null if the change was not rolled back, or an earlier step has failed. */
+/** Returns null if the change was not rolled back, or if an earlier step failed. */
 function checkRollbackOf(
   receipt: Receipt,
   content: ProvenContent | null,
@@ -182,7 +182,10 @@ function checkRollbackOf(
   return checkRollback(receipt, takenBack, content, rulesIn(rules) ?? [])
 }
 
-/** Null unless the record says ROLLED_BACK and the receipt has no leaf of a rollback. Then another change did it. */
+/**
+ * Checks a rollback by another change: the record says ROLLED_BACK, but the receipt has no rollback leaf. Returns null
+ * in all other cases.
+ */
 function checkUndoing(
   receipt: Receipt,
   content: ProvenContent,
@@ -206,13 +209,13 @@ function trustedNow(
   trust: Trust,
   cluster: Cluster,
 ): HandedOver {
-  // A policy names the keys of today itself.
+  // A trust policy already lists the current keys.
   if (trust.kind === 'policy') return { policy: trust.policy, findings: [] }
   const text = JSON.stringify(members.map(activationJson))
   return lastMembers.of(cluster, text, () => followMembers(members, cluster))
 }
 
-/** State, signatures and rules, as far as what comes before allows. */
+/** Checks the state, then signatures and rules if the earlier steps passed. */
 function checkRest(
   receipt: Receipt,
   content: ProvenContent | null,
@@ -229,7 +232,7 @@ function pastOf({ state }: Receipt, { facts }: ProvenContent): PastState {
   return new PastState(state.records, facts.index)
 }
 
-/** The records are in the state that a later leaf, or the same one, names by its root. */
+/** Checks the records against the state root in the activation's leaf or a later one. */
 function checkState({ state, proof }: Receipt, origin: string): ReceiptFinding {
   const { size, root } = proof.checkpoint
   const { post } = state.leaf
@@ -273,20 +276,20 @@ function reportOf(findings: readonly ReceiptFinding[]): ReceiptReport {
   }
 }
 
-/** `promised` by one node; then as {@link ProvenLevel}. */
+/** `promised` means signed by a single node. See {@link ProvenLevel} for the others. */
 export type ReceiptLevel = 'promised' | ProvenLevel
 
 export interface FileReport extends Omit<ReceiptReport, 'level'> {
   readonly level: ReceiptLevel | null
-  /** Of a promise that is good; null otherwise. */
+  /** Set for a valid promise. */
   readonly promised: PromisedPlace | null
-  /** Of what stood when the cluster was restored; none of any other file. */
+  /** The values in a proof of restored state. Empty for other files. */
   readonly stood: readonly StoodEntry[]
 }
 
 /**
- * One answer for whatever a reader of receipts may hold: a receipt, a promise of one, or what stood at a restore.
- * `level`: what the reader wants at least. A promise alone satisfies nobody who does not say so.
+ * Verifies a receipt, a promise of one, or a proof of restored state. `level` is the minimum that the caller accepts,
+ * so a promise is valid only with `promised`.
  */
 export function checkReceiptFile(
   file: ReceiptFile,
@@ -335,7 +338,9 @@ export function checkReceiptFile(
   }
 }
 
-/** Restored values have no checkpoint to cosign: where the trust asks for witnesses, the restore stands in for them. */
+/**
+ * Restored values have no checkpoint to cosign. If the policy requires witnesses, the trusted restore replaces them.
+ */
 function requiresWitnesses(file: StoodFile, trust: Trust): boolean {
   const { cluster } = checkCluster(file, trust)
   return (
@@ -344,15 +349,15 @@ function requiresWitnesses(file: StoodFile, trust: Trust): boolean {
 }
 
 interface HandedOver {
-  /** Of the nodes after the last step that is good. */
+  /** The policy of the nodes after the last valid step. */
   readonly policy: TrustPolicy
-  /** None when the nodes are those of genesis. */
+  /** Empty if the nodes have not changed since genesis. */
   readonly findings: readonly ReceiptFinding[]
 }
 
 /**
- * From the nodes of genesis to those of today: each change of them is certified by a majority of the
- * nodes before it, so genesis alone is enough to verify them.
+ * Follows the membership from genesis to the receipt. A majority of the previous nodes certifies each change, so
+ * genesis is enough to verify them all.
  */
 function followMembers(
   members: readonly ProvenActivation[],
@@ -371,7 +376,7 @@ function followMembers(
     const { content, finding } = checkContent(step, cluster)
     if (content === null) return stopped('invalid', finding.found)
     for (const op of content.body.ops) takeNode(nodes, op)
-    // A node that has just come may lead and sign as the log. What counts is who has cosigned.
+    // A node that just joined may lead and sign as the log. Only the cosignatures need the previous nodes.
     const mayLead = [
       ...new Map([...before, ...nodes.values()].map((one) => [one.logKey, one])).values(),
     ]
@@ -381,7 +386,7 @@ function followMembers(
     if (proven.verdict !== 'valid') return stopped(proven.verdict, fault?.found ?? '')
     if (step.proof.index <= last) return stopped('invalid', 'it is older than the previous step')
     last = step.proof.index
-    // Each leaf names the nodes after its entry, which may have activated the next step as well.
+    // A leaf names the nodes after its whole entry, which may have activated the next step too.
     if (content.facts.nodes === nodesDigest(nodes.values())) before = [...nodes.values()]
     else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
       return stopped('undecided', 'an earlier change of the nodes is not in the receipt')
@@ -402,9 +407,8 @@ function takeNode(nodes: Map<string, GenesisNode>, op: Op): void {
 }
 
 /**
- * An emergency takes effect with fewer approvals than other changes: the report says so, and whether others
- * have ratified it since. That is what the certified state says; their signatures are in the log. Null for any
- * other change.
+ * Reports that a change was an emergency, which needs fewer approvals, and whether it was ratified since. This relies
+ * on the certified state; the ratifiers' signatures are in the log. Returns null for other changes.
  */
 function checkRatification(
   { kind, changeId }: Pick<ProposeBody, 'kind' | 'changeId'>,

@@ -1,9 +1,8 @@
 /**
- * From the bytes of a file to a receipt or a promise. They are read strictly: exactly their fields, each in its one
- * spelling.
+ * Decodes receipt files strictly: exactly the expected fields, each in its canonical encoding.
  *
- * Federation reads excerpts with the same helpers and records their messages in the audit log. Do not reword
- * them here: src/cli/audit/plain-reason.ts does that for people.
+ * Federation decodes excerpts with the same helpers and records their messages in the audit log, so they must not be
+ * reworded. plain-reason.ts rewords them for display.
  */
 import type { Path, ProposeBody } from '../../approval/index.js'
 import {
@@ -45,7 +44,7 @@ const receiptFields = [
 const stoodFields = ['format', 'genesis', 'records', 'nodes'] as const
 const promiseFields = ['format', 'leaf', 'promise', 'genesis'] as const
 
-/** A receipt, and no other file that `audit verify` takes, is a JSON object. */
+/** Among the files that `audit verify` accepts, only a receipt is a JSON object. */
 export function looksLikeReceipt(bytes: Uint8Array): boolean {
   return bytes[0] === '{'.charCodeAt(0)
 }
@@ -61,8 +60,8 @@ export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
 }
 
 /**
- * The paths of the earlier changes that a receipt reveals; the bytes are a node's own, or verified. Only the lineage
- * of a rollback has changes outside of /sys/, and other receipts are not decoded.
+ * Returns the paths of the earlier changes that a receipt reveals. The bytes must be the node's own, or verified. Only
+ * the lineage of a rollback has changes outside /sys/, so other receipts are not decoded.
  */
 export function pathsInLineage(bytes: Uint8Array): readonly Path[] {
   if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes('"takenBack"')) return []
@@ -155,7 +154,7 @@ function textIn(json: Json, at: string): string {
   throw new Misfit(`${at} holds something that is not text`)
 }
 
-/** There only in a cluster that was restored. */
+/** Only the files of a restored cluster have this field. */
 const epochField = (given: JsonObject): readonly string[] =>
   Object.hasOwn(given, 'epoch') ? ['epoch'] : []
 
@@ -204,12 +203,12 @@ function placeIn(of: (name: string) => Json, at: string): PlacedLeaf {
   return { leaf: plainIn(of('leaf'), `${at}.leaf`), index, path }
 }
 
-/** The first thing that has another form; its sentence is the answer. */
+/** Thrown for the first malformed field. Its message becomes the result of decoding. */
 export class Misfit extends Error {}
 
 const encoder = new TextEncoder()
 
-/** Canonical JSON, but for white space. `read` throws {@link Misfit}. */
+/** Decodes JSON that is canonical except for white space. `read` may throw {@link Misfit}. */
 function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed<Read> {
   if (bytes.length > receiptBytesMax) return malformed('it is larger than 4 MiB')
   const text = utf8Of(bytes)
@@ -224,7 +223,7 @@ function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed
   }
 }
 
-/** Reads the members of an object that has exactly these. */
+/** Checks that an object has exactly these members, and returns a getter for them. */
 export function objectIn(json: Json, at: string, names: readonly string[]): (name: string) => Json {
   const object = plainIn(json, at)
   const found = Object.keys(object)

@@ -1,7 +1,7 @@
 /**
- * What of a receipt another cluster asks for (src/state-machine/federation/): that the change was approved and certified, and
- * its current state there. The cluster already knows the nodes and people, so genesis, rules and the records of
- * people stay behind. It is a third of a receipt.
+ * The part of a receipt that another cluster needs (src/state-machine/federation/): proof that the change was approved
+ * and certified, and its current state. That cluster already knows the nodes and people, so genesis, the rules and
+ * people's records are omitted. An excerpt is about a third of a receipt's size.
  */
 import { MapExtract, recordHashHex } from '../index.js'
 import {
@@ -27,11 +27,11 @@ import { excerptApprovalsMax } from './limits.js'
 
 export interface ReceiptExcerpt extends Omit<ProvenActivation, 'parts'> {
   readonly approvals: readonly Envelope[]
-  /** The record of the change, and no other. */
+  /** Contains only the change's record. */
   readonly state: StateExtract
 }
 
-/** `keep`: whose approvals. */
+/** `keep` selects the approvals to include. */
 export function excerptOf(
   { leaf, proof, revision, approvals, state }: Receipt,
   keep: (approval: Envelope) => boolean,

@@ -1,10 +1,10 @@
 import type { Finding } from '../index.js'
 
-/** In the order in which they are checked and shown. */
+/** The verification steps, in the order in which they are checked and shown. */
 type ReceiptStep =
-  /** The receipt is of the cluster that the reader means. */
+  /** The receipt belongs to the expected cluster. */
   | 'cluster'
-  /** The nodes of genesis have handed over to those of today. */
+  /** The current nodes descend from the nodes of genesis. */
   | 'members'
   /** A node has signed a promise. */
   | 'promise'
@@ -15,11 +15,11 @@ type ReceiptStep =
   | 'state'
   | 'signatures'
   | 'rules'
-  /** It was an emergency. */
+  /** The change was an emergency. */
   | 'ratification'
   /** The change was rolled back. */
   | 'way-back'
-  /** Whose word the keys, groups and rules rest on. */
+  /** The source of the keys, groups and rules: genesis, or the nodes. */
   | 'lineage'
 
 export type ReceiptFinding = Finding<ReceiptStep>

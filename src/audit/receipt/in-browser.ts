@@ -1,6 +1,6 @@
 /**
- * Checks receipts for the page: plain data in and out. `npm run build` makes one file of this
- * one and of all that it imports (scripts/build/bundle.js).
+ * Receipt verification for the web page, with plain data in and out. `npm run build` bundles this file with its
+ * imports.
  */
 import { decodeGenesis } from '../../approval/index.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
@@ -35,7 +35,7 @@ export function checkForPage(
   return { verdict, findings, change }
 }
 
-/** Null when the file is no genesis that this build knows. */
+/** Returns null unless the file is a genesis that this build can decode. */
 export function clusterIn(
   genesis: Uint8Array,
 ): { readonly name: string; readonly clusterId: string } | null {

@@ -1,4 +1,4 @@
-/** Receipts: what proves an activation offline, and who checks it. Pure: bytes in, findings out. */
+/** Receipts prove an activation offline. This folder encodes and verifies them, and is pure. */
 export { renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
 export { decodeExcerpt, excerptOf, renderExcerpt, type ReceiptExcerpt } from './excerpt.js'
 export {

@@ -1,8 +1,8 @@
-/** Bounds of a receipt. docs/limits.md says what happens above. */
+/** Limits of a receipt. docs/limits.md says what happens above them. */
 
-/** What one answer of the client port can carry, with room for its frame. */
+/** The largest response of the client port, less room for framing. */
 export const receiptBytesMax = 4 * 1024 * 1024 - 1024
-/** A value of the config tree, a record around it, and the receipt around that. */
+/** Nesting depth: a configuration value, inside a record, inside the receipt. */
 export const receiptDepthMax = 48
-/** In a proof for another cluster: each is a signature that all of its nodes verify. */
+/** Approvals in an excerpt. Every node of the receiving cluster verifies each one. */
 export const excerptApprovalsMax = 16

@@ -1,6 +1,6 @@
 /**
- * Whether a change has its author and its quorum by the documents that a lineage has proven. It calls the same
- * functions as the state machine, and leaves out what depends on time, which is the word of the nodes.
+ * Checks a change's author and quorum against the documents that a lineage has proven. It uses the same functions as
+ * the state machine, but skips the checks that depend on time, because time comes from the nodes.
  */
 import {
   boundBy,
@@ -39,11 +39,11 @@ export interface Proposal {
 export interface Authority {
   readonly governed: Governed
   readonly floor: Genesis['floor']
-  /** The signatures were verified already. A key id is the digest of its key, so only its owner is in question. */
+  /** The signatures are already verified. A key id is the key's digest, so only the key's owner is left to check. */
   readonly isVerified: boolean
 }
 
-/** The rules that bind the change. Throws {@link Unproven}. */
+/** Checks the author and the approvals, and returns the rules that apply. Throws {@link Unproven}. */
 export function proveApproved(
   proposal: Proposal,
   { revision, approvals, risk }: ChangeStep,
@@ -57,7 +57,7 @@ export function proveApproved(
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
   const rules = rulesOf(body, governed)
-  // Nodes hold the keys of their detectors. As the author, one of those would spare them a person.
+  // Nodes hold their detectors' keys. If a detector could be the author, dishonest nodes would need one person less.
   const refused = checkAuthor({
     rules,
     paths,
@@ -74,7 +74,7 @@ export function proveApproved(
   return rules
 }
 
-/** Who ratified the emergency. Throws {@link Unproven}. */
+/** Returns the people who ratified the emergency. Throws {@link Unproven}. */
 export function proveRatified(
   proposal: Proposal,
   ratifications: readonly Envelope[],
@@ -90,7 +90,7 @@ export function proveRatified(
   return decisions.map(({ person }) => person)
 }
 
-/** An emergency and a change from another cluster need fewer people, so neither may write who governs. */
+/** Emergencies and changes from another cluster need fewer approvals, so they may not write governing documents. */
 function checkKind({ kind, ops, origin }: ProposeBody): void {
   const mayGovern = ['identity', 'policy', 'rollback'].includes(kind) && origin === undefined
   const isOutside = kind === 'config' || kind === 'emergency'
@@ -165,8 +165,8 @@ function authorsOf({ person, sponsor }: ProposeBody, governed: Governed): Readon
 }
 
 /**
- * The tier of the report that every approver signed for, whoever made it. Without one the top tier applies, which
- * is the same as any other where no rule asks for the risk.
+ * Returns the tier of the risk report that every approver signed for, regardless of its author. Without such a report
+ * the top tier applies, which makes no difference if no rule depends on the risk.
  */
 function tierOf(risk: Envelope | null, decisions: readonly DecisionBody[]): Tier {
   if (risk === null) return 'high'

@@ -15,24 +15,24 @@ import {
 import { canonicalText, type Json } from '../../signing/index.js'
 import { isGoverning, type RollbackStep } from './lineage.js'
 
-/** Why a lineage proves nothing; the message is the finding. */
+/** Thrown when a lineage fails. The message becomes the finding. */
 export class Unproven extends Error {}
 
 interface TakenChange {
   readonly isGranted: boolean
-  /** What its rollback writes, by governing path. */
+  /** The ops that a rollback of the change would write, by governing path. */
   readonly undo: ReadonlyMap<Path, Op>
 }
 
 interface Standing {
   readonly op: Op
-  /** Null for genesis and for a rollback: neither can be rolled back. */
+  /** The change that wrote the value. Null for genesis and for a rollback, which cannot be rolled back. */
   readonly writer: Hex16 | null
   /** The highest base revision that a step has named for the path. */
   readonly base: number
 }
 
-/** What the steps have added to genesis. Values are replaced and never changed, so a copy can be shallow. */
+/** The state that the steps have added to genesis. Its values are immutable, so a shallow copy is enough. */
 interface Added {
   readonly standing: Map<Path, Standing>
   /** Path and content of each op that people have signed. */
@@ -69,7 +69,7 @@ export class LineageState {
     })
   }
 
-  /** Whether genesis, a step, or the granted rollback plan of a step has this content for the path. */
+  /** Reports whether this content for the path is in genesis, in a step, or in a step's granted rollback plan. */
   wasSigned(op: Op): boolean {
     const text = textOf(op)
     if (this.#added.signed.has(text)) return true
@@ -77,7 +77,7 @@ export class LineageState {
     return value !== undefined && textOf({ action: 'put', path: op.path, value }) === text
   }
 
-  /** Applies a change that has its quorum. `isGranted`: its rules allow its rollback. Throws {@link Unproven}. */
+  /** Applies an approved change. `isGranted` says whether its rules allow a rollback. Throws {@link Unproven}. */
   takeChange(body: ProposeBody, isGranted: boolean): void {
     const { changeId, ops, base, rollback } = body
     const { standing, signed, changes } = this.#added
@@ -92,7 +92,7 @@ export class LineageState {
       if (named === 0 ? stood.action !== 'delete' : named <= last) {
         throw new Unproven(`the change is out of order at ${op.path}`)
       }
-      // Rules for rollbacks may ask for other people than those who govern, so a rollback brings nothing new.
+      // A rollback may be approved by other people than governing changes are, so it must not introduce new values.
       if (body.kind === 'rollback' && !this.#stoodBefore(op)) {
         throw new Unproven(`the rollback writes what never stood at ${op.path}`)
       }
@@ -145,7 +145,7 @@ export class LineageState {
   }
 }
 
-/** The part of the state machine's succession rules that holds with steps left out. */
+/** Checks those of the state machine's document transition rules that still hold when steps are omitted. */
 function mayFollow(document: GovernedDocument, before: Governed): boolean {
   if (document.kind === 'key') {
     const { person, status } = before.key(document.name) ?? document.value

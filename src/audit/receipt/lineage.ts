@@ -1,6 +1,6 @@
 /**
- * The lineage of a receipt: the approved changes that brought its people, keys, groups and rules, from genesis on
- * (docs/audit.md#lineage). It holds only what people have signed.
+ * A receipt's lineage: the approved changes since genesis that introduced its people, keys, groups and rules
+ * (docs/audit.md#lineage). It contains only what people have signed.
  */
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
 import { envelopeToJson, type Envelope, type JsonObject } from '../../signing/index.js'
@@ -8,11 +8,11 @@ import { envelopeToJson, type Envelope, type JsonObject } from '../../signing/in
 export interface ChangeStep {
   readonly revision: Envelope
   readonly approvals: readonly Envelope[]
-  /** The risk report that the approvals name; null where none counted. */
+  /** The risk report that the approvals refer to, if one counted. */
   readonly risk: Envelope | null
 }
 
-/** An earlier step was rolled back at these paths, as its approvers had allowed. */
+/** Says that an earlier step was rolled back at these paths, as approved in advance. */
 export interface RollbackStep {
   readonly rollback: Hex16
   readonly paths: readonly Path[]
@@ -21,16 +21,16 @@ export interface RollbackStep {
 export type LineageStep = ChangeStep | RollbackStep
 
 export interface Lineage {
-  /** In log order, up to the change of the receipt. */
+  /** The steps before the receipt's change, in log order. */
   readonly before: readonly LineageStep[]
-  /** Between an emergency and its ratification. */
+  /** The steps between an emergency change and its ratification. */
   readonly after: readonly LineageStep[]
   readonly ratifications: readonly Envelope[]
-  /** By digest, of the detached values that a rollback restored. */
+  /** The salts of the detached values that a rollback restored, by digest. */
   readonly salts: Readonly<Record<Hex32, string>>
 }
 
-/** What a receipt without the member has: it needs nothing but genesis. */
+/** The lineage of a receipt that has no such field, and so relies on genesis alone. */
 export const emptyLineage: Lineage = { before: [], after: [], ratifications: [], salts: {} }
 
 export function lineageJson({ before, after, ratifications, salts }: Lineage): JsonObject {
@@ -53,7 +53,7 @@ export function stepJson(step: LineageStep): JsonObject {
 
 const governingPrefixes = ['/sys/people/', '/sys/keys/', '/sys/groups/', '/sys/policies/']
 
-/** Whether the document at this path decides whose approval counts. */
+/** Reports whether the document at this path decides whose approval counts. */
 export function isGoverning(path: Path): boolean {
   return governingPrefixes.some((prefix) => path.startsWith(prefix))
 }

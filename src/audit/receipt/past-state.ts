@@ -1,6 +1,6 @@
 /**
- * The state as an entry found it, out of records of a later state: a record of a path names the write
- * before it, so what stood in between is known.
+ * Reconstructs the state before a log entry from the records of a later state. This works because each write record
+ * names the previous write of its path.
  */
 import {
   decodeDocument,
@@ -12,14 +12,14 @@ import {
 } from '../../approval/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 
-/** What the cluster keeps of a key beside its document; times are log time in milliseconds. */
+/** The times that the cluster records for a key, in milliseconds of log time. */
 interface KeyTimes {
   readonly registeredAt?: number
   readonly acknowledgedAt?: number
   readonly revokedAt?: number
 }
 
-/** Log index and log time. */
+/** The log index and log time at which a stage began. */
 export interface StageBegun {
   readonly index: number
   readonly at: number
@@ -32,12 +32,12 @@ export interface UndoingChange {
   readonly at: number
 }
 
-/** The records have been proven, and have the form that the state machine gives them, or are none. */
+/** The records are already verified. A record that lacks the state machine's format is treated as absent. */
 export class PastState {
   readonly #records: JsonObject
   readonly #index: number
 
-  /** `index`: of the entry. */
+  /** `index` is the log index of the entry. */
   constructor(records: JsonObject, index: number) {
     this.#records = records
     this.#index = index
@@ -69,14 +69,14 @@ export class PastState {
     }
   }
 
-  /** When revision 1 of the change was opened, and by whom all its revisions were. */
+  /** Returns when revision 1 of the change was opened, and the authors of all its revisions. */
   opened(changeId: string): { readonly at: number; readonly authors: readonly Id[] } | undefined {
     const { openedAt, authorSet } = this.#record(`change/${changeId}`) ?? {}
     if (typeof openedAt !== 'number' || !Array.isArray(authorSet)) return undefined
     return { at: openedAt, authors: (authorSet as readonly Json[]).map(String) }
   }
 
-  /** Of an emergency; nobody as long as not enough have. */
+  /** Returns the people who ratified an emergency change. Empty until enough of them have. */
   ratifiedBy(changeId: string): readonly Id[] {
     const { review } = this.#record(`change/${changeId}`) ?? {}
     const ratified = isObject(review) ? review['ratified'] : undefined
@@ -92,7 +92,7 @@ export class PastState {
     return this.#record(`change/${changeId}`)?.['state'] === 'ROLLED_BACK'
   }
 
-  /** Undefined unless the records show that another change rolled this one back. */
+  /** Returns the change that rolled this one back, if the records show one. */
   undoneBy(changeId: string): UndoingChange | undefined {
     const { takenBack } = this.#record(`change/${changeId}`) ?? {}
     if (typeof takenBack !== 'string') return undefined
@@ -101,7 +101,7 @@ export class PastState {
     return isWhole && other !== changeId ? { changeId: other, index, at } : undefined
   }
 
-  /** When further stages of the change began, as far as they had when the receipt was made. */
+  /** Returns the start of each later stage that had begun when the receipt was made. */
   laterStages(changeId: string): readonly StageBegun[] {
     const { rollout } = this.#record(`change/${changeId}`) ?? {}
     const moves = isObject(rollout) ? rollout['moves'] : undefined
@@ -120,7 +120,7 @@ export class PastState {
   #valueAt(path: string): Json | undefined {
     const entry = this.#record(`entry/${path}`)
     if (isBefore(entry, this.#index)) return valueOf(entry)
-    // It was written since: the first write from then on names the one that stood.
+    // The path was written later. The first such write names the earlier value.
     for (const key of Object.keys(this.#records)) {
       if (!key.startsWith(`write/${path}@`)) continue
       const since = this.#record(key)
@@ -138,7 +138,7 @@ export class PastState {
   }
 }
 
-/** The same few people approve again and again, and the check of a key costs as much as that of a signature. */
+/** A cache. The same few people approve repeatedly, and checking a key costs as much as verifying a signature. */
 const decodedDocuments = new Map<string, GovernedDocument>()
 const decodedDocumentsMax = 256
 const decodedTextLengthMax = 4096
@@ -147,7 +147,7 @@ function documentOf(path: string, value: Json): GovernedDocument | undefined {
   const text = JSON.stringify([path, value])
   const known = decodedDocuments.get(text)
   if (known !== undefined) return known
-  // A copy: what is kept must not be a part of somebody's receipt.
+  // Decode a copy, so that the cache shares nothing with the caller's receipt.
   const [, copy] = JSON.parse(text) as [string, Json]
   const decoded = decodeDocument({ action: 'put', path, value: copy })
   if (decoded.kind === 'refused') return undefined

@@ -1,7 +1,7 @@
 /**
- * What a node gives before the others have cosigned: a signed promise that this leaf will be in the log.
- * It does not prove the change. But if the log gets another leaf in that place, it is evidence against the
- * node that anybody with genesis can verify.
+ * A promise is one node's signed statement, before the others have cosigned, that a leaf will be in the log. It does
+ * not prove the change. But if the log gets a different leaf at that index, the promise is evidence against the node,
+ * and genesis is enough to verify it.
  */
 import {
   decodeCanonical,
@@ -23,9 +23,9 @@ import { spaced } from './receipt.js'
 export const promiseFormat = 'countersign.promise.v1'
 
 export interface NodePromise extends Founding {
-  /** Of the activation. */
+  /** The activation's leaf. */
   readonly leaf: JsonObject
-  /** Signed with the node key, which signs stamps too, and never with a key of the log. */
+  /** Signed with the node key, which also signs time stamps. The log's keys are never used for this. */
   readonly promise: Envelope
 }
 
@@ -38,13 +38,13 @@ export interface PromisedPlace {
   /** Index and hash of the leaf. */
   readonly leaf: number
   readonly leafHash: string
-  /** By then it shall be certified; wall clock of the node, ms since the Unix epoch. */
+  /** The deadline for certification, in ms since the Unix epoch on the node's clock. */
   readonly dueBy: number
 }
 
 interface PromiseReport {
   readonly findings: readonly ReceiptFinding[]
-  /** Null unless every finding is good. */
+  /** Null unless every finding is valid. */
   readonly place: PromisedPlace | null
 }
 

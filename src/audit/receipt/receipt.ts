@@ -1,6 +1,6 @@
 /**
- * A receipt: one file that proves to a stranger that a change took effect, who wanted it, and by which
- * rules. It carries everything that is checked; trust comes from outside (docs/audit.md).
+ * A receipt is one file that proves to an outsider that a change took effect, who approved it, and under which rules.
+ * It contains everything except the root of trust (docs/audit.md).
  */
 import {
   compareCodeUnits,
@@ -22,47 +22,47 @@ interface SignedContent {
   readonly parts: readonly Uint8Array[]
 }
 
-/** A leaf of an activation, in a certified tree, with the content that it names. */
+/** An activation's leaf, its inclusion proof in a certified tree, and the content that it refers to. */
 export interface ProvenActivation extends SignedContent {
   /** Canonical JSON, exactly as in the log. */
   readonly leaf: JsonObject
   readonly proof: ProofFile
 }
 
-/** In the tree of the receipt's own checkpoint. */
+/** A leaf with its inclusion path in the tree of the receipt's checkpoint. */
 export interface PlacedLeaf {
   readonly leaf: JsonObject
   readonly index: number
   readonly path: readonly Uint8Array[]
 }
 
-/** Records of the replicated state, under the root that its leaf names as `post`. */
+/** Records of the replicated state, proven against the `post` root of the leaf. */
 export interface StateExtract extends PlacedLeaf {
-  /** By key, as they are stored. */
+  /** The stored records, by key. */
   readonly records: JsonObject
-  /** Of the state map, on the ways to the records. */
+  /** The state map's nodes on the paths to the records. */
   readonly nodes: readonly Uint8Array[]
 }
 
-/** `genesis` has what was never changed since: name, floor, cool-off. Its digest is the cluster id. */
+/** `genesis` has the immutable settings: name, minimum approvals and cool-off. Its digest is the cluster id. */
 export interface Receipt extends ProvenActivation, Founding {
   /** The approvals that were counted. */
   readonly approvals: readonly Envelope[]
   /** The effective rules, whose digest the leaf and each approval name. */
   readonly rules: Json
-  /** The risk report that counted for the rules; null where none counted. */
+  /** The risk report that counted, if any. */
   readonly risk: Envelope | null
-  /** People, keys and groups as they were. */
+  /** The people, keys and groups at the time of the activation. */
   readonly state: StateExtract
-  /** Of the rollback, where there was one. */
+  /** The rollback's leaf, if the change was rolled back. */
   readonly takenBack: PlacedLeaf | null
   /** Changes of the nodes since the log began, in order, each certified by the nodes before it. */
   readonly members: readonly ProvenActivation[]
-  /** Absent where genesis is enough, or the reader of an older cluster did not ask for it. */
+  /** Absent if genesis is enough, or if the cluster is older and the caller did not request it. */
   readonly lineage?: Lineage
 }
 
-/** Canonical JSON, with white space for people. */
+/** Renders canonical JSON, with white space added for readability. */
 export function renderReceipt(receipt: Receipt): string {
   const { approvals, rules, risk, state, takenBack, genesis, epoch, members, lineage } = receipt
   return spaced({
@@ -99,12 +99,12 @@ export function signedLeafJson(activation: Omit<ProvenActivation, 'parts'>): Jso
 
 const indent = '  '
 
-/** A string, to its end or that of the text; or white space. */
+/** Matches a JSON string (terminated or not), or white space. */
 const stringOrSpace = /("[^"\\]*(?:\\[^][^"\\]*)*"?)|[ \t\r\n]+/g
 
 /**
- * A JSON text without white space between its tokens, as canonical JSON has it. People want some: so a receipt is
- * written with it, and checked without it. The order of names is never touched.
+ * Removes the white space between JSON tokens. A receipt is written with white space for readability, and verified
+ * without it as canonical JSON. The order of keys is left unchanged.
  */
 export function dense(text: string): string {
   return text.replace(stringOrSpace, '$1')
@@ -115,7 +115,7 @@ export function spaced(value: Json): string {
   return `${linesOf(value, '\n')}\n`
 }
 
-/** `newLine`: with the indentation of the value itself. */
+/** `newLine` includes the indentation of `value`. */
 function linesOf(value: Json, newLine: string): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value)
   const inner = newLine + indent

@@ -1,6 +1,6 @@
 /**
- * Which restores a verifier believes (docs/audit.md#after-a-restore). Signatures by keys of genesis are not
- * enough: genesis cannot tell whether those keys were revoked since.
+ * Decides which restores a verifier trusts (docs/audit.md#after-a-restore). Signatures by genesis keys are not enough,
+ * because those keys may have been revoked since.
  */
 import { decodeRecovery, isDrillName, restoreName, type RecoverBody } from '../../approval/index.js'
 import {
@@ -21,9 +21,9 @@ export interface RestoreDocument {
 export interface RestoreTrust {
   /** Names of the restores that the verifier's operator has confirmed. */
   readonly restores?: readonly string[]
-  /** For a verifier with a verified copy of `/sys/`: whether that vouches for the restore. Never asked of a drill. */
+  /** Lets a verifier with a verified copy of `/sys/` accept a restore by that copy. Never called for a drill. */
   readonly accepts?: (restore: RestoreDocument) => boolean
-  /** Where a refusal tells the operator to name a restore; default `file`. */
+  /** Where the error message tells the operator to add the restore's name. The default is `file`. */
   readonly namedIn?: keyof typeof additions
 }
 
@@ -49,7 +49,7 @@ export function believesRestore(trust: RestoreTrust, restore: RestoreDocument): 
   return !isDrillName(name) && trust.accepts?.(restore) === true
 }
 
-/** The refusal of a drill offers no line to add, because somebody would add it in production. */
+/** The message for a drill suggests no line to add, because an operator might add it in production. */
 export function whyNotBelieved(name: string, namedIn: RestoreTrust['namedIn'] = 'file'): string {
   return isDrillName(name)
     ? 'it comes from a restore drill, which counts only in the folder of that drill'

@@ -1,6 +1,6 @@
 /**
- * What a change had written before the cluster was restored, and what the restore wrote itself: its leaf is
- * in a log that has ended. But people have signed the whole state that the cluster was restored to.
+ * Proves values that were written before a restore, or by the restore itself. Their leaves are in a log that has ended,
+ * so the proof uses the state root that people signed in the restore document.
  */
 import type { Hex16, Path } from '../../approval/index.js'
 import { MapExtract } from '../index.js'
@@ -13,9 +13,9 @@ import { spaced } from './receipt.js'
 export const stoodFormat = 'countersign.stood.v1'
 
 export interface StoodFile extends Founding {
-  /** Of the config tree, by key, as they are stored. */
+  /** The stored records of the configuration tree, by key. */
   readonly records: JsonObject
-  /** Of the state map, on the ways to the records. */
+  /** The state map's nodes on the paths to the records. */
   readonly nodes: readonly Uint8Array[]
 }
 
@@ -28,7 +28,7 @@ export interface StoodEntry {
 
 interface StoodReport {
   readonly findings: readonly ReceiptFinding[]
-  /** None unless every finding is good. */
+  /** Empty unless every finding is valid. */
   readonly entries: readonly StoodEntry[]
 }
 

@@ -1,4 +1,4 @@
-/** The part of Node's Buffer that judging a receipt needs, for the page (scripts/build/bundle.js). */
+/** The subset of Node's Buffer that the web page needs to verify receipts. scripts/build/bundle.js substitutes it. */
 
 type Encoding = 'hex' | 'base64' | 'latin1'
 
@@ -36,7 +36,7 @@ function concat(parts: readonly Uint8Array[]): Bytes {
   return new Bytes(parts.flatMap((part) => [...part]))
 }
 
-/** What is no such text gives other bytes, as in Node: the caller encodes them again and compares. */
+/** Invalid text decodes to arbitrary bytes, as in Node. The caller encodes them again and compares. */
 function decoded(text: string, encoding: Encoding): Bytes {
   if (encoding === 'hex') {
     return new Bytes((text.match(/[0-9a-f]{2}/g) ?? []).map((pair) => parseInt(pair, 16)))

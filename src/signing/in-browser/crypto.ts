@@ -1,6 +1,6 @@
 /**
- * What this project asks of `node:crypto` to check and to compose: scripts/build/bundle.js puts it there for the page. What
- * a browser offers itself is asynchronous, and there only over TLS.
+ * The subset of `node:crypto` that the web page needs. scripts/build/bundle.js substitutes it. WebCrypto does not fit,
+ * because it is asynchronous and only available over TLS.
  */
 import { sha256 } from '@noble/hashes/sha2.js'
 import { Buffer } from './buffer.js'
@@ -16,7 +16,7 @@ export function hash(
   return Buffer.from(sha256(bytes)).toString(form === 'hex' ? 'hex' : 'latin1')
 }
 
-/** Node answers in the same way when it is given no callback. */
+/** Like Node's `randomBytes` without a callback. */
 export function randomBytes(size: number): Uint8Array {
   return Buffer.from(crypto.getRandomValues(new Uint8Array(size)))
 }

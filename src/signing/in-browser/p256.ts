@@ -1,7 +1,7 @@
-/** What p256.ts asks of `node:crypto`, by @noble/curves, for the page. The encodings are checked before. */
+/** The web page's replacement for `verify` of `node:crypto`. ../p256.ts has already checked the encodings. */
 import { p256 } from '@noble/curves/nist.js'
 
-/** The uncompressed point, at the end of the SPKI DER. */
+/** Size of the uncompressed point at the end of the SPKI DER. */
 const pointBytes = 65
 
 export function verify(

@@ -1,6 +1,6 @@
 /**
- * What signing asks of libsodium, by the points of @noble/curves, for the page. The equation stands here because that
- * library verifies with the cofactor, which our rule does not (verify.ts). Nothing here is secret.
+ * The web page's replacement for libsodium, built on @noble/curves. The verification equation is written out because
+ * that library's own uses the cofactor, and our rule does not (verify.ts). All inputs are public.
  */
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { bytesToNumberLE } from '@noble/curves/utils.js'
@@ -24,14 +24,14 @@ export default {
     return Point.BASE.multiplyUnsafe(s).equals(r.add(key.multiplyUnsafe(h)))
   },
 
-  /** In the group of the base point, and not its neutral element. */
+  /** Checks that the point is in the base point's group and is not the identity. */
   crypto_core_ed25519_is_valid_point(encoded: Uint8Array): boolean {
     const point = decodePoint(encoded)
     return point !== null && !point.isSmallOrder() && point.isTorsionFree()
   },
 }
 
-/** Null off the curve, and for an encoding that is not the canonical one. */
+/** Returns null for a point off the curve or a non-canonical encoding. */
 function decodePoint(encoded: Uint8Array): InstanceType<typeof Point> | null {
   try {
     return Point.fromBytes(encoded)

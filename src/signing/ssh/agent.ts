@@ -1,7 +1,7 @@
 /**
- * Signing through an ssh-agent (draft-ietf-sshm-ssh-agent). For an Ed25519 key the agent signs exactly the bytes that
- * it is given, so its signature is an ordinary one. It is of no use for a login: what SSH signs begins with a length,
- * and what we sign with `DSSEv1`, which as a length is a gigabyte. A security key signs their digest: security-key.ts.
+ * Signs through an ssh-agent (draft-ietf-sshm-ssh-agent). With an Ed25519 key the agent signs exactly the given bytes,
+ * so the result is an ordinary signature. It cannot be used for an SSH login: SSH messages start with a length, and
+ * ours start with `DSSEv1`, which as a length is a gigabyte. For security keys, see security-key.ts.
  */
 import { connect } from 'node:net'
 import { CountersignError } from '../../base/errors.js'
@@ -18,7 +18,7 @@ const numbers = { requestIdentities: 11, identities: 12, requestSignature: 13, s
 
 /** OpenSSH's own limit. */
 const messageBytesMax = 256 * 1024
-/** An agent that asks nobody answers within milliseconds, a forwarded one within a round trip. */
+/** An agent that does not prompt answers within milliseconds, or within a round trip if it is forwarded. */
 const slowAfterMs = 700
 /** Time to find a key and touch it, or to unlock a password manager. */
 const answerMsMax = 120_000
@@ -26,12 +26,12 @@ const answerMsMax = 120_000
 export interface AgentOptions {
   /** As in `SSH_AUTH_SOCK`. */
   readonly socket: string
-  /** The agent takes so long that it probably waits for its owner. */
+  /** Called when the agent takes so long that it is probably waiting for its owner. */
   readonly onSlow?: () => void
   readonly timeoutMs?: number
 }
 
-/** All its keys, also of kinds that cannot sign here. Throws SSH_AGENT. */
+/** Lists all of the agent's keys, including unsupported types. Throws SSH_AGENT. */
 export async function listAgentKeys(agent: AgentOptions): Promise<readonly SshKey[]> {
   const answer = await exchange(agent, Buffer.from([numbers.requestIdentities]))
   const keys = decodeAnswer(answer, numbers.identities, (reader) => {
@@ -45,7 +45,7 @@ export async function listAgentKeys(agent: AgentOptions): Promise<readonly SshKe
   throw failure('The ssh-agent did not list its keys.', 'Check it with `ssh-add -l`.')
 }
 
-/** Null for a kind of key that cannot sign here. `sign` rejects with SSH_AGENT. */
+/** Returns null for an unsupported key type. `sign` rejects with SSH_AGENT. */
 export function agentSigner(agent: AgentOptions, key: SshKey): AsyncSigner | null {
   const securityKey = securityKeyOf(key)
   const described = securityKey ?? { publicKey: toBase64(spkiOfSshKey(key) ?? new Uint8Array()) }
@@ -65,7 +65,7 @@ export function agentSigner(agent: AgentOptions, key: SshKey): AsyncSigner | nul
           ? assertionOf(securityKey, reader.rest())
           : new Uint8Array(reader.string())
       })
-      // Otherwise the nodes would refuse it, and nobody would suspect the agent.
+      // Verify here. Otherwise the nodes would reject a bad signature, and the error would not point to the agent.
       if (signature !== null && verifyStrict(publicKey, message, signature)) return signature
       const misfit = signature && whyAssertionMisfits(publicKey, signature)
       if (misfit !== null) {
@@ -92,7 +92,7 @@ async function signatureBlob(
   const answer = await exchange(agent, request)
   const blob = decodeAnswer(answer, numbers.signature, (reader) => reader.string())
   if (blob !== null) return blob
-  // The protocol has one refusal for every cause.
+  // The protocol has a single failure message for all causes.
   throw failure(
     `The ssh-agent refused to sign with ${fingerprintOf(key)}.`,
     'Run the command again, and confirm or touch when asked. If nothing asks, the agent is locked, cannot show its question, or keeps this key for logins only.',
@@ -103,7 +103,7 @@ function decodeAnswer<T>(answer: Buffer, number: number, read: (reader: SshReade
   return answer[0] === number ? decodeSsh(answer.subarray(1), read) : null
 }
 
-/** One connection for each request: nothing stays open while a person reads. */
+/** Uses one connection per request, so that none stays open while a person reads. */
 function exchange(agent: AgentOptions, request: Buffer): Promise<Buffer> {
   const { socket: path, onSlow, timeoutMs = answerMsMax } = agent
   const socket = connect({ path })

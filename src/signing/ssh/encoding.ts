@@ -1,4 +1,4 @@
-/** The data types of SSH (RFC 4251, section 5): big-endian numbers, and strings behind their length. */
+/** SSH's data types (RFC 4251, section 5): big-endian numbers and length-prefixed strings. */
 
 export function uint32(value: number): Buffer {
   const bytes = Buffer.alloc(4)
@@ -42,7 +42,7 @@ export class SshReader {
   }
 }
 
-/** Null when the bytes end before `read` has what it asks for. */
+/** Returns null if the bytes end before `read` is done. */
 export function decodeSsh<T>(bytes: Uint8Array, read: (reader: SshReader) => T): T | null {
   try {
     return read(new SshReader(bytes))

@@ -9,7 +9,7 @@ export const openSshHeader = '-----BEGIN OPENSSH PRIVATE KEY-----'
 const footer = '-----END OPENSSH PRIVATE KEY-----'
 const magic = 'openssh-key-v1\0'
 
-/** ssh-keygen takes 16 or 24, and guides advise 100. A round costs about 15 ms here. */
+/** ssh-keygen uses 16 or 24 rounds, and guides recommend 100. One round takes about 15 ms. */
 const roundsMax = 2000
 
 const ciphers = new Map([
@@ -22,7 +22,7 @@ const ciphers = new Map([
 ])
 
 export interface OpenSshKey {
-  /** It stands in the clear, also in a file with a passphrase. */
+  /** The public key is not encrypted, even if the file has a passphrase. */
   readonly publicKey: SshKey
   readonly needsPassphrase: boolean
   readonly cipher: string
@@ -38,7 +38,7 @@ export type OpenedSshKey =
 
 const damaged: OpenedSshKey = { kind: 'unusable', why: 'the OpenSSH key is damaged' }
 
-/** Null for a text that is no such file, or a damaged one. */
+/** Returns null if the text is not an OpenSSH key file, or is damaged. */
 export function readOpenSshKey(text: string): OpenSshKey | null {
   const [begin, end] = [text.indexOf(openSshHeader), text.indexOf(footer)]
   if (begin < 0 || end < begin) return null
@@ -55,7 +55,7 @@ export function readOpenSshKey(text: string): OpenSshKey | null {
   })
 }
 
-/** The 32-byte secret of an Ed25519 key. */
+/** Extracts the 32-byte seed of an Ed25519 key, decrypting it if needed. */
 export async function openOpenSshKey(key: OpenSshKey, passphrase = ''): Promise<OpenedSshKey> {
   const { type } = key.publicKey
   if (isSecurityKey(key.publicKey)) {
@@ -68,7 +68,7 @@ export async function openOpenSshKey(key: OpenSshKey, passphrase = ''): Promise<
   const plain = key.needsPassphrase ? await decrypted(key, passphrase) : key.secret
   if (!(plain instanceof Uint8Array)) return plain
   const opened = decodeSsh(plain, (reader): OpenedSshKey => {
-    // The same random number twice: all that tells a wrong passphrase.
+    // The same random number is stored twice. A mismatch is the only sign of a wrong passphrase.
     if (reader.uint32() !== reader.uint32()) {
       return key.needsPassphrase ? { kind: 'passphrase' } : damaged
     }

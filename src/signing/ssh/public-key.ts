@@ -9,9 +9,9 @@ export const ed25519Type = 'ssh-ed25519'
 export interface SshKey {
   /** Such as `ssh-ed25519` or `ssh-rsa`. */
   readonly type: string
-  /** The wire form, by which an agent knows the key. */
+  /** The wire format, by which an agent identifies the key. */
   readonly blob: Uint8Array
-  /** Anybody's text. */
+  /** Untrusted text. */
   readonly comment: string
 }
 
@@ -19,7 +19,7 @@ export function sshKeyOf(blob: Uint8Array, comment: string): SshKey {
   return { type: decodeSsh(blob, (reader) => reader.text()) ?? '', blob, comment }
 }
 
-/** Of `TYPE BASE64 COMMENT`; null for any other text. */
+/** Parses `TYPE BASE64 COMMENT`, or returns null. */
 export function readPublicKeyLine(text: string): SshKey | null {
   const [type, base64 = '', ...comment] = text.trim().split(/\s+/)
   const blob = fromBase64(base64)
@@ -28,12 +28,12 @@ export function readPublicKeyLine(text: string): SshKey | null {
   return key.type !== '' && key.type === type ? key : null
 }
 
-/** As `ssh-add -l` shows it. */
+/** Returns the fingerprint that `ssh-add -l` shows. */
 export function fingerprintOf({ blob }: SshKey): string {
   return `SHA256:${toBase64(sha256(blob)).replace(/=+$/, '')}`
 }
 
-/** A plain Ed25519 key as a cluster registers it; null for any other kind. */
+/** Returns the SPKI DER of a plain Ed25519 key, or null for any other type. */
 export function spkiOfSshKey({ blob }: SshKey): Uint8Array | null {
   return decodeSsh(blob, (reader) => {
     if (reader.text() !== ed25519Type) return null

@@ -1,4 +1,4 @@
-/** OpenSSH's keys on a FIDO authenticator (`PROTOCOL.u2f` in its source), in the forms of assertion.ts. */
+/** Converts OpenSSH's FIDO keys and signatures (`PROTOCOL.u2f` in its source) to the formats of assertion.ts. */
 import {
   encodeAssertion,
   isEs256,
@@ -23,7 +23,7 @@ export interface SecurityKey extends Required<KeyDescription> {
   readonly algorithm: AuthenticatorAlgorithm
 }
 
-/** As a cluster registers it; null for any other key. */
+/** Returns the description under which a cluster registers a security key, or null for any other key. */
 export function securityKeyOf({ type, blob }: SshKey): SecurityKey | null {
   const algorithm = algorithms.get(type)
   if (algorithm === undefined) return null
@@ -38,7 +38,7 @@ export function securityKeyOf({ type, blob }: SshKey): SecurityKey | null {
   })
 }
 
-/** `afterType`: what follows the type in an agent's signature. Null when it has another form. */
+/** `afterType` is an agent's signature without its leading type. Returns null if it is malformed. */
 export function assertionOf(key: SecurityKey, afterType: Uint8Array): Uint8Array | null {
   const { algorithm, authenticator } = key
   return decodeSsh(afterType, (reader) => {

@@ -22,8 +22,8 @@ export const membershipMutants: readonly Mutant[] = [
     breaks: 'old and new voters decide differently',
     source: 'dissertation 4.3',
     file: 'src/raft/majority.ts',
-    find: '  if (halves.outgoing.length === 0) return incoming\n',
-    replace: '  if (halves.outgoing.length >= 0) return incoming\n',
+    find: '  if (voterSets.outgoing.length === 0) return incoming\n',
+    replace: '  if (voterSets.outgoing.length >= 0) return incoming\n',
   },
   {
     name: 'configuration in force at commit',
