@@ -1,6 +1,6 @@
-/** What services outside of the cluster answer over HTTP: witnesses, Prometheus, webhooks. */
+/** Helpers for HTTP responses from external services: witnesses, Prometheus, webhooks. */
 
-/** Null: it is longer than that. */
+/** Reads the body as text. Returns null if it exceeds `bytesMax`. */
 export async function readBounded(response: Response, bytesMax: number): Promise<string | null> {
   const parts: Uint8Array[] = []
   let length = 0
@@ -12,7 +12,7 @@ export async function readBounded(response: Response, bytesMax: number): Promise
   return Buffer.concat(parts).toString()
 }
 
-/** Why there is no answer: \`fetch\` only says that it failed, and names the reason as the cause. */
+/** Returns why a request failed. `fetch` throws a generic error and puts the reason in its `cause`. */
 export function reasonOf(thrown: unknown): string {
   const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
   return inner instanceof Error ? inner.message : String(inner)

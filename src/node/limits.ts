@@ -1,36 +1,36 @@
-/** Bounds of what a node holds and how long; docs/limits.md explains each. */
+/** Fixed limits of a node. docs/limits.md explains each. */
 
-/** More than a cluster has nodes: any further ones are dropped. */
+/** Unknown nodes that may introduce themselves. More than a cluster has; further ones are dropped. */
 export const introducedMax = 16
 
 /**
- * Above an election after a refused redial, far below the election timeout: a node that is cut off
- * from the majority must send its clients on soon.
+ * How long a request is held while there is no leader. Longer than an election after a refused connection, but far
+ * below the election timeout: a node cut off from the majority must redirect its clients soon.
  */
 export const leaderWaitMs = 150
-/** For the status that a client asks while its leader is silent; the client asks again at this pace. */
+/** How long a status request waits for a new leader when the client's leader is silent. The client then asks again. */
 export const successorWaitMs = 250
 
 /**
- * How long a receipt waits to be certified. That takes one exchange with the voters; a client that hears
- * nothing for some three seconds takes the node for dead.
+ * How long a receipt waits to be certified. That takes one exchange with the voters, and a client considers a node dead
+ * after about three seconds of silence.
  */
 export const receiptWaitMs = 2000
-/** How long a reader of the audit log waits for a checkpoint of its newest leaves; then it gets the one before. */
+/** How long a reader of the audit log waits for a checkpoint of the newest leaves. It then gets the previous one. */
 export const checkpointWaitMs = 1000
-/** How often a receipt looks for cosignatures of external witnesses. */
+/** How often a receipt polls for cosignatures of external witnesses. */
 export const receiptLookMs = 100
-/** By then at the latest shall be certified what a node has promised. */
+/** The time within which a promised activation must be certified. */
 export const promiseMs = 60_000
 
-/** Leaves of the audit log on their way to a peer before they are proved, beside a last one. */
+/** Bytes of audit log leaves sent to a peer before their proof, not counting the last leaf. */
 export const unprovenBytesMax = 1024 * 1024
 
-/** A peer that gave what is wrong is not asked again for so long. */
+/** A peer that sent wrong data is not asked again for this long. */
 export const avoidedMs = 60_000
 
 /** The default of `limits.keyBytesPerDay`. An import of 100,000 values of 1 kB fits twice. */
 export const keyBytesPerDayDefault = 256 * 1024 * 1024
 
-/** What the refused messages of one key can add to the log: some thousand mistakes a day stay as evidence. */
+/** Bytes that one key's refused messages can add to the log per day. That keeps a few thousand mistakes as evidence. */
 export const refusedBytesPerDay = 2 * 1024 * 1024

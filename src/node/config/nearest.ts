@@ -1,7 +1,7 @@
-/** The known name that a misspelt one most likely meant; null when none is near. */
+/** Returns the known name closest to a misspelt one; null if none is close. */
 export function nearest(name: string, known: readonly string[]): string | null {
   let best: string | null = null
-  // More than a third of the letters wrong is another word, not a slip.
+  // With more than a third of the letters wrong, it is a different word, not a typo.
   let bestDistance = Math.floor(name.length / 3) + 1
   for (const candidate of known) {
     const distance = editDistance(name.toLowerCase(), candidate.toLowerCase())

@@ -1,6 +1,6 @@
 /**
- * Every configuration key, once: type, default, bounds, and the words that docs/configuration.md
- * prints. A key without a default must be given.
+ * Every configuration key, with its type, default, bounds and its description for docs/configuration.md. A key without
+ * a default is required unless it is marked optional.
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { keyBytesPerDayDefault } from '../limits.js'
@@ -18,15 +18,15 @@ export interface Setting {
     | 'sources'
     | 'webhooks'
   readonly default?: string | number | boolean
-  /** Left out, it takes the value of this key. */
+  /** The key whose value is the default. */
   readonly defaultsTo?: string
   readonly minimum?: number
   readonly maximum?: number
   readonly pattern?: string
   readonly choices?: readonly string[]
-  /** May be left out; there is no default then. */
+  /** The key may be omitted and has no default. */
   readonly isOptional?: true
-  /** A path; a relative one is relative to the configuration file. */
+  /** The value is a path. A relative one is resolved against the configuration file's folder. */
   readonly isPath?: true
   readonly description: string
 }
@@ -38,7 +38,7 @@ const audience = '^[!-~]{1,100}$'
 const pageUrl = '^https?://[^\\s?#@]{1,200}$'
 const mebibyte = 1024 * 1024
 
-/** What a pattern asks for, in words that go on after `must be`. */
+/** Describes each pattern for error messages, to follow "must be". */
 export const patternWords: ReadonlyMap<unknown, string> = new Map([
   [address, 'host:port, such as 127.0.0.1:7100'],
   [nodeName, 'lower-case letters, digits and "-", at most 63'],
@@ -419,8 +419,7 @@ export const settings = {
     default: false,
     description: 'Log readable lines instead of JSON.',
   },
-  // Test options ship in the real build, so that tests run what users run. They also need a variable in the
-  // environment, so one line in a file cannot turn them on. None of them may weaken a check of the state machine.
+  // See `testSwitch` in load.ts. No test option may weaken a check of the state machine.
   'test.admitForged': {
     type: 'boolean',
     default: false,
@@ -443,12 +442,12 @@ export function settingOf(key: SettingKey): Setting {
   return settings[key]
 }
 
-/** `raft.tickMs` is COUNTERSIGN_RAFT_TICK_MS. */
+/** Returns the key's environment variable, such as COUNTERSIGN_RAFT_TICK_MS for `raft.tickMs`. */
 export function environmentName(key: SettingKey): string {
   return `COUNTERSIGN_${key.replace(/[A-Z]/g, '_$&').replaceAll('.', '_').toUpperCase()}`
 }
 
-/** JSON Schema of a whole effective configuration. */
+/** Returns the JSON Schema of an effective configuration. */
 export function configurationSchema(): Schema {
   const root = objectSchema()
   for (const key of settingKeys) {

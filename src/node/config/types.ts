@@ -1,4 +1,7 @@
-/** The effective configuration of one node: every key filled in, paths absolute, deep-frozen. */
+/**
+ * The effective configuration of a node: defaults filled in, paths absolute, deeply frozen. schema.ts describes each
+ * key.
+ */
 export interface NodeConfig {
   readonly nodeId: string
   readonly dataDirectory: string
@@ -9,30 +12,28 @@ export interface NodeConfig {
     readonly keyFile: string
   }
   readonly nodeKeyFile: string
-  /** Left out: `log.key.pem` and `cosigner.key.pem` beside the node key. */
+  /** Defaults: `log.key.pem` and `cosigner.key.pem` next to the node key. */
   readonly logKeyFile?: string
   readonly cosignerKeyFile?: string
-  /** Left out: `analyser.key.pem` beside the node key. */
+  /** Default: `analyser.key.pem` next to the node key. */
   readonly analyserKeyFile?: string
-  /** Left out: `detector.key.pem` beside the node key. */
+  /** Default: `detector.key.pem` next to the node key. */
   readonly detectorKeyFile?: string
-  /** host:port each. */
+  /** Each is host:port. */
   readonly listen: { readonly peer: string; readonly client: string; readonly status: string }
-  /** `client`: host:port where clients reach this node. `page`: the URL where people do. */
+  /** `client` is the host:port for clients, `page` the URL of the web page. */
   readonly advertise: { readonly client: string; readonly page?: string }
-  /** Node id to host:port, where it differs from genesis. */
+  /** Peer addresses (host:port) that override the recorded ones, by node id. */
   readonly peers: Readonly<Record<string, string>>
-  /** Not in genesis: waits until the cluster takes it in. */
+  /** True for a node that is not in genesis. It waits until the cluster adds it. */
   readonly join: boolean
-  /** 16 bytes hex; there exactly when `join` is true. */
+  /** 16 bytes in hex. Set if and only if `join` is true. */
   readonly incarnation?: string
-  /** Nodes known beside genesis. */
+  /** Members that are not in genesis. */
   readonly members: readonly KnownMember[]
   /** External witnesses of the audit log. */
   readonly witnesses: readonly KnownWitness[]
-  /** Where the sources of signals are. */
   readonly signals: readonly KnownSource[]
-  /** Whom this node tells what happened, while it leads. */
   readonly webhooks: readonly KnownWebhook[]
   readonly response: { readonly mode: ResponseMode }
   readonly http: { readonly config: ConfigCallers; readonly messages: ConfigCallers }
@@ -70,7 +71,7 @@ export interface NodeConfig {
   readonly test: { readonly admitForged: boolean; readonly powerCut: boolean }
 }
 
-/** A node as a joining one was told of it when its material was made. */
+/** A member as recorded in the configuration of a joining node. */
 interface KnownMember {
   readonly id: string
   /** host:port of the peer protocol. */
@@ -84,14 +85,14 @@ interface KnownMember {
 interface KnownWitness {
   /** Verifier key of a signed note. */
   readonly key: string
-  /** Without a slash at the end. */
+  /** Without a trailing slash. */
   readonly url: string
 }
 
-/** A source of signals as this node finds it; the documents of the cluster know its id only. */
+/** How this node reaches a signal source. The cluster's documents hold only the source's id. */
 interface KnownSource {
   readonly source: string
-  /** Of a Prometheus, without a slash at the end. Absent: exporters come to this node. */
+  /** Base URL of a Prometheus, without a trailing slash. If absent, exporters push to this node. */
   readonly url?: string
   readonly user?: string
   readonly secretFile?: string
@@ -117,9 +118,9 @@ export type WebhookEvent = (typeof webhookEvents)[number]
 
 interface KnownWebhook {
   readonly url: string
-  /** Holds `whsec_` and the secret in base64. */
+  /** The file holds `whsec_` and the secret in base64. */
   readonly secretFile: string
-  /** Left out: all. */
+  /** Default: all events. */
   readonly events?: readonly WebhookEvent[]
 }
 /** Who may read the configuration over HTTP. */

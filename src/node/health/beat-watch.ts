@@ -1,10 +1,13 @@
-/** How irregularly a leader is heard on this node: its pauses, ours, and what lies between. */
+/**
+ * Measures the gaps between the leader's messages, for adaptive election timeouts. A gap includes the leader's pauses,
+ * this node's pauses, and network delay.
+ */
 import type { Message, NodeId } from '../../raft/index.js'
 
 const windowMs = 60_000
-/** Less than this says nothing of what is usual. */
+/** Observation time needed before the gaps are reported. */
 const knownAfterMs = 5_000
-/** A leader that was replaced and came back had a fault. So many within the window are how the machines are. */
+/** A replaced leader that reappears had a one-off fault. With this many in a window, such gaps count as usual. */
 const comebacksUsual = 3
 
 interface Heard {
@@ -15,10 +18,10 @@ interface Heard {
 export class BeatWatch {
   readonly #nowMs: () => number
   readonly #graceMs: () => number
-  /** The highest that was heard. */
+  /** The highest term seen. */
   #term = 0
   #latest: Heard | null = null
-  /** Another one was elected while this one was quiet: was that too soon? */
+  /** The last message of a leader that was replaced while silent. If it reappears, the election was premature. */
   #left: Heard | null = null
   #heardForMs = 0
   #ledForMs = 0
@@ -26,23 +29,26 @@ export class BeatWatch {
   readonly #usual = new Greatest()
   #comebacksAtMs: readonly number[] = []
 
-  /** `graceMs`: so much later than usual this node has allowed the message at hand to come. */
+  /** `graceMs` returns the extra delay that was allowed for the current message, as in an idle cluster. */
   constructor(nowMs: () => number, graceMs: () => number) {
     this.#nowMs = nowMs
     this.#graceMs = graceMs
   }
 
-  /** The greatest gap between two messages of one leader lately; null: none was followed for long. */
+  /** The longest recent gap between two messages of one leader; null until a leader was observed for long enough. */
   get gapMs(): number | null {
     return this.#heardForMs < knownAfterMs ? null : this.#all.ms
   }
 
-  /** The same without the gaps of leaders that were replaced, unless that keeps happening. */
+  /** Like `gapMs`, without the gaps of replaced leaders unless those keep occurring. */
   get usualGapMs(): number | null {
     return this.#heardForMs + this.#ledForMs < knownAfterMs ? null : this.#usual.ms
   }
 
-  /** A leader hears no heartbeats. Its followers did, and it elects nobody without one of them. */
+  /**
+   * Counts time as leader as observation time. A leader sees no gaps, but its followers did, and it cannot be elected
+   * again without one of them.
+   */
   led(ms: number): void {
     this.#ledForMs += ms
   }
@@ -51,7 +57,7 @@ export class BeatWatch {
     const atMs = this.#nowMs()
     if (this.#left?.leader === from) this.#cameBack(atMs, atMs - this.#left.atMs)
     for (const { kind, term } of messages) {
-      // The term of a pre-vote has not begun.
+      // A pre-vote carries a term that has not started.
       if (kind === 'preVote' || kind === 'preVoteReply' || term < this.#term) continue
       const isLeader = kind === 'append' || kind === 'heartbeat'
       if (term > this.#term || (isLeader && this.#latest?.leader !== from)) this.#ended(from)
@@ -63,13 +69,13 @@ export class BeatWatch {
     }
   }
 
-  /** A peer that comes back over a new stream was really gone. */
+  /** Called when a peer's stream breaks. The peer was really gone, so the gap does not count. */
   broke(peer: NodeId): void {
     if (this.#left?.leader === peer) this.#left = null
     if (this.#latest?.leader === peer) this.#latest = null
   }
 
-  /** A word of `from` shows that the leadership is over. */
+  /** Ends the current leadership, on a message of `from`. */
   #ended(from: NodeId): void {
     if (this.#latest !== null && this.#latest.leader !== from) this.#left = this.#latest
     this.#latest = null
@@ -77,7 +83,7 @@ export class BeatWatch {
 
   #followed(atMs: number, wholeMs: number): void {
     this.#heardForMs += wholeMs
-    // Most gaps are no record, with or without a rest.
+    // The grace is looked up only for a gap that could be a new maximum.
     const gapMs = wholeMs > this.#usual.latestMs ? wholeMs - this.#graceMs() : wholeMs
     this.#all.took(atMs, gapMs)
     this.#usual.took(atMs, gapMs)
@@ -91,7 +97,7 @@ export class BeatWatch {
   }
 }
 
-/** Of this window and of the one before. */
+/** The maximum over the current and the previous window. */
 class Greatest {
   latestMs = 0
   #beforeMs = 0

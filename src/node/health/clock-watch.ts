@@ -1,7 +1,7 @@
 /**
- * Compares the clocks of the nodes all the time, says which one is wrong, and keeps a node with a wrong clock of
- * use: what it judges by the time of day, it judges by the clock of the majority. Stamps of log time are not among
- * it: they are this node's own word.
+ * Compares the nodes' clocks continuously and reports a wrong one. A node whose own clock is wrong stays useful,
+ * because it takes the time of day from the majority. Stamps for log time are the exception: they always use the node's
+ * own clock.
  */
 import type { Logger } from 'pino'
 import { lengthInWords } from '../../approval/index.js'
@@ -19,39 +19,39 @@ import type { NodeId } from '../../raft/index.js'
 import type { Clock, ClockFacts } from '../ports/index.js'
 
 /**
- * Examinations in a row, one a second. At first not all clocks are known, and at the limit a problem comes and
- * goes.
+ * Consecutive checks, one per second, before a problem or its end is logged. At first not all clocks are known, and a
+ * clock near the limit flaps.
  */
 const saidAfter = 3
 const overAfter = 10
-/** Two looks at the same clock are closer together. */
+/** A larger difference between `clock` and `guarded` means that a jump is being ignored. */
 const heldBackMs = 1000
 
 interface ClockWatchOptions {
   readonly nodeId: NodeId
   readonly voters: () => readonly NodeId[]
-  /** As it is set, right or wrong. */
+  /** The machine's clock, right or wrong. */
   readonly clock: Clock
-  /** The same, but for a jump that the node does not believe yet: all clocks may have made it. */
+  /** The same clock without jumps that are not accepted yet. All nodes' clocks may have jumped together. */
   readonly believed?: Clock
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
 export class ClockWatch {
-  /** Shows the time of the majority while the own wall clock is known to be wrong. */
+  /** Follows the majority while this node's wall clock is known to be wrong. */
   readonly clock: Clock
   readonly #options: ClockWatchOptions
   readonly #records = new Map<NodeId, ClockRecord>()
   #verdict: ClockVerdict
   #comparedAt: OwnClocks
-  /** A clock was shown since. At rest nobody asks before the next examination. */
+  /** True if a reading arrived since the last comparison. Comparing is deferred, to save work in an idle node. */
   #isOutdated = false
-  /** What the own clock has to be put forward by. */
+  /** The amount to add to this node's wall clock. */
   #correctionMs = 0
   #problem: string | null = null
-  /** What the log was told last: who is wrong, or that nobody can tell. */
+  /** The problem last logged: the nodes that are wrong, or empty if no majority agrees. */
   #said: string | null = null
-  /** Examinations since the log was right. */
+  /** Consecutive checks whose result differed from the logged one. */
   #otherwiseFor = 0
 
   constructor(options: ClockWatchOptions) {
@@ -86,7 +86,7 @@ export class ClockWatch {
     this.#isOutdated = true
   }
 
-  /** About once a second. Nodes that are not in `members` are forgotten. */
+  /** Called about once a second. Forgets nodes that are not in `members`. */
   examine(members: readonly NodeId[]): void {
     for (const id of this.#records.keys()) if (!members.includes(id)) this.#records.delete(id)
     this.#compare()
@@ -138,7 +138,7 @@ export class ClockWatch {
     const now = this.#now()
     const believedMs = this.#believedMs()
     if (now.wallMs - believedMs > heldBackMs) return believedMs
-    // It was set since, perhaps rightly: the others are heard again within a second or two.
+    // If the clock was set since the comparison, the correction is stale. New readings arrive within a second or two.
     return hasJumped(this.#comparedAt, now)
       ? now.wallMs
       : now.wallMs + Math.round(this.#correctionMs)
@@ -152,10 +152,7 @@ export class ClockWatch {
 
 const setIt = 'Correct it, and check the time service (NTP) on that machine.'
 
-/**
- * What a person has to know of clocks that are wrong, and what to do, as `own` knows it. Null: none is known to be
- * wrong.
- */
+/** Describes wrong clocks and the remedy, as seen by node `own`. Returns null if no clock is known to be wrong. */
 function clockProblem(own: string, { clocks, apartMs }: ClockVerdict): string | null {
   const wrong = clocks.filter(({ isWrong }) => isWrong)
   if (wrong.length > 0) {
@@ -166,7 +163,7 @@ function clockProblem(own: string, { clocks, apartMs }: ClockVerdict): string | 
   return `The clocks of the nodes are up to ${lengthInWords(apartMs)} apart, and no majority agrees on the time: ${others.join(', ')}. Compare them with a clock that you trust, and correct the wrong ones.`
 }
 
-/** All clocks may have made it, so that they agree. */
+/** Describes a jump, which a comparison misses if all clocks made it. */
 function jumpProblem(own: string, aheadMs: number): string {
   return `The clock of ${own} has jumped ${lengthInWords(aheadMs)} ahead. The node ignores the jump for now. If the clock is wrong, correct it.`
 }

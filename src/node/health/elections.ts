@@ -1,10 +1,11 @@
 /**
- * An unhealthy leader hands leadership over. The problem may be on every node, or the rating may be wrong. So the more
- * often the leader has changed recently, for whatever reason, the longer a leader stays.
+ * Moves leadership away from an unhealthy leader, and adapts election timing.
  *
- * Each node also adapts its own election timeout. That is safe, because the safety of Raft never depends on time and
- * no two nodes need the same timing. One timing in the log could not change without a leader, which is when it
- * matters.
+ * The problem may be on every node, or the rating may be wrong. So the more often the leader has changed recently, for
+ * any reason, the longer a leader stays.
+ *
+ * Each node adapts its own election timeout. That is safe, because Raft's safety never depends on time and nodes need
+ * not agree on timing. A timing kept in the log could not change without a leader, which is when it matters.
  */
 import type { Logger } from 'pino'
 import { chooseSuccessor, type NodeHealth } from '../../incidents/index.js'
@@ -12,13 +13,13 @@ import type { Event, NodeId, RaftStatus, RaftTiming } from '../../raft/index.js'
 
 const latelyMs = 60 * 60_000
 const staysMs = 5_000
-/** Doubled with each change; in the end it is ten minutes. */
+/** The stay doubles with each recent change of leader, up to about ten minutes. */
 const doublingsMax = 7
 
 interface HandoverOptions {
   readonly nodeId: NodeId
   readonly raft: () => Pick<RaftStatus, 'leader' | 'voters' | 'peers' | 'commitIndex'>
-  /** By the decision of the cluster. */
+  /** Nodes that the cluster has isolated. */
   readonly isolated: () => readonly NodeId[]
   readonly nowMs: () => number
   readonly push: (event: Event) => void
@@ -27,7 +28,7 @@ interface HandoverOptions {
 
 export class Handover {
   readonly #options: HandoverOptions
-  /** When another leader was seen, or this one tried to give leadership away. */
+  /** Times at which the leader changed, or this node tried to hand over. */
   #changesAtMs: readonly number[] = []
   #leader: NodeId | null = null
   #count = 0
@@ -36,12 +37,12 @@ export class Handover {
     this.#options = options
   }
 
-  /** Asked for since the process started. */
+  /** Handovers requested since the process started. */
   get count(): number {
     return this.#count
   }
 
-  /** After each examination. */
+  /** Called after each health check. Hands over if this node leads and should not. */
   examined(all: readonly NodeHealth[]): void {
     const { nodeId, raft, nowMs, push, log } = this.#options
     const isolated = this.#options.isolated()
@@ -83,7 +84,7 @@ interface PaceOptions {
   readonly push: (event: Event) => void
 }
 
-/** Gives the consensus core the timing that fits what this node measures, whenever that has changed. */
+/** Passes new election timing to Raft whenever the measurements call for it. */
 export class Pace {
   readonly #options: PaceOptions
 
@@ -91,7 +92,7 @@ export class Pace {
     this.#options = options
   }
 
-  /** About once a second. `yields`: this node is unhealthy, and another one is healthy. */
+  /** Called about once a second. `yields` is true if this node should let a healthier one campaign first. */
   measured(measured: Measured, yields: boolean): void {
     const { bounds, timing, push } = this.#options
     const wanted: RaftTiming = { ...fittingTiming(measured, bounds), yields }
@@ -104,16 +105,16 @@ function isSame(a: RaftTiming, b: RaftTiming): boolean {
   return keys.every((key) => a[key] === b[key])
 }
 
-/** In milliseconds; null: not known yet. */
+/** Measurements in milliseconds; null if not known yet. */
 export interface Measured {
-  /** Greatest gap between two messages of a leader. */
+  /** The longest gap between two messages of a leader. */
   readonly gapMs: number | null
-  /** The same without rare faults that ended a leadership. */
+  /** Like `gapMs`, without rare faults that ended a leadership. */
   readonly usualGapMs: number | null
-  /** To a majority and back. */
+  /** Round-trip time to a majority. */
   readonly roundTripMs: number | null
   readonly diskMs: number | null
-  /** For how long this node stood still lately. */
+  /** Total of this node's recent event loop pauses. */
   readonly pausedMs: number
 }
 
@@ -124,21 +125,21 @@ export interface TimingBounds {
   readonly electionTicksMax: number
   readonly refusalTicksMax: number
   readonly restTicks: number
-  /** The least election timeout stays between these. */
+  /** Bounds for the adapted minimum election timeout. */
   readonly electionTicksFloor: number
   readonly electionTicksCeiling: number
 }
 
 const timesGap = 2.5
 const timesAnswer = 4
-/** However regularly a leader is heard: it may miss some heartbeats. */
+/** The timeout spans at least this many heartbeats, however regular they are. */
 const beatsHeard = 5
-/** Timings change in steps, not with every measurement. */
+/** Timeouts are rounded up to this step, so that they do not change with every measurement. */
 const stepTicks = 10
 
 /**
- * The timing of elections that fits what was measured. Silence of a leader is worth an election when it is clearly
- * longer than its usual gaps, and an election needs time for two round trips and a write on both sides.
+ * Derives election timing from the measurements. The timeout must be clearly longer than the leader's usual gaps, and
+ * leave an election time for two round trips and a write on both sides.
  */
 export function fittingTiming(
   { gapMs, usualGapMs, roundTripMs, diskMs, pausedMs }: Measured,
@@ -146,7 +147,8 @@ export function fittingTiming(
 ): Omit<RaftTiming, 'yields'> {
   const { tickMs, electionTicksMin, electionTicksMax, refusalTicksMax } = bounds
   const answerMs = (roundTripMs ?? 0) + (diskMs ?? 0)
-  // Long gaps speak of a leader that was gone, and do not make the next one be missed later.
+  // Gaps never raise the timeout above the configured one. A long gap means that a leader was down, which is no reason
+  // to detect the next failure later.
   const forGaps = gapMs === null ? electionTicksMin : (timesGap * gapMs) / tickMs
   const wanted = Math.max(Math.min(forGaps, electionTicksMin), (timesAnswer * answerMs) / tickMs)
   const floor = Math.min(
@@ -161,15 +163,18 @@ export function fittingTiming(
     electionTicksMin: min,
     electionTicksMax: Math.ceil((min * electionTicksMax) / electionTicksMin),
     turnTicks,
-    // A node that knows the leader is gone must not wait longer than one that only hears nothing.
+    // A node that knows the leader is down must not wait longer than one that only sees silence.
     refusalTicksMax: Math.min(Math.ceil((refusalTicksMax * turnTicks) / 2), min),
-    // A node at rest sleeps through most of its pauses: one that has seen some stays up to measure them.
+    // An idle node sleeps through most of its pauses, so one that has seen pauses stays awake to measure them.
     restTicks: pausedMs > 0 ? 0 : Math.min(bounds.restTicks, electionTicksMin),
     doubtTicks: usualGapMs === null ? 0 : doubtTicksOf({ usualGapMs, answerMs }, min, bounds),
   }
 }
 
-/** A leader that is wanted owes a word at once: only how late its words come counts, not their interval. */
+/**
+ * The shorter timeout that applies while a client needs the leader. The leader must then answer at once, so only its
+ * lateness counts, not the heartbeat interval.
+ */
 function doubtTicksOf(
   { usualGapMs, answerMs }: { readonly usualGapMs: number; readonly answerMs: number },
   timeoutTicks: number,

@@ -1,14 +1,13 @@
 /**
- * Nodes exchange their measurements. Each message answers the last one of the other side and says how long that
- * has lain there: so both learn the way there and back, and what the clock of the other shows, without a message
- * more.
+ * Exchanges measurements with peers. Each message acknowledges the peer's last one and says how long ago that arrived.
+ * Both sides so learn the round-trip time and the other's clock without extra messages.
  */
 import type { NodeId } from '../../raft/index.js'
 import { hasJumped, type ClockWord, type OwnClocks, type Vitals } from '../../incidents/index.js'
 import type { VitalsReport } from '../../wire/index.js'
 import type { Clock, Peers } from '../ports/index.js'
 
-/** Of the last few words it is known when they left: an answer to an older one says nothing. */
+/** Send times are kept for this many messages. A reply to an older one gives no measurement. */
 const sentKept = 16
 
 interface ExchangeOptions {
@@ -19,7 +18,7 @@ interface ExchangeOptions {
 }
 
 export class Exchange {
-  /** The latest word of each, old ones too. */
+  /** The latest report of each peer, however old. */
   readonly vitals = new Map<NodeId, Vitals>()
   readonly #options: ExchangeOptions
   readonly #sentAt = new Map<number, OwnClocks>()

@@ -1,11 +1,11 @@
 /**
- * The health of all nodes. Each node measures itself and its links, sends that to the others once a second, and rates
- * all members. It acts at once on what concerns only itself: it hands leadership over, and adapts its election timing.
+ * Tracks the health of all nodes. Each node measures itself and its links, sends that to the others once a second, and
+ * rates all members. It acts at once only on itself: it hands over leadership and adapts its election timing.
  *
- * None of this goes through the log, so it needs no feature level and works without a majority. A leader rates
- * itself because a handover takes milliseconds and loses no write, while an election by timeout takes a second. An
- * unhealthy node campaigns late, but it does campaign: an unhealthy leader is better than none. A node that lies about
- * its measurements can cost speed, never safety.
+ * None of this goes through the log, so it needs no feature level and works without a majority. A leader rates itself
+ * because a handover takes milliseconds and loses no write, while an election by timeout takes a second. An unhealthy
+ * node campaigns late, but it does campaign: an unhealthy leader is better than none. False measurements from a node
+ * can cost speed, never safety.
  */
 import type { Logger } from 'pino'
 import {
@@ -37,9 +37,9 @@ interface HealthWatchOptions {
   readonly clocks: Pick<ClockWatch, 'clock' | 'shown' | 'examine'>
   readonly log: Logger
   readonly push: (event: Event) => void
-  /** By the decision of the cluster: they do not lead. */
+  /** Nodes that the cluster has isolated. They should not lead. */
   readonly isolated: () => readonly NodeId[]
-  /** Absent: the timing of elections stays as it is. */
+  /** If absent, election timing is fixed. */
   readonly pace?: TimingBounds
 }
 
@@ -53,7 +53,7 @@ export class HealthWatch implements HealthPort {
   readonly #pace: Pace | null
   readonly #records = new Map<NodeId, HealthRecord>()
   #vitals: ReadonlyMap<NodeId, Vitals> = new Map()
-  /** The latest that was known. */
+  /** The last known leader. */
   #leader: NodeId | null = null
   #cancel: () => void = () => undefined
 
@@ -158,7 +158,7 @@ export class HealthWatch implements HealthPort {
     this.#pace?.measured(measured, this.#yields(all))
   }
 
-  /** There and back; null: too few round trips are known. */
+  /** Returns the round-trip time to a majority; null if too few links are measured. */
   #toMajorityMs(links: readonly LinkVitals[]): number | null {
     const { voters } = this.#options.raft.status()
     const trips = links
@@ -168,7 +168,10 @@ export class HealthWatch implements HealthPort {
     return trips[Math.floor(voters.length / 2) - 1] ?? null
   }
 
-  /** A node that is cut off cannot know the health of the others: it campaigns as usual, with pre-votes. */
+  /**
+   * True if this node should let a healthier one campaign first. A node that is only cut off cannot know the others'
+   * health, so it campaigns as usual, with pre-votes.
+   */
   #yields(all: readonly NodeHealth[]): boolean {
     const { nodeId, raft } = this.#options
     const { voters, leader } = raft.status()
@@ -177,7 +180,7 @@ export class HealthWatch implements HealthPort {
     const own = all.find(({ node }) => node === nodeId)
     const isSick = own?.symptoms.some((symptom) => symptom !== 'silent') === true
     const fit = voters.filter((id) => !isolated.includes(id))
-    // Once there is an election, the leader of today is gone, however well it was.
+    // Exclude the current leader: if there is an election, it is gone, however healthy it was.
     const others = all.filter(({ node }) => fit.includes(node) && node !== this.#leader)
     return (isSick || isolated.includes(nodeId)) && others.some(({ score }) => score === 0)
   }
@@ -189,7 +192,7 @@ export class HealthWatch implements HealthPort {
 
   #measure(others: readonly NodeId[]): Vitals {
     const { disk, peers } = this.#options
-    // An older build tells nothing: its stream stands, or does not.
+    // An older build sends no reports, so an open stream counts as contact.
     for (const { id, connected, hello } of peers.links()) {
       if (connected && (hello?.protocolMax ?? 0) < 2) this.#links.heard(id)
     }
@@ -211,7 +214,7 @@ export class HealthWatch implements HealthPort {
   }
 }
 
-/** The middle one of the round trips of this time is the usual one. */
+/** A link's round-trip time is the median over this window. */
 const tripCountsForMs = 5_000
 
 interface Link {
@@ -220,7 +223,7 @@ interface Link {
   breaksAtMs: readonly number[]
 }
 
-/** What this node measures of its links to the others: how far they are, how quiet, and how often they break. */
+/** Measures this node's links to its peers: round-trip time, silence and disconnects. */
 export class LinkWatch {
   readonly #nowMs: () => number
   readonly #links = new Map<NodeId, Link>()
@@ -243,7 +246,7 @@ export class LinkWatch {
     link.breaksAtMs = [...this.#recentBreaks(link), this.#nowMs()]
   }
 
-  /** Silence begins to count when a peer is first asked for. Times in whole milliseconds. */
+  /** Returns whole milliseconds. A peer's silence counts from the first call that includes it. */
   vitals(peers: readonly NodeId[]): readonly LinkVitals[] {
     const nowMs = this.#nowMs()
     for (const id of this.#links.keys()) if (!peers.includes(id)) this.#links.delete(id)
@@ -280,7 +283,7 @@ export class LinkWatch {
   }
 }
 
-/** What a leader knew as committed. */
+/** A commit index announced by a leader. */
 interface CommitHeard {
   readonly from: NodeId
   readonly term: Term
@@ -288,23 +291,23 @@ interface CommitHeard {
 }
 
 /**
- * Ready: a leader is known and everything has been applied that was committed when this node first
- * heard of a leader. Before that it may answer from a state of long ago.
+ * A node is ready when it knows a leader and has applied everything that was committed when it first saw one. Before
+ * that its state may be very old.
  */
 export class Readiness {
-  /** The latest word of a peer on the commit index; it counts only when it is that of the leader. */
+  /** The commit index last announced by a peer. It counts only if that peer is the leader. */
   #heard: CommitHeard | null = null
-  /** Apart from it: a late message of an earlier leader must not make this one's own word forgotten. */
+  /** Kept separately, so that a late message of an earlier leader cannot overwrite it. */
   #own: CommitHeard | null = null
   #reached = false
 
-  /** The first append of a leader names its commit index, uncapped. */
+  /** Records the first append of each leader. Unlike a heartbeat, it carries the uncapped commit index. */
   appendReceived({ from, term, commit }: Append): void {
     if (this.#heard?.from !== from || this.#heard.term !== term)
       this.#heard = { from, term, commit }
   }
 
-  /** A leader knows what is committed once its own no-op is. */
+  /** A leader knows what is committed once its own no-op is committed. */
   becameLeader({ id, term, index }: { id: NodeId; term: Term; index: number }): void {
     this.#own = { from: id, term, commit: index }
   }

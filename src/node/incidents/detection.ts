@@ -1,4 +1,4 @@
-/** What a detector signs about a change, and the evidence that goes with it. */
+/** Builds a detector's signed report on a change, and its evidence. */
 import { randomBytes } from 'node:crypto'
 import {
   callGraph,
@@ -28,7 +28,7 @@ interface Detection {
   readonly node: string
   readonly bad: BadSignal
   readonly samples: ReadonlyMap<string, readonly Sample[]>
-  /** All that are live. */
+  /** All live changes. */
   readonly changes: readonly LiveChange[]
   readonly culprit: Culprit
   readonly change: LiveChange
@@ -61,7 +61,7 @@ export function detectionOf(detection: Detection): {
   }
 }
 
-/** What a detector attaches to its report, for people: the numbers, the sentence, the picture, the ranking. */
+/** The evidence that a detector attaches for operators: samples, explanation, sparkline and ranking. */
 interface Evidence {
   readonly node: string
   readonly signal: { readonly name: string; readonly unit: string }
@@ -69,7 +69,7 @@ interface Evidence {
   readonly culprit: Culprit
   readonly titles: ReadonlyMap<string, string>
   readonly samples: ReadonlyMap<string, readonly Sample[]>
-  /** Units with the change and without it, by source; empty when they were not compared. */
+  /** Comparison of units with and without the change, by source; empty if none was made. */
   readonly compared: readonly ComparedSource[]
 }
 
@@ -104,15 +104,15 @@ function evidenceOf(evidence: Evidence): Detached {
 }
 
 interface Moment {
-  /** `at` by the clock of the samples. */
+  /** `at` is in the clock of the samples. */
   readonly changes: readonly LiveChange[]
-  /** Every signal that is heard, by name; null: it is well. */
+  /** The problem of each signal that has data, by name; null if it is healthy. */
   readonly sick: ReadonlyMap<string, Sickness | null>
 }
 
 /**
- * What blame needs apart from the alert: who reads what, who calls whom, and how all signals are. One moment, as the
- * services of the cluster are described then: made once for all signals that are bad.
+ * The context for blaming a change: which service reads what, which calls which, and the state of all signals. It is
+ * built once per check and shared by all bad signals.
  */
 export class BlameContexts {
   readonly #changes: readonly Suspected[]
@@ -146,7 +146,7 @@ export class BlameContexts {
     }))
   }
 
-  /** `isInnocent`: units without the change suffer alike. */
+  /** `isInnocent` is true for a staged change if units without it are just as unhealthy. */
   culpritOf(
     { facts, alert }: BadSignal,
     samples: ReadonlyMap<string, readonly Sample[]>,

@@ -1,7 +1,6 @@
 /**
- * Watches the nodes of the cluster. What this one finds wrong with another, or with itself, it signs; whether the
- * sick one is isolated or replaced is for the state machine, which counts how many nodes say so, under the
- * autopilot that people have approved.
+ * Watches the health of the nodes, including this one, and signs reports on problems. The state machine decides whether
+ * a node is isolated or replaced: it counts the reports, under the autopilot settings that people approved.
  */
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
@@ -32,7 +31,7 @@ interface Topic {
   readonly node: string
   readonly action: string
   readonly standby: string
-  /** News of the leader is said at once. */
+  /** Part of the topic, so that the leader reports at once when a standby has caught up. */
   readonly caughtUp: string
 }
 
@@ -40,14 +39,14 @@ interface HealerOptions {
   readonly nodeId: string
   readonly clusterId: string
   readonly key: Signer
-  /** `watch`: it signs nothing, and tells what it would have signed. */
+  /** In `watch` mode, reports are only logged, not signed. */
   readonly mode: 'act' | 'watch'
   readonly machine: Pick<Machine, 'reads' | 'status'>
   readonly node: Pick<NodePort, 'onApplied' | 'status'> & {
     readonly health: HealthPort
     pass(statement: Statement): void
   }
-  /** So long the word of a node counts in this cluster. */
+  /** How long a node's report counts in this cluster. */
   readonly agreementMs: number
   readonly clock: Clock
   readonly log: Pick<Logger, 'info' | 'warn'>
@@ -57,9 +56,9 @@ export class Healer {
   readonly #options: HealerOptions
   readonly #service: OwnService
   readonly #unheard: UnheardStatements<Topic>
-  /** Topics about which there is nothing new to be said before that time. */
+  /** For each topic, the time before which it is not reported again. */
   readonly #quietUntil = new Map<string, number>()
-  /** Of the log, at the look before; infinite if that did not ask. */
+  /** The commit index at the previous check; infinite if that check did not read it. */
   #committed = 0
   #subscription: Subscription | null = null
   #cancel: () => void = () => undefined
@@ -97,12 +96,12 @@ export class Healer {
     const view = machine.reads.healing()
     const committedBefore = this.#committed
     this.#committed = Number.POSITIVE_INFINITY
-    // The word of a learner counts nowhere.
+    // Reports from learners do not count.
     if (view.autopilot === undefined || !view.voters.includes(this.#options.nodeId)) return
     const { raft } = node.status()
     this.#committed = raft.commitIndex
     const person = this.#service.person()
-    // The key of a node that came later is acknowledged by its responder.
+    // The responder acknowledges the key of a node that joined later.
     if (person === null || this.#service.isPending()) return
     const words = wordsAboutNodes(view, {
       health: node.health.all(),
@@ -128,7 +127,7 @@ export class Healer {
     const { nodeId, mode, agreementMs, log } = this.#options
     const { health, ...says } = word
     const topic = topicOf(word)
-    // Log time may lag: a word that still counts would be refused.
+    // Allow for lagging log time. A repeat of a report that still counts would be refused.
     this.#keepQuiet(topic, agreementMs + logTimeBehindMaxMs)
     const fields = { about: word.node, action: word.action, why: health.why }
     if (mode === 'watch') {
@@ -159,11 +158,11 @@ export class Healer {
     if (topic === undefined) return
     const { code } = event.refusal
     this.#options.log.info({ ...topic, code }, 'the report of this detector was refused')
-    // Said before a restart, and nearly out of date.
+    // The report was made before a restart, and expires soon.
     if (code === 'REPLAYED') this.#keepQuiet(topic, logTimeBehindMaxMs)
   }
 
-  /** What is found from now on is news: an isolated node may be released, and isolated again. */
+  /** Allows new reports on the node at once: an isolated node may be released, and isolated again. */
   #acted({ activation }: Extract<MachineEvent, { kind: 'activated' }>): void {
     const { mode, node } = activation
     const { nodeId, log } = this.#options
@@ -186,9 +185,9 @@ function topicOf(word: Pick<NodeWord, 'node' | 'action' | 'standby' | 'caughtUp'
 const keyOf = ({ node, action, standby, caughtUp }: Topic): string =>
   `${node} ${action} ${standby} ${caughtUp}`
 
-/** So long a symptom has stood before anything follows. */
+/** How long a symptom must last before it is reported. */
 const sickForMs = 20_000
-/** And so long a node has been well before it serves again, or before what was done counts as a help. */
+/** How long a node must be healthy before it is released, or an action is rated as having helped. */
 const wellForMs = 60_000
 
 export interface NodeWord {
@@ -203,18 +202,18 @@ export interface NodeWord {
 }
 
 export interface Finding {
-  /** One row a member. */
+  /** One row per member. */
   readonly health: readonly NodeHealth[]
-  /** By the clock of `health`. */
+  /** In the clock of `health`. */
   readonly nowMs: number
   readonly isHeld: (action: LearnedAction, symptoms: readonly string[]) => boolean
-  /** This node leads, and the other one has what was committed until now. */
+  /** True if this node leads and `node` has everything committed so far. */
   readonly holdsLog: (node: string) => boolean
 }
 
 /**
- * What the detector of a node has to say about the nodes of the cluster, from what it finds now. It leaves out what
- * would be refused, and what may be temporary: a restart is not a fault.
+ * Returns the reports that this node's detector should make about the nodes. It omits those that would be refused, and
+ * problems that may be temporary: a restart is not a fault.
  */
 export function wordsAboutNodes(view: HealingView, finding: Finding): readonly NodeWord[] {
   const { autopilot, isAutomationOn, isolated, voters } = view
@@ -260,7 +259,7 @@ function replacement(
   const { node, symptoms, since } = health
   if (!isSilent(health) || nowMs < since + sickForMs || !voters.includes(node)) return null
   if (apart.replaceableAt === undefined) {
-    // It was isolated for something else, and died since.
+    // The node was isolated for another symptom and has died since.
     const isNews = apart.by === 'detectors' && !isHeld('isolate', symptoms)
     return isNews ? { node, action: 'isolate', symptoms, away, health } : null
   }
@@ -287,7 +286,7 @@ function release(
   return { node, action: 'release', symptoms: [], away: [], outcome, health }
 }
 
-/** What people did, and what replaced a node, is evaluated once, when it had time to help. */
+/** Rates manual actions and replacements once, after they have had time to help. */
 function reviews(
   { episodes, isolated, logTime }: HealingView,
   { health: all, nowMs }: Finding,
@@ -304,7 +303,10 @@ function reviews(
   })
 }
 
-/** It was not that node, or it made things worse: others have caught since what it had. */
+/**
+ * An isolation failed if other nodes have developed the same symptoms since: the cause was elsewhere, or the isolation
+ * made it worse.
+ */
 function outcomeOf(
   all: readonly NodeHealth[],
   { node, symptoms, at }: Pick<IsolatedNodeView, 'node' | 'symptoms' | 'at'>,

@@ -1,15 +1,15 @@
-/** Bounds of what detectors say and of those who pass it on; docs/limits.md explains each. */
+/** Limits for detector reports and their relay. docs/limits.md explains each. */
 
-/** Log time is behind by no more than this when a command is applied. */
+/** The most that log time lags when a command is applied. */
 export const logTimeBehindMaxMs = 10_000
-/** One statement with its evidence, as a follower hands it to the leader. */
+/** Size of a statement with its evidence, as a follower sends it to the leader. */
 export const statementBytesMax = 128 * 1024
-/** Of one node. It repeats each of its statements every second until it is in the log. */
+/** Per node and window. A node repeats each statement every second until it is in the log. */
 export const statementsInWindowMax = 50
 export const statementWindowMs = 10_000
-/** Samples of each source that stand in the evidence. */
+/** Samples per source in the evidence. */
 export const evidenceSamplesMax = 60
-/** Changes of the ranking that do. */
+/** Ranked changes in the evidence. */
 export const evidenceChangesMax = 10
-/** Values of units from which comparisons are begun in one look; the others begin with the next looks. */
+/** Past values that one check may process to start unit comparisons. Further comparisons start in later checks. */
 export const valuesBegunMax = 200_000

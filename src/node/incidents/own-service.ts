@@ -1,4 +1,4 @@
-/** A service of the cluster that speaks with a key of this node: its analyser, its detector. */
+/** Signs messages for this node's built-in services (analyser and detector), and gets them into the log. */
 import { dirname, join } from 'node:path'
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
@@ -21,7 +21,7 @@ import { readKey } from '../membership/identity.js'
 import type { Clock, Peers, Statement } from '../ports/index.js'
 import { statementBytesMax, statementsInWindowMax, statementWindowMs } from './limits.js'
 
-/** By then what was not committed is signed again. */
+/** Lifetime of a signed message. By then an uncommitted one has been signed again. */
 const notAfterMs = 60 * 60 * 1000
 
 interface OwnServiceOptions {
@@ -36,7 +36,7 @@ type SignedCommand = Extract<Command, { kind: 'submit' }>
 
 export class OwnService {
   readonly #options: OwnServiceOptions
-  /** The feature level that knows what it says. */
+  /** The feature level that this service's messages need. */
   readonly #level: number
   #hasWarned = false
 
@@ -45,7 +45,7 @@ export class OwnService {
     this.#level = level
   }
 
-  /** Whom the cluster knows by the key; null while it knows nobody, or not yet what is said. */
+  /** Returns the person to whom the key is registered; null if it is not registered or the feature level is too low. */
   person(): string | null {
     const { machine, key, log } = this.#options
     if (machine.status().featureLevel < this.#level) return null
@@ -62,13 +62,13 @@ export class OwnService {
     return null
   }
 
-  /** The key was registered after genesis, and has said nothing yet. */
+  /** True if the key was registered after genesis and is not acknowledged yet. */
   isPending(): boolean {
     const { machine, key } = this.#options
     return machine.reads.get(`/sys/keys/${key.keyId}`)?.key?.state === 'pending'
   }
 
-  /** What `countersign key ack` says for a person. */
+  /** Signs the message that `countersign key ack` sends for a person. */
   acknowledgement(person: string): SignedCommand {
     return this.sign('ack', person, { seen: { size: 0, root: sha256Hex() } })
   }
@@ -80,14 +80,14 @@ export class OwnService {
     detached: readonly Uint8Array[] = [],
   ): SignedCommand {
     const { clusterId, key, clock, machine } = this.#options
-    // Clocks of nodes may have been ahead before, and log time still is.
+    // Log time may be ahead of the clock, if the nodes' clocks were ahead earlier.
     const notAfter = Math.max(clock.wallMs(), machine.status().logTime) + notAfterMs
     const body = { v: 1, clusterId, person, keyId: key.keyId, notAfter, ...says }
     return { kind: 'submit', envelope: signBody(payloadType(word), body, key), detached }
   }
 }
 
-/** Null: this node makes no risk reports, or watches no signal. Throws KEY_FILE. */
+/** Returns null if there is no key; the service is then off. Throws KEY_FILE. */
 export function readServiceKey(
   config: Pick<NodeConfig, 'nodeKeyFile' | 'analyserKeyFile' | 'detectorKeyFile'>,
   service: 'analyser' | 'detector',
@@ -97,7 +97,7 @@ export function readServiceKey(
   return readKey(file ?? usual, file === undefined)
 }
 
-/** What a statement is about, in few words. */
+/** Identifies the subject of a statement by a few string fields. */
 type AnyTopic<Topic> = { readonly [Word in keyof Topic]: string }
 
 interface Unheard<Topic> {
@@ -110,11 +110,11 @@ interface Unheard<Topic> {
 interface UnheardStatementsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly pass: (statement: Statement) => void
-  /** Then what it says is out of date. */
+  /** A statement is stale after this time and is no longer resent. */
   readonly patienceMs: number
 }
 
-/** What this node's detector has said and is not in the log yet: it is said again, as the same bytes. */
+/** Statements of this node's detector that are not in the log yet. They are resent as the same bytes. */
 export class UnheardStatements<Topic extends AnyTopic<Topic>> {
   readonly #options: UnheardStatementsOptions
   #unheard: readonly Unheard<Topic>[] = []
@@ -139,7 +139,7 @@ export class UnheardStatements<Topic extends AnyTopic<Topic>> {
     this.#unheard = this.#unheard.filter((one) => !isSame(one.topic, topic))
   }
 
-  /** What it was about; undefined: it was not this node's. */
+  /** Drops a refused statement and returns its topic; undefined if it was not this node's. */
   refused(digest: string): Topic | undefined {
     const found = this.#unheard.find((one) => one.digest === digest)
     this.#unheard = this.#unheard.filter((one) => one !== found)
@@ -167,8 +167,8 @@ interface StatementRelayOptions {
 }
 
 /**
- * The way of a detector's word into the log. Each node has one, and one node leads: the others hand it what
- * theirs has signed. The leader takes nothing else there, and not much of it.
+ * Gets detector statements into the log. Followers forward them to the leader, which accepts only such statements this
+ * way and limits their size and rate.
  */
 export class StatementRelay {
   readonly #options: StatementRelayOptions
@@ -178,7 +178,7 @@ export class StatementRelay {
     this.#options = options
   }
 
-  /** It may get lost: the sender looks for it in the state, and repeats it. */
+  /** The statement may be lost. The caller resends it until it is applied. */
   pass(statement: Statement): void {
     const { leads, leader } = this.#options.leadership()
     if (leads) this.#submit(statement)
@@ -186,7 +186,7 @@ export class StatementRelay {
   }
 
   received(from: NodeId, statement: Statement): void {
-    // The sender will hear who leads, as this node has.
+    // The sender will learn of the new leader and resend.
     if (!this.#options.leadership().leads) return
     const why = this.#refuse(from, statement)
     if (why === null) this.#submit(statement)
@@ -195,7 +195,7 @@ export class StatementRelay {
 
   #refuse(from: NodeId, { envelope, detached }: Statement): string | null {
     const word = payloadWord(envelope.type)
-    // An `ack` makes the key of a new detector count; it says nothing about anybody else.
+    // An `ack` only activates the key of a new detector.
     if (word !== 'detect' && word !== 'ack') return 'it is not a detector report'
     const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
     if (bytes > statementBytesMax) return `it is too large (${bytes} bytes)`

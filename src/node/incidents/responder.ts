@@ -1,7 +1,7 @@
 /**
- * Watches the changes that are baking. This node checks every signal on its own samples; when one goes bad and
- * a change is to blame, it signs that. Whether anything follows is for the state machine: it counts how many
- * nodes say so, and uses the rollback that people have approved with the change.
+ * Watches changes during their bake time. This node checks every signal on its own samples, and signs a report when one
+ * goes bad and a change is to blame. The state machine decides what follows: it counts the reports, and uses the
+ * rollback that people approved with the change.
  */
 import type { Logger } from 'pino'
 import { features } from '../../approval/index.js'
@@ -25,16 +25,16 @@ import { BlameContexts, detectionOf } from './detection.js'
 import { logTimeBehindMaxMs } from './limits.js'
 
 const lookEveryMs = 1000
-/** Nobody could be blamed: by then there may be more to go by. */
+/** Delay before retrying when no change could be blamed. More samples may be in by then. */
 const secondLookMs = 5000
-/** Of the others only log time tells when. */
+/** Activation times are remembered for this many changes. Older ones fall back to log time. */
 const tookEffectMax = 200
-/** Rates look back: so long after its cause has gone, harm may still reach others. */
+/** Rates are computed over a window, so a signal can still go bad this long after its cause is gone. */
 const aftermathMs = 30_000
-/** Enough to tell what is usual. */
+/** Length of the baseline. */
 const pastMs = 30 * 60 * 1000
 
-/** That of a key is about nothing. */
+/** Both fields are empty for the acknowledgement of a key. */
 interface Topic {
   readonly changeId: string
   readonly signal: string
@@ -44,7 +44,7 @@ interface ResponderOptions {
   readonly nodeId: string
   readonly clusterId: string
   readonly key: Signer
-  /** `watch`: it signs nothing, and logs what it would have signed. */
+  /** In `watch` mode, reports are only logged, not signed. */
   readonly mode: 'act' | 'watch'
   readonly machine: Pick<Machine, 'reads' | 'status'>
   readonly node: Pick<NodePort, 'onApplied'> & { pass(statement: Statement): void }
@@ -66,16 +66,16 @@ export class Responder implements ResponsePort {
   readonly #unheard: UnheardStatements<Topic>
   readonly #watches: SignalWatches
   readonly #canaries: CanaryWatch
-  /** When a change took effect here, by the clock that samples are held against. */
+  /** When each change was applied here, in the clock of the samples. */
   readonly #tookEffect = new Map<string, number>()
-  /** Changes that cannot be rolled back any more: somebody has written there since. */
+  /** Changes that can no longer be rolled back, because their paths were written since. */
   readonly #closed = new Set<string>()
-  /** Signals about which there is nothing to be said before that time. */
+  /** For each signal, the time before which it is not reported again. */
   readonly #quietUntil = new Map<string, number>()
-  /** By signal. */
+  /** Keyed by signal name. */
   readonly #findings = new Map<string, SignalFinding>()
   #signedCount = 0
-  /** When the latest change was rolled back. */
+  /** Time of the latest rollback. */
   #rolledBackAt = Number.NEGATIVE_INFINITY
   readonly #subscriptions: Subscription[] = []
   #cancel: () => void = () => undefined
@@ -149,7 +149,7 @@ export class Responder implements ResponsePort {
     for (const bad of due) this.#respond(person, bad, { changes, scene })
   }
 
-  /** The key of a node that came later has to say that it is held, before its word counts. */
+  /** The key of a node that joined later must be acknowledged before its reports count. */
   #isAcknowledged(person: string): boolean {
     if (!this.#service.isPending()) return true
     const about = { changeId: '', signal: '' }
@@ -167,7 +167,7 @@ export class Responder implements ResponsePort {
     const isInnocent = (id: string): boolean => this.#canaries.isInnocent(id, signal, alert.since)
     const culprit = bad.byUnits?.culprit ?? scene.culpritOf(bad, samples, isInnocent)
     const isNews = this.#findings.get(signal)?.blamed !== culprit.why
-    // When nobody is blamed, one of several is suspected: that has to last for a second look.
+    // A change that is only suspected must stay so for a second check.
     const named = culprit.changeId ?? (isNews ? null : culprit.suspected)
     const change = changes.find(({ changeId }) => changeId === named)
     const action =
@@ -190,7 +190,7 @@ export class Responder implements ResponsePort {
         )
       return
     }
-    // Log time may lag: a word that still counts would be refused.
+    // Allow for lagging log time. A repeat of a report that still counts would be refused.
     this.#keepQuiet(signal, agreementMs + logTimeBehindMaxMs)
     if (mode === 'watch') {
       log.warn({ ...finding, action }, 'would blame a change, but response.mode is watch')
@@ -224,7 +224,7 @@ export class Responder implements ResponsePort {
       const isOver = change.until !== undefined && nowMs >= change.until
       return {
         ...change,
-        // A node that catches up sees it late.
+        // A node that is catching up applies the change late.
         at: Math.min(seen, change.at + logTimeBehindMaxMs),
         triggers: isOver ? [] : change.triggers,
       }
@@ -264,7 +264,7 @@ export class Responder implements ResponsePort {
     }
   }
 
-  /** After a rollback, a signal that was bad by then, or went bad shortly after, has time to recover. */
+  /** True while a signal that went bad before or shortly after a rollback still has time to recover. */
   #mayRecover({ since }: SignalAlert): boolean {
     const { clock, agreementMs } = this.#options
     const isAftermath = since <= this.#rolledBackAt + aftermathMs
@@ -282,7 +282,7 @@ export class Responder implements ResponsePort {
       this.#closed.add(topic.changeId)
       this.#quietUntil.delete(topic.signal)
     }
-    // Said before a restart, and nearly out of date.
+    // The report was made before a restart, and expires soon.
     if (refusal.code === 'REPLAYED') this.#keepQuiet(topic.signal, logTimeBehindMaxMs)
   }
 

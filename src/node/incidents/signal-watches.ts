@@ -1,4 +1,4 @@
-/** Gives each sample that this node collects to the watch of its source, and tells which signals are bad now. */
+/** Evaluates the samples of each source, and finds the signals that are bad. */
 import { durationMs, havingOf, type Hex16, type Id, type Signal } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import {
@@ -22,15 +22,15 @@ import type { ComparisonFacts } from '../ports/status.js'
 export interface BadSignal {
   readonly facts: SignalFacts
   readonly alert: SignalAlert
-  /** People have signed what is bad; else it is only unlike all that was. */
+  /** True if an approved rule defines the signal as bad, false if it is only an anomaly. */
   readonly isRuleOfPeople: boolean
-  /** It is bad in the units that have a change, and not in the others. */
+  /** Set if the signal is bad in the units that have a change and not in the others. */
   readonly byUnits?: { readonly culprit: Culprit; readonly compared: readonly ComparedSource[] }
 }
 
 interface Seen {
   readonly bad: readonly BadSignal[]
-  /** Every signal that is heard, by name; null: it is well. */
+  /** The problem of each signal that has data, by name; null if it is healthy. */
   readonly sick: ReadonlyMap<string, Sickness | null>
 }
 
@@ -64,7 +64,7 @@ export class SignalWatches {
       ...(threshold && { threshold }),
     })
     watched.bySource.set(source, begun)
-    // Among them is this sample: what came before it says what is usual.
+    // Replay the stored samples, including this one, to learn the baseline.
     for (const past of this.#signals.samplesOf(name, source, 0, sample.at)) begun.next(past)
   }
 
@@ -85,7 +85,7 @@ export class SignalWatches {
       }))
       const silence = critical ? silenceOf(sources, { intervalMs, nowMs }) : null
       const alert = silence ?? alertOf(sources)
-      // Of what nobody hears nobody knows that it is well.
+      // A signal without data is not known to be healthy.
       if (alert !== null || sources.some(({ isHeard }) => isHeard)) {
         sick.set(name, alert ?? sicknessOf(sources, { intervalMs, nowMs, critical }))
       }
@@ -96,7 +96,7 @@ export class SignalWatches {
     return { bad, sick }
   }
 
-  /** A document that has changed may call other values bad. */
+  /** Starts afresh when the signal's document has changed, because other values may be bad under it. */
   #watchedOf(signal: Signal): Watched {
     const known = this.#watched.get(signal.name)
     if (known?.signal === signal) return known
@@ -122,15 +122,15 @@ interface Compared {
   readonly changeId: Hex16
   readonly signal: Id
   readonly source: Id
-  /** One for each stage but the last, made of what was before anybody had the change. */
+  /** One comparison for each stage except the last, each with a baseline from before the change. */
   readonly byStage: readonly UnitComparison[]
   readonly stage: number
   readonly comparison: UnitComparison
-  /** Of the last round that it was shown. */
+  /** Time of the last round fed to the comparison. */
   seenTo: number
 }
 
-/** What was known at the last look. */
+/** The comparisons of the previous check, and the current time. */
 interface LastLook {
   readonly before: ReadonlyMap<string, Compared>
   readonly nowMs: number
@@ -150,20 +150,20 @@ interface Question {
 }
 
 /**
- * While a change goes out in stages: holds the units that have it against those that have not, by every signal that
- * may roll it back and tells its units apart (docs/rollback.md).
+ * Compares units that have a staged change with those that do not. It uses every signal that may roll the change back
+ * and has values per unit (docs/rollback.md).
  */
 export class CanaryWatch {
   readonly #signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>
   #compared = new Map<string, Compared>()
-  /** Values of the past that comparisons were begun with in this look. */
+  /** Past values processed in this check to start comparisons. */
   #begunWith = 0
 
   constructor(signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>) {
     this.#signals = signals
   }
 
-  /** Takes what has come since the last look, and tells which changes do harm where they are. */
+  /** Processes new rounds, and returns the signals that are bad in the units with a change. */
   look(
     changes: readonly LiveChange[],
     signals: readonly SignalFacts[],
@@ -176,13 +176,14 @@ export class CanaryWatch {
       const harmful = changes
         .filter(({ triggers }) => triggers.includes(facts.name))
         .flatMap((change) => this.#harmOf(change, facts, { before, nowMs }) ?? [])
-      // Units of a healthy one may be sick of another. When that is gone, it is seen whether this one is bad too.
+      // Blame only the worst change, because the units of a harmless one may suffer from it too. The others are checked
+      // again once it is gone.
       const [worst] = harmful.sort((a, b) => b.harm - a.harm)
       return worst === undefined ? [] : [worst.bad]
     })
   }
 
-  /** Units without the change suffer alike since then, as every source that can tell shows. */
+  /** True if, in every compared source, units without the change have been just as unhealthy since `since`. */
   isInnocent(changeId: Hex16, signal: Id, since: number): boolean {
     const compared = [...this.#compared.values()].filter(
       (one) => one.changeId === changeId && one.signal === signal,
@@ -203,13 +204,13 @@ export class CanaryWatch {
   #harmOf(change: LiveChange, facts: SignalFacts, last: LastLook): Harmful | null {
     const { changeId, rollout } = change
     const move = rollout?.moves.at(-1)
-    // With the last stage everybody has it: nobody is left to compare with.
+    // In the last stage all units have the change, so there is no control group.
     if (rollout === undefined || move === undefined) return null
     if (move.stage >= rollout.stages.length - 1) return null
     const { unit, critical } = facts
     const sources = facts.sources.filter(({ units }) => units !== null)
     const isBegun = sources.some(({ id }) => last.before.has(keyOf(changeId, facts.name, id)))
-    // All nodes begin at once, when the change takes effect: none may be busy for so long that it seems dead.
+    // Spread the work: all nodes start comparing at once, and none may be busy for so long that it seems dead.
     if (!isBegun && this.#begunWith >= valuesBegunMax) return null
     const compared = sources.map(({ id }) => {
       const { found, harm } = this.#compare({ change, facts, source: id, move, last })
@@ -218,7 +219,7 @@ export class CanaryWatch {
     const alert = unitsAlertOf(compared, { unit, critical }, last.nowMs)
     if (alert === null) return null
     const bad = compared.filter(({ id }) => alert.sources.includes(id))
-    // Silence has no chance that could be named, and 0 is for changes that are only suspected.
+    // The score is at least 1: silence has no p-value, and 0 means that a change is only suspected.
     const chance = Math.max(...bad.map(({ found }) => found.p))
     const score = Math.max(1, Math.round(1_000_000 * (1 - chance)))
     const why = 'units with the change do worse than units without it'

@@ -1,6 +1,6 @@
 /**
- * What the cluster says about its members, made true on this node: the leader brings the consensus
- * configuration to what the documents say, and everybody talks to whom they name.
+ * Applies the membership in the replicated state (`/sys/nodes/`). The leader changes the Raft configuration to match
+ * it, and every node connects to the members it names.
  */
 import type { Logger } from 'pino'
 import type {
@@ -20,7 +20,7 @@ import { Members, Misplaced } from './members.js'
 
 interface GovernedMembershipParts {
   readonly options: ClusterNodeOptions
-  /** This node leads, and its state is not behind the begin of its term. */
+  /** True if this node leads and has applied the entries of earlier terms. */
   readonly mayAsk: () => boolean
   readonly push: (event: Event) => void
 }
@@ -34,7 +34,7 @@ export class GovernedMembership {
   #wasRemoved = false
   /** Null while a leader is known. */
   #leaderlessSinceMs: number | null
-  /** Since then so long that those who talk to this node were told. */
+  /** True once the transport has been updated for {@link isLost}. */
   #wasLost = false
 
   constructor({ options, mayAsk, push }: GovernedMembershipParts) {
@@ -68,27 +68,27 @@ export class GovernedMembership {
     })
   }
 
-  /** The cluster has given this node up, by its own state or by the word of a peer. */
+  /** True if this node's state, or a peer, says that it was removed from the cluster. */
   get isRemoved(): boolean {
     return this.#wasRemoved || this.#members.isRemoved
   }
 
-  /** The configuration in force. */
+  /** Returns the members of the current Raft configuration. */
   facts(): readonly MemberFacts[] {
     return this.#members.facts()
   }
 
-  /** host:port where peers find a member; null when it is not known. */
+  /** Returns a member's peer address (host:port); null if it is unknown. */
   addressOf(id: NodeId): string | null {
     return this.#members.addressOf(id)
   }
 
-  /** Members that are not found where the cluster has them. */
+  /** Members that are not reachable at their registered address. */
   get misplaced(): readonly MisplacedNode[] {
     return this.#misplaced.nodes
   }
 
-  /** Time has passed. */
+  /** Runs the periodic checks. */
   ticked(): void {
     this.#misplaced.check()
     if (!this.#wasLost && this.isLost) {
@@ -98,7 +98,7 @@ export class GovernedMembership {
     this.#driver.check()
   }
 
-  /** The applied state may name other members now. */
+  /** Called after entries were applied, which may have changed the membership. */
   applied(): void {
     this.updatePeers()
     this.#driver.check()
@@ -124,13 +124,13 @@ export class GovernedMembership {
     this.#driver.leadershipChanged()
   }
 
-  /** A node came that is not known here (members.ts). */
+  /** Adds an unknown node that has connected (members.ts). */
   introduced(peer: PeerMember): void {
     this.#members.introduced(peer)
     this.updatePeers()
   }
 
-  /** Two elections could have been held since a leader was heard last. */
+  /** True if no leader has been known for two election timeouts. */
   get isLost(): boolean {
     const { clock, ticks } = this.#options
     if (this.#leaderlessSinceMs === null) return false
@@ -138,7 +138,7 @@ export class GovernedMembership {
     return silentMs > 2 * ticks.electionTicksMax * ticks.tickMs
   }
 
-  /** Who is dialled and let in follows the applied state and the configuration in force. */
+  /** Updates the peers that the transport dials and accepts, from the applied state and the Raft configuration. */
   updatePeers(): void {
     this.#members.whenChanged((known) => {
       this.#options.peers.setMembers(known)
@@ -146,7 +146,7 @@ export class GovernedMembership {
     if (this.#members.isRemoved) this.removed()
   }
 
-  /** It stays up and says so: a supervisor would only start it again and again. */
+  /** Logs the removal. The process stays up, because a supervisor would only keep restarting it. */
   removed(): void {
     if (this.#wasRemoved) return
     this.#wasRemoved = true
@@ -164,7 +164,7 @@ interface MembershipDriverPorts {
     readonly configurationIndex: LogIndex
     readonly configurationCommitted: boolean
   }
-  /** This node leads, and its state is not behind the begin of its term. */
+  /** True if this node leads and has applied the entries of earlier terms. */
   readonly mayAsk: () => boolean
   readonly push: (event: Event) => void
   readonly rare?: FaultPoint
@@ -177,22 +177,21 @@ interface Wanted {
 }
 
 /**
- * Makes the consensus configuration what the governed documents say (`/sys/nodes`). Only a leader
- * that has applied everything that was committed before its term asks for changes; the core refuses
- * what must wait, and the driver asks again when something has happened since.
+ * Changes the Raft configuration to match the documents under `/sys/nodes/`. Only a leader that has applied the entries
+ * of earlier terms requests changes. Raft refuses a change that has to wait, and a later check retries it.
  */
 export class MembershipDriver {
   readonly #ports: MembershipDriverPorts
   #lastId = 0
   #asked: number | null = null
-  /** Revision and configuration index that were found to agree. */
+  /** The membership revision and configuration index last found to match. */
   #agreed = ''
 
   constructor(ports: MembershipDriverPorts) {
     this.#ports = ports
   }
 
-  /** Cheap when nothing has changed: called after every portion and on every tick. */
+  /** Called after every batch and on every tick, so it must be cheap when nothing has changed. */
   check(): void {
     const { membership, status, mayAsk, push, rare } = this.#ports
     if (this.#asked !== null || !mayAsk()) return
@@ -223,7 +222,7 @@ export class MembershipDriver {
     this.#ports.refused({ revision, code: outcome.code })
   }
 
-  /** What was asked of an earlier term is answered nowhere any more. */
+  /** A request from an earlier term gets no answer. */
   leadershipChanged(): void {
     this.#asked = null
   }
@@ -238,7 +237,7 @@ function wantedOf({ nodes }: Membership): Wanted {
   return { voters: ids('voter'), learners: ids('learner') }
 }
 
-/** Where the configuration is on its way to: newcomers catch up as learners first. */
+/** Returns the configuration that Raft is moving to. New voters catch up as learners first. */
 function goalOf({ voters, learners, target }: Configuration): Wanted {
   if (target === null) return { voters, learners }
   return { voters: target, learners: learners.filter((id) => !target.includes(id)) }

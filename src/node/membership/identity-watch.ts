@@ -1,10 +1,11 @@
 /**
- * Checks that each node is one process on one disk that only grows. Nodes tell each other what their disks hold, and
- * so notice copies and disks that were set back. A lock or a file could not: it would be copied with the rest.
+ * Checks that each node is one process on one disk that never goes back in time. Nodes report their disk's state to
+ * each other, which reveals copied nodes and disks that were "set back": restored from an older image. A lock or marker
+ * file cannot do that, because it would be copied with the rest.
  *
- * A node that was set back keeps running, and is reported until it is replaced. Stopping it would be an outage when a
- * majority was restored from images. While a member has the entries that it lost, it votes for no node that lacks
- * them: otherwise two of three nodes on old disks could elect each other and lose what the third still has.
+ * A node that was set back keeps running, and is reported until it is replaced. Stopping it would be an outage if a
+ * majority was restored from images. While some member has the entries that it lost, it votes for no node that lacks
+ * them. Otherwise two of three nodes on old disks could elect each other and lose what the third still has.
  */
 import type { Logger } from 'pino'
 import {
@@ -22,24 +23,24 @@ import type { Clock, CopySeen, NodeCopy, Peers } from '../ports/index.js'
 import { PeerDisks } from './peer-disks.js'
 
 const everyMs = 1_000
-/** A report that has not changed is repeated after so many rounds: it may have been dropped. */
+/** An unchanged report is resent after this many rounds, in case it was dropped. */
 const roundsUnsaidMax = 10
-/** What the peers' disks hold is saved at most once in so many rounds. */
+/** The peers' reports are saved at most once in this many rounds. */
 const roundsUnsavedMin = 5
-/** A node that ends because of another history looks this often whether its peers are there, and so many times. */
+/** Interval and number of checks while a node that stops over a conflicting history waits for its peers. */
 const partingLookMs = 250
 const partingLooksMax = 12
 
 interface IdentityWatchOptions {
   readonly nodeId: NodeId
   readonly peers: Pick<Peers, 'sendDiskReport' | 'links'>
-  /** Null: the store does not count its writes. */
+  /** Returns null if the log store does not count its writes. */
   readonly written: () => WrittenLog | null
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
   readonly voters: () => readonly NodeId[]
   /**
-   * Once: this node and every other voter have told each other what their disks hold. An election before that
-   * should not be hurried, since the one that is missing may know that this node was set back.
+   * Called once, when this node has exchanged disk reports with every other voter. Until then an election should not be
+   * hurried, because a missing voter may know that this node was set back.
    */
   readonly votersPresent: () => void
   readonly clock: Clock
@@ -62,7 +63,7 @@ export class IdentityWatch {
   #isWarned = false
   #awaitsVoters = true
   #said = { writes: -1, roundsAgo: 0 }
-  /** An entry above this one is reported at once; infinite when one was, since the last round. */
+  /** An entry above this index triggers a report at once. Infinite if one already did in this round. */
   #toldIndex = Number.POSITIVE_INFINITY
 
   constructor(options: IdentityWatchOptions) {
@@ -92,8 +93,8 @@ export class IdentityWatch {
   }
 
   /**
-   * Before this node ends because of another history. It may be the only one that knows who was set back, so it
-   * waits a moment for the other voters, and tells them.
+   * Called before this node stops over a conflicting history. It may be the only node that knows which members were set
+   * back, so it waits briefly for the other voters and sends them its report.
    */
   async part(): Promise<void> {
     const { clock, written } = this.#options
@@ -104,7 +105,7 @@ export class IdentityWatch {
     await pause()
   }
 
-  /** The end of the log that a peer has lost, if this process has seen that itself. */
+  /** Returns the end of the log that a peer has lost, if this process observed the loss itself. */
   lostBy(peer: NodeId): LogEnd | null {
     return this.#setBack.lostBy(peer)
   }
@@ -117,7 +118,7 @@ export class IdentityWatch {
     return this.#copies.all
   }
 
-  /** What this node has, and knows: at once to a peer whose stream has just come to stand. */
+  /** Sends this node's disk state and the members known to be set back. Also called as soon as a peer connects. */
   sendDiskReport(peer: NodeId): void {
     const written = this.#options.written()
     if (written === null) return
@@ -131,8 +132,8 @@ export class IdentityWatch {
   }
 
   /**
-   * The first entry after a report does not wait for the next round. A disk that was copied while the cluster was
-   * quiet would look current until then, and two of those could elect each other.
+   * Reports the first entry after a report without waiting for the next round. Otherwise a disk copied while the
+   * cluster was idle would look current until then, and two such disks could elect each other.
    */
   applied(index: number): void {
     if (index <= this.#toldIndex) return
@@ -144,7 +145,7 @@ export class IdentityWatch {
     const known = this.#setBack.all.length
     this.#ends.set(from, stand)
     this.#setBack.diskReportReceived(from, stand)
-    // A node that was set back has to know before it votes.
+    // A node that was set back must learn of it before it votes.
     if (this.#setBack.all.length > known) this.sendDiskReport(from)
     this.#countVoters()
     const own = this.#own
@@ -161,7 +162,7 @@ export class IdentityWatch {
     this.#copies.seen(copy)
   }
 
-  /** The messages that may reach the core. */
+  /** Records acknowledgements, and returns the messages that may reach Raft. */
   heard(messages: readonly Message[]): readonly Message[] {
     for (const message of messages) {
       if (message.kind === 'appendReply') this.#setBack.answered(message)
@@ -219,33 +220,32 @@ interface Held {
   readonly term: Term
   readonly session: number
   readonly index: LogIndex
-  /** Acknowledged on earlier streams. A disk cannot go back under a stream that stands. */
+  /** The index acknowledged on earlier streams. A disk cannot go back while a stream stays open. */
   readonly earlier: LogIndex
 }
 
 interface SetBackPorts {
   readonly log: Pick<Logger, 'error'>
   readonly wallMs: () => number
-  /** The members of today. */
+  /** The current members. */
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
-  /** As an earlier process of this node knew them. */
+  /** The reports saved before this start. */
   readonly setBackBefore?: readonly SetBackReport[]
   readonly keepSetBack?: (members: readonly SetBackReport[]) => void
 }
 
 /**
- * Members that run on an older copy of their disk. Such a node has acknowledged entries that it does not hold any
- * more, and may have forgotten how it voted; its own guard went back with the disk and notices nothing. The others
- * do: each remembers how many writes the disk of a peer had seen, and the leader what was acknowledged to it: within
- * one term nobody may take such entries away. They tell each other, so that it is known whoever leads or restarts,
- * until the member has been replaced.
+ * Tracks members that run on an older copy of their disk. Such a node has lost entries that it acknowledged, and may
+ * have forgotten its vote. Its own guard record went back with the disk, so only its peers can notice. Each peer
+ * remembers the disk's write count, and the leader remembers what was acknowledged, which cannot shrink within a term.
+ * Nodes share their findings, so these survive restarts and leader changes until the member is replaced.
  */
 export class SetBackMembers {
   readonly #ports: SetBackPorts
   /** What each member has acknowledged to this node. */
   readonly #held = new Map<NodeId, Held>()
   readonly #disks: PeerDisks
-  /** What this process has seen members lose. The reports of others are only their word. */
+  /** Losses that this process observed itself. Reports from peers are not verified. */
   readonly #lost = new Map<NodeId, LogEnd>()
   readonly #known = new Map<NodeId, SetBackReport>()
 
@@ -255,7 +255,7 @@ export class SetBackMembers {
     for (const each of ports.setBackBefore ?? []) this.#known.set(each.node, each)
   }
 
-  /** Of those that are still members: a node that has been replaced is done with. */
+  /** The reports on current members. Those on replaced nodes are dropped. */
   get all(): readonly SetBackReport[] {
     if (this.#known.size === 0) return []
     const members = this.#ports.members()
@@ -273,7 +273,7 @@ export class SetBackMembers {
   answered({ from, term, session, result }: AppendReply): void {
     const held = this.#held.get(from)
     const isSameTerm = held?.term === term
-    // An answer of an earlier stream may come late.
+    // A reply from an earlier stream may arrive late.
     if (isSameTerm && session < held.session) return
     const acknowledged = isSameTerm ? held.index : logIndex(0)
     const earlier = isSameTerm && session === held.session ? held.earlier : acknowledged
@@ -288,7 +288,7 @@ export class SetBackMembers {
     this.#found(from, { lastTerm: term, lastIndex: acknowledged }, holds)
   }
 
-  /** What a member says of its own disk, and of others. */
+  /** Handles a member's report on its own disk and on other members. */
   diskReportReceived(from: NodeId, { setBack, ...stand }: DiskReport): void {
     const incarnation = this.#ports.members().find(({ id }) => id === from)?.incarnation ?? ''
     const before = this.#disks.heard(from, incarnation, stand)
@@ -330,28 +330,26 @@ export interface LogEnd {
   readonly lastIndex: number
 }
 
-/** Whose log is less up to date, as Raft compares two candidates. */
+/** True if the log `one` is less up to date than `other`, by Raft's rule for votes. */
 function isBehind(one: LogEnd, other: LogEnd): boolean {
   if (one.lastTerm !== other.lastTerm) return one.lastTerm < other.lastTerm
   return one.lastIndex < other.lastIndex
 }
 
 interface ForgottenEntries {
-  /** End of the log that this node had, as others remember; null: it has forgotten nothing. */
+  /** The end of this node's log before it was set back, as its peers remember it; null if it was not set back. */
   readonly had: LogEnd | null
   readonly own: LogEnd
-  /** Ends of the logs of the members that are connected. */
+  /** The log ends of the connected members. */
   readonly others: readonly LogEnd[]
 }
 
 /**
- * What a node that was set back has forgotten still counts in elections. It has acknowledged entries, and on the
- * strength of that they may have been committed: so until it holds them again it helps nobody to lead who lacks
- * them, itself included. It stands at the door of the core: what does not count is not let in.
+ * Returns false for an election message that must not reach Raft on a node that was set back. The entries that the node
+ * acknowledged may have been committed because of it. So until it has them again, it helps no candidate that lacks
+ * them, including itself.
  *
- * Only while a member is there that has them. If nobody has, waiting would help nobody, and the others go on.
- *
- * May the core hear this message?
+ * This applies only while a connected member has those entries. If none has, waiting is pointless.
  */
 export function isHeard(message: Message, { had, own, others }: ForgottenEntries): boolean {
   if (had === null || !isBehind(own, had)) return true
@@ -368,7 +366,7 @@ export function isHeard(message: Message, { had, own, others }: ForgottenEntries
   }
 }
 
-/** The younger one stops, and its supervisor starts it again: for so long it counts as there. */
+/** How long a copy stays reported. The younger process stops, but its supervisor restarts it. */
 const rememberedMs = 5 * 60_000
 
 interface CopiesPorts {
@@ -376,7 +374,7 @@ interface CopiesPorts {
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
 }
 
-/** Nodes that were seen twice: two processes with one identity, since a folder or a machine was copied. */
+/** Tracks nodes that were seen as two processes with one identity, because a folder or machine was copied. */
 export class Copies {
   readonly #ports: CopiesPorts
   readonly #seen = new Map<string, { readonly copy: NodeCopy; readonly atMs: number }>()

@@ -1,4 +1,4 @@
-/** Who this node is: a node of genesis, or one that the cluster takes in later. */
+/** A node's identity and keys: read from genesis, its configuration and its key files. */
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Logger } from 'pino'
@@ -27,11 +27,11 @@ import type { CertificateFacts, Clock, PeerLink, PeerMember } from '../ports/ind
 export interface Self {
   readonly id: string
   readonly incarnation: string
-  /** SPKI DER in base64; null when nobody has told this node its own key. */
+  /** SPKI DER in base64; null if the configuration does not list this node's key. */
   readonly nodeKey: string | null
 }
 
-/** Throws CONFIG_INVALID when nothing says who the node is. */
+/** Throws CONFIG_INVALID if the node is neither in genesis nor configured to join. */
 export function findSelf(genesis: Genesis, config: NodeConfig): Self {
   const founder = genesis.nodes.find(({ id }) => id === config.nodeId)
   if (founder !== undefined) return founder
@@ -49,7 +49,7 @@ export function findSelf(genesis: Genesis, config: NodeConfig): Self {
   )
 }
 
-/** Throws KEY_FILE when the file holds another key than the one the cluster knows. */
+/** Throws KEY_FILE if the file does not hold the registered key. */
 export async function readNodeKey(file: string, self: Self): Promise<Signer> {
   const signer = await readKeyFile(file)
   if (self.nodeKey === null) return signer
@@ -60,7 +60,7 @@ export async function readNodeKey(file: string, self: Self): Promise<Signer> {
   })
 }
 
-/** Everybody whom genesis and the node's own configuration name. */
+/** Returns the members named by genesis and by the node's configuration. */
 export function knownMembers(genesis: Genesis, config: NodeConfig): readonly PeerMember[] {
   const all = [...genesis.nodes, ...config.members].map(({ id, address, incarnation }) => ({
     id,
@@ -70,7 +70,7 @@ export function knownMembers(genesis: Genesis, config: NodeConfig): readonly Pee
   return [...new Map(all.map((member) => [member.id, member])).values()]
 }
 
-/** The files that a node reads before it opens its stores, each named by its configuration key. */
+/** Reads the genesis file. Throws CONFIG_INVALID or GENESIS_INVALID. */
 export async function readGenesis(
   file: string,
 ): Promise<{ readonly genesis: Genesis; readonly clusterId: string }> {
@@ -107,9 +107,9 @@ async function readConfigured(file: string, key: string): Promise<Buffer> {
   }
 }
 
-/** This node's own two keys for the audit log, from their files. */
+/** This node's two keys for the audit log. */
 export interface AuditKeys {
-  /** Signs checkpoints as the log itself, under its name. */
+  /** Signs checkpoints in the name of the log. */
   readonly log: Signer
   readonly cosigner: Signer
 }
@@ -117,7 +117,7 @@ export interface AuditKeys {
 export interface AuditKeyFiles {
   readonly log: string
   readonly cosigner: string
-  /** Null where a file is missing that the configuration does not name: an earlier build wrote none. */
+  /** Null if a file at its default path is missing. Older builds did not create these keys. */
   readonly keys: AuditKeys | null
 }
 
@@ -134,7 +134,7 @@ export async function readAuditKeys(config: Configured): Promise<AuditKeyFiles> 
   return { log, cosigner, keys }
 }
 
-/** Throws KEY_FILE when the cluster knows other keys of this node. */
+/** Throws KEY_FILE if the cluster has registered different audit keys for this node. */
 export function requireKnownKeys(
   files: AuditKeyFiles,
   node: NodeId,
@@ -158,13 +158,13 @@ export function requireKnownKeys(
   }
 }
 
-/** `publicKey`: raw. */
+/** `publicKey` is a raw key. */
 export function isKeyOf({ publicKeySpki }: Signer, publicKey: Uint8Array): boolean {
   const own = rawPublicKey(publicKeySpki)
   return own !== null && Buffer.compare(own, publicKey) === 0
 }
 
-/** Null where it is missing and may be. Throws KEY_FILE. */
+/** Returns null if the file is missing and `mayBeMissing`. Throws KEY_FILE. */
 export async function readKey(file: string, mayBeMissing: boolean): Promise<Signer | null> {
   try {
     return await readKeyFile(file)
@@ -184,17 +184,17 @@ const lookEveryMs = 60_000
 
 interface OwnCertificatesOptions {
   readonly config: Pick<NodeConfig, 'nodeId' | 'tls'>
-  /** What the files held at the start. */
+  /** The content of the TLS files at startup. */
   readonly first: Identity
   readonly clock: Clock
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
-/** The certificates that this node uses and sees: renewed while it runs, and spoken of before they end. */
+/** Reloads this node's TLS files while it runs, and warns before its own or its peers' certificates expire. */
 export class OwnCertificates {
   readonly #options: OwnCertificatesOptions
   readonly #followed: FollowedIdentity
-  /** Of the files as they are in use: a status is asked for often. */
+  /** Caches the parsed files, because status is requested often. */
   #own: { readonly of: string; readonly known: readonly KnownCertificate[] } = { of: '', known: [] }
   #links: () => readonly PeerLink[] = () => []
   #said: { readonly names: string; readonly atMs: number } | null = null
@@ -213,7 +213,7 @@ export class OwnCertificates {
     })
   }
 
-  /** For everything that proves who this node is. */
+  /** The current TLS identity, for servers and outgoing connections. */
   get identity(): LiveIdentity {
     return this.#followed
   }
@@ -223,7 +223,7 @@ export class OwnCertificates {
     this.#sayWhatEnds()
   }
 
-  /** From now on those of the peers are spoken of too. */
+  /** Includes the peers' certificates in later warnings. */
   withPeers(links: () => readonly PeerLink[]): void {
     this.#links = links
   }
@@ -233,7 +233,7 @@ export class OwnCertificates {
     this.#cancel()
   }
 
-  /** Reads the files now, not only at the next look. */
+  /** Reloads the files at once. */
   reload(): Promise<Looked> {
     return this.#followed.look()
   }
@@ -248,7 +248,7 @@ export class OwnCertificates {
     return checkEnds([...this.#own.known, ...peersOf(links)], clock.wallMs())
   }
 
-  /** One line a day for all of them; another one when it concerns others than before. */
+  /** Logs one warning a day for all expiring certificates, and another when that set changes. */
   #sayWhatEnds(): void {
     const { clock, log } = this.#options
     this.#cancel = clock.after(lookEveryMs, () => {
@@ -293,7 +293,7 @@ function ownCertificates(
   ]
 }
 
-/** A node may have been started with files that cannot be used: then nobody reaches it, and it says so there. */
+/** Tolerates unusable files. A node started with them is unreachable, which is reported elsewhere. */
 function read(pem: string): ReturnType<typeof certificatesIn> {
   try {
     return certificatesIn(pem)

@@ -1,10 +1,10 @@
 /**
- * Leadership transfer on request (dissertation 3.10): asks the core, and waits for the new leader.
+ * Leadership transfer on request (dissertation 3.10).
  *
- * The request comes over the peer port, with the certificate of a current member. Its holder can disturb elections
- * anyway, so the call gives nobody a new power. The client and status ports do not authenticate callers by
- * certificate, and a signed message would need a policy and a leader that still works. A follower does not forward
- * the request: it names the leader.
+ * The request comes over the peer port, with the certificate of a current member. Its holder can disrupt elections
+ * anyway, so the call grants no new power. The client and status ports do not authenticate callers by certificate, and
+ * a signed message would need a policy and a working leader. A follower does not forward the request; it names the
+ * leader.
  */
 import { featureLevelMax } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -22,9 +22,9 @@ interface LeadingNode {
 }
 
 /**
- * `to` null: the voter that is furthest. Resolves with who leads afterwards, or at once with who
- * leads when it is not this node. Throws INPUT_INVALID for one that is no voter, TRANSFER_FAILED
- * when nobody took over.
+ * Transfers leadership to `to`, or to the most up-to-date voter if that is null. Resolves with the new leader, or at
+ * once with the current one if this node does not lead. Throws INPUT_INVALID if `to` is not a voter, and
+ * TRANSFER_FAILED if no node took over.
  */
 export async function transferLeadership(
   node: LeadingNode,
@@ -46,7 +46,7 @@ export async function transferLeadership(
     )
   }
   loop.push({ kind: 'transferLeadership', to })
-  // The core gives a target up after one timeout; an election of the others may take another.
+  // Raft abandons a transfer after one timeout, and an election may take another.
   const moved = await leadership.until(
     ({ leads, leader }) => !leads && leader !== null && leader !== nodeId,
     (giveUp) => options.clock.after(2 * electionTimeoutMs(node), giveUp),
@@ -58,7 +58,7 @@ export async function transferLeadership(
   )
 }
 
-/** For a node that is about to stop: another voter takes over, within an election timeout or not at all. */
+/** Hands leadership to another voter before this node stops. Gives up after an election timeout. */
 export async function handOverLeadership(node: LeadingNode): Promise<void> {
   const { leadership, loop } = node.engine
   const { raft, clock, log } = node.options
@@ -84,7 +84,7 @@ function leaderKnown(
   return { leader, term, address: leader === null ? null : membership.addressOf(leader), asked }
 }
 
-/** A node that is asked, at its peer port. */
+/** A node and its peer address. */
 export interface Asked {
   readonly id: string
   readonly address: string
@@ -93,19 +93,19 @@ export interface Asked {
 export interface TransferResult {
   readonly leader: string
   readonly term: number
-  /** The node that was asked while it led. */
+  /** The previous leader. */
   readonly before: string
 }
 
-/** Leadership may move while it is asked for; more hops than this are no accident. */
+/** Limit on redirects. Leadership may move during the request, but not this often. */
 const hopsMax = 8
 
 /**
- * `countersign transfer`: says to the leader, with the certificate of a node, that another one
- * shall lead. Asks this node first and follows the hints; a node that is down is passed over.
+ * Implements `countersign transfer`: requests a transfer from the leader, using a node's certificate. Starts at the
+ * configured node, follows redirects, and skips nodes that are down.
  *
- * Throws what the nodes refuse with, NOT_LEADER when nobody leads, TRANSFER_FAILED when another node leads
- * than the one that was asked for, UNREACHABLE when nobody answers.
+ * Throws the nodes' refusals, NOT_LEADER if there is no leader, TRANSFER_FAILED if a node other than `to` took over,
+ * and UNREACHABLE if no node answers.
  */
 export async function transferBy(
   config: NodeConfig,
@@ -134,7 +134,7 @@ export async function transferBy(
   throw last ?? notLed(config.nodeId)
 }
 
-/** Another node may answer where this one could not. */
+/** True for errors after which another node is worth trying. */
 function isOfTheMoment({ code }: CountersignError): boolean {
   return code === 'UNREACHABLE' || code === 'NODE_STARTING' || code === 'NODE_STOPPING'
 }
@@ -155,14 +155,14 @@ function notLed(id: string): CountersignError {
   )
 }
 
-/** What the transport has to know to speak as the node of this configuration. */
+/** The identity that the transport needs to call peers as the configured node. */
 interface Speaker {
   readonly clusterId: string
   readonly nodeId: string
   readonly incarnation: string
   readonly featureLevelMax: number
   readonly clientAddress: string
-  /** PEM. */
+  /** Each in PEM. */
   readonly tls: { readonly ca: string; readonly certificate: string; readonly key: string }
 }
 

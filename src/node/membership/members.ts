@@ -1,12 +1,12 @@
 /**
- * The nodes that this node talks to: the members in the applied state, those still in the Raft configuration, and,
- * until it is a member itself, those that a joining node was configured with.
+ * Works out which nodes this node connects to: the members in the applied state, those still in the Raft configuration,
+ * and, until it is a member itself, those in a joining node's configuration.
  *
  * A node that was down while the others were replaced does not know the leader, and could learn of it only from the
- * leader's log. So after two election timeouts without a leader it admits any node with a certificate of the
- * cluster's CA, as a joining node does, but never a removed id or a known id with another incarnation. Such nodes
- * stay known until the log names them. They are not admitted at other times, because a certificate is issued before
- * its node is approved.
+ * leader's log. So after two election timeouts without a leader it admits any node with a certificate of the cluster's
+ * CA, as a joining node does, but never a removed id or a known id with another incarnation. Such nodes stay known
+ * until the log names them. They are not admitted at other times, because a certificate is issued before its node is
+ * approved.
  */
 import type { Logger } from 'pino'
 import { membersOf, type Configuration, type NodeId } from '../../raft/index.js'
@@ -23,22 +23,22 @@ import type {
 
 interface MembersOptions {
   readonly nodeId: NodeId
-  /** Of genesis and of the node's own configuration. */
+  /** Members named by genesis and by the node's configuration. */
   readonly known: readonly PeerMember[]
-  /** Addresses that this node dials instead of those that the cluster knows. */
+  /** Addresses that this node dials instead of those recorded in the cluster. */
   readonly addresses: Readonly<Record<NodeId, string>>
   readonly membership: () => Membership
-  /** The configuration in force. */
+  /** The current Raft configuration. */
   readonly configuration: () => Configuration
-  /** No leader was heard for long. */
+  /** True if no leader has been known for two election timeouts. */
   readonly isLost: () => boolean
 }
 
 export class Members {
   readonly #options: MembersOptions
-  /** Everybody ever heard of: a voter that is being left is still talked to. */
+  /** Every node ever known. A voter that is being removed must still be reachable. */
   readonly #book = new Map<NodeId, PeerMember>()
-  /** Who came while anybody was let in, and is not named by the applied state yet. */
+  /** Unknown nodes that were admitted and are not in the applied state yet. */
   readonly #introduced = new Map<NodeId, PeerMember>()
   #last = ''
 
@@ -48,8 +48,8 @@ export class Members {
   }
 
   /**
-   * The cluster has given up this node's id, which never comes back, and its configuration is rid of
-   * it. Until then the node is needed: the newcomers may still be catching up.
+   * True if this node's id is removed, which is permanent, and is no longer in the Raft configuration. Until then the
+   * node is needed, because its replacements may still be catching up.
    */
   get isRemoved(): boolean {
     const { membership, configuration, nodeId } = this.#options
@@ -87,7 +87,7 @@ export class Members {
     }
   }
 
-  /** host:port; null for one that was never heard of. */
+  /** Returns host:port; null for an unknown node. */
   addressOf(id: NodeId): string | null {
     return this.#options.addresses[id] ?? this.#lookUp(id)?.address ?? null
   }
@@ -96,7 +96,7 @@ export class Members {
     return this.#book.get(id) ?? this.#introduced.get(id)
   }
 
-  /** The configuration in force, as status shows it. */
+  /** Returns the members of the current Raft configuration, for status. */
   facts(): readonly MemberFacts[] {
     const { configuration } = this.#options
     const { voters, outgoing, learners } = configuration()
@@ -112,7 +112,7 @@ export class Members {
     ]
   }
 
-  /** Calls `tell` when somebody came, went or moved since the last time. */
+  /** Calls `update` if a node was added, removed or moved since the last call. */
   whenChanged(update: (known: KnownMembers) => void): void {
     const known = this.known()
     const text = JSON.stringify(known)
@@ -122,14 +122,14 @@ export class Members {
   }
 }
 
-/** Ticks may come far more often; at rest they come once a second. */
+/** The shortest interval between checks. Ticks come far more often under load, and once a second when idle. */
 const lookEveryMs = 500
-/** A peer that has just started is found within seconds. */
+/** How long the symptom must last. A peer that has just started is reached within seconds. */
 const lastsMs = 15_000
 
 interface MisplacedParts {
   readonly nodeId: NodeId
-  /** host:port of this node's own document; null while it has none. */
+  /** This node's registered address (host:port); null if it is not registered. */
   readonly ownAddress: () => string | null
   readonly links: () => readonly PeerLink[]
   readonly clock: Clock
@@ -137,12 +137,12 @@ interface MisplacedParts {
 }
 
 /**
- * Nodes that are not where the cluster has them. Who moved dials the others and is known by its certificate, so its
- * streams stand; but nobody finds it at the address of its document, and what is said to it gets lost.
+ * Detects nodes that are not at their registered address. A node that has moved can still dial its peers, which accept
+ * its certificate. But they cannot dial it, so their messages to it are lost.
  */
 export class Misplaced {
   readonly #parts: MisplacedParts
-  /** Since when it looks so. */
+  /** When each node first looked misplaced. */
   readonly #since = new Map<NodeId, number>()
   #nodes: readonly MisplacedNode[] = []
   #lookedAtMs = Number.NEGATIVE_INFINITY
@@ -155,7 +155,7 @@ export class Misplaced {
     return this.#nodes
   }
 
-  /** Time has passed. */
+  /** Called periodically. */
   check(): void {
     const { nodeId, log, clock } = this.#parts
     const now = clock.monotonicMs()

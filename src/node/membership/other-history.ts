@@ -1,14 +1,14 @@
-/** A node meets a history that is not its own: how it notices, and what it says of the cause. */
+/** Detects a leader whose log conflicts with this node's committed entries, and explains the cause. */
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type Message, type NodeId, type Raft } from '../../raft/index.js'
 import type { LogEnd } from './identity-watch.js'
 
-/** What is kept for the next start, which waits for a person. */
+/** The evidence that is saved on disk. The next start finds it and waits for an operator. */
 interface OtherHistory {
   readonly format: 'countersign.other-history.v1'
   readonly leader: string
   readonly leaderTerm: number
-  /** The first committed entry that differs, and the terms of both. */
+  /** The first committed entry that differs, and its term on each side. */
   readonly index: number
   readonly ownTerm: number
   readonly otherTerm: number
@@ -33,12 +33,12 @@ export class HistoryOverwritten extends CountersignError {
 }
 
 /**
- * A leader wants to put other entries in the place of committed ones. No cluster of sound disks comes to that:
- * either this node was altered, or a majority went back to older disks and has forgotten what it had committed. The
- * core would end the process at that moment; here it is met before, and told as what it is.
+ * Detects an append that would overwrite committed entries. That cannot happen with intact disks: either this node was
+ * altered, or a majority was set back to older disks and lost what it had committed. Raft would stop on a broken
+ * invariant; this check comes first, to give a useful error.
  *
- * `lost`: the end of the log that this leader had before it was set back. What both held then may have been committed
- * without this node hearing of it, so it is kept as well.
+ * `lost` is the end of the leader's log before it was set back. Entries that both nodes held then may have been
+ * committed without this node knowing, so they are protected too.
  */
 export function findCommittedConflict(
   message: Message,
@@ -47,7 +47,7 @@ export function findCommittedConflict(
 ): HistoryOverwritten | null {
   if (message.kind !== 'append') return null
   const [first] = message.entries
-  // Most appends go on behind the end of the log.
+  // Most appends only extend the log.
   if (first === undefined || raft.termAt(first.index) === null) return null
   const { commitIndex, term } = raft.status()
   if (message.term < term) return null
@@ -68,7 +68,7 @@ export function findCommittedConflict(
   return null
 }
 
-/** Who is known to have caused the two histories, for the last words of a node. Null: nobody is. */
+/** Names the members that were set back, for a node's exit message. Returns null if none is known. */
 export function setBackStory(self: NodeId, setBack: readonly NodeId[]): string | null {
   if (setBack.length === 0) return null
   const names = setBack.map((id) => (id === self ? `${id} (this node)` : id)).join(', ')

@@ -1,6 +1,6 @@
 /**
- * What the disk of each peer held when it spoke last, across starts of this node. Without that, machines that were
- * put back to an image while this node was down would go unnoticed, and this node would seem the odd one.
+ * Remembers each peer's last disk report across restarts. Otherwise peers restored from an image while this node was
+ * down would go unnoticed, and this node would look like the faulty one.
  */
 import type { NodeId } from '../../raft/index.js'
 import type { PeerDiskRecord } from '../../storage/index.js'
@@ -9,8 +9,8 @@ import type { DiskReport } from '../../wire/index.js'
 type Stand = Omit<DiskReport, 'setBack'>
 
 /**
- * A disk has gone back when it has seen fewer writes than it had, or had when its present process started: by the
- * time that this node hears of it, it may have counted past the old number.
+ * True if the disk has fewer writes than before, either now or when its current process started. The second test is
+ * needed because the count may have passed the old number by the time it is reported.
  */
 function wentBack(before: PeerDiskRecord, { writes, start }: Stand): boolean {
   if (writes < before.writes) return true
@@ -25,7 +25,7 @@ export class PeerDisks {
     this.#records = new Map(before.map((record) => [record.node, record]))
   }
 
-  /** Notes a peer's own report. Gives what its disk held before, if it has gone back since. */
+  /** Records a peer's report. Returns the previous record if the disk was set back since. */
   heard(node: NodeId, incarnation: string, stand: Stand): PeerDiskRecord | null {
     const known = this.#records.get(node)
     const before = known?.incarnation === incarnation ? known : undefined
@@ -36,7 +36,7 @@ export class PeerDisks {
     return before !== undefined && wentBack(before, stand) ? before : null
   }
 
-  /** The records of these members, if any has changed since the last call. */
+  /** Returns the records of these members if any has changed since the last call, else null. */
   takeNews(members: readonly { readonly id: NodeId }[]): readonly PeerDiskRecord[] | null {
     if (!this.#hasNews) return null
     this.#hasNews = false

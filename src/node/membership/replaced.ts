@@ -1,6 +1,6 @@
 /**
- * This node was replaced: its cluster was restored without it. It believes what enough people have signed whom
- * it knows itself, whoever brings it, and then ends for good.
+ * Stops the old nodes after a cluster was restored without them. An old node accepts a restore notice from any sender
+ * if enough people whom it knows have signed it, and then stops permanently.
  */
 import type { Logger } from 'pino'
 import { readOldCluster, type RecoverBody } from '../../approval/index.js'
@@ -11,7 +11,7 @@ import type { Clock } from '../ports/index.js'
 
 export class Replaced extends CountersignError {
   readonly epoch: number
-  /** The nodes of today, as they were signed. */
+  /** The nodes of the restored cluster, according to the signed notice. */
   readonly nodes: readonly string[]
 
   constructor({ epoch, nodes }: RecoverBody) {
@@ -28,7 +28,7 @@ export class Replaced extends CountersignError {
 
 interface ReplacementParts {
   readonly machine: Pick<Machine, 'laterEpoch'>
-  /** By the clock of the majority, as it is known now. */
+  /** This node's start time, by the current estimate of the majority's clock. */
   readonly startedAt: () => number
   readonly knowsLeader: () => boolean
   readonly clock: Clock
@@ -36,13 +36,13 @@ interface ReplacementParts {
   readonly end: (why: Replaced) => void
 }
 
-/** For the answer to leave the node. */
+/** Delay before stopping, so that the reply is sent. */
 const farewellMs = 200
 
 export class Replacement {
   readonly #parts: ReplacementParts
   #isEnding = false
-  /** Log lines do not repeat. */
+  /** The last logged message, to avoid repeats. */
   #said = ''
 
   constructor(parts: ReplacementParts) {
@@ -53,7 +53,7 @@ export class Replacement {
     const { machine, clock, end } = this.#parts
     const body = machine.laterEpoch(restore)
     const old = body && readOldCluster(body.reason).old
-    // Of a drill, or of a time when nobody was asked whether the old cluster is gone.
+    // Ignore a drill, and a notice in the older form that does not say whether the old cluster is gone.
     if (body === null || old === null || old === 'lives') {
       this.#say('warn', 'restore notice ignored: it does not prove that this node was replaced')
       return 'unproven'
@@ -71,8 +71,8 @@ export class Replacement {
   }
 
   /**
-   * Nobody could reach the old nodes when the restore was written. If this one ran all the time and its cluster
-   * has a leader, that was not because it is gone: somebody practises, or was cut off from it.
+   * True if this node has run since before the restore and has a leader. The old nodes were unreachable at the restore,
+   * but not gone: it was a drill, or the operator was cut off from them.
    */
   #wasThere({ at }: RecoverBody): boolean {
     const { startedAt, knowsLeader } = this.#parts
@@ -94,7 +94,7 @@ interface Place {
 interface ReplacedNodesParts {
   readonly machine: Pick<Machine, 'restore' | 'membership'>
   readonly leads: () => boolean
-  /** Rejects when that node does not answer. */
+  /** Rejects if that node does not answer. */
   readonly show: (to: Place, shown: RestoreShown) => Promise<RestoreOutcome>
   readonly clock: Clock
   readonly log: Pick<Logger, 'error' | 'warn'>
@@ -103,8 +103,8 @@ interface ReplacedNodesParts {
 const everyMs = 10_000
 
 /**
- * The nodes of the time before a restore, which may come back at any time and know nothing of it. While this
- * node leads, it shows them what people have signed, and they end by themselves (replaced.ts).
+ * While this node leads, sends the signed restore notice to the nodes from before a restore. They may come back at any
+ * time without knowing of it, and stop when they get it ({@link Replacement}).
  */
 export class ReplacedNodes {
   readonly #parts: ReplacedNodesParts
@@ -135,12 +135,12 @@ export class ReplacedNodes {
     const old = restore && readOldCluster(restore.body.reason).old
     if (restore === null || old === null || old === 'lives') return
     const { signed, replaced } = restore
-    // A machine that was taken for a new node is no old one.
+    // Skip addresses that new nodes have taken over.
     const taken = new Set(machine.membership().nodes.map(({ address }) => address))
     const places = replaced.filter(({ address }) => !taken.has(address))
     const asked = await this.#show(places, { restore: signed, asks: true })
     const living = asked.filter(({ outcome }) => outcome === 'lives')
-    // One that was just started cannot know that its cluster never was gone: the others do.
+    // Stop none if any says that the old cluster is alive. A node that has just started cannot know that.
     if (living.length > 0) {
       const nodes = living.map(({ id, address }) => `${id} at ${address}`)
       const code = 'OLD_CLUSTER_ANSWERS'

@@ -1,30 +1,30 @@
-/** Notices that wait for one webhook; further ones are offered again when the queue is shorter. */
+/** Queued notices per webhook. Further ones are offered again when the queue is shorter. */
 export const noticesWaitingMax = 1000
 
-/** A notice is sent until the receiver takes it, and no longer than this after its event. */
+/** A notice is retried until it is accepted, for at most this long after its event. */
 export const noticeLifeMs = 60 * 60 * 1000
 
-/** As Standard Webhooks recommends: some receivers work before they answer. */
+/** The timeout that Standard Webhooks recommends: some receivers do their work before they answer. */
 export const deliveryTimeoutMs = 15_000
 
-/** Between two attempts with one notice; doubled each time, with jitter. */
+/** Delay between attempts for one notice. It doubles each time, with jitter. */
 export const retryMsMin = 1000
 export const retryMsMax = 5 * 60 * 1000
 
-/** People are notified when nothing has followed this long after the first report of a detector. */
+/** An incident is announced as open if nothing has happened this long after the first detector report. */
 export const patienceMs = 60_000
 
-/** People are not notified of a change that programs approve within this time. */
+/** No approval notice is sent for a change that programs approve within this time. */
 export const approvalPatienceMs = 5000
 
-/** Looked through for news, of incidents and of open changes each; the newest. */
+/** The number of newest incidents, and of newest changes, that are scanned for notices. */
 export const lookedThroughMax = 100
 
-/** Paths of a change that a notice lists. */
+/** Paths of a change listed in a notice. */
 export const pathsListedMax = 20
 
-/** The author of a change hears this long before it expires, and later of one that has less than four days. */
+/** The expiry notice is sent this long before a change expires, or later if its lifetime is under four days. */
 export const expiryNoticeMsMax = 24 * 60 * 60 * 1000
 
-/** Changes that something has happened to lately, whatever their age. */
+/** Recently updated changes that are scanned regardless of their age. */
 export const touchedMax = 100

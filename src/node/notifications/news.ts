@@ -1,4 +1,4 @@
-/** The notices, derived from the applied state, so that every leader sends the same ones. */
+/** Derives webhook notices from the applied state, so that every leader sends the same ones. */
 import type { ChangeState } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type { Json } from '../../signing/index.js'
@@ -22,7 +22,7 @@ import {
   patienceMs,
 } from './limits.js'
 
-/** Titles, paths and names only; no value leaves the cluster this way. */
+/** Notices hold only titles, paths and names, never values. */
 export function noticesIn(reads: ConfigReads, look: Look): readonly Notice[] {
   return [
     ...reads.incidents({ limit: lookedThroughMax }).flatMap((one) => ofIncident(reads, one, look)),
@@ -97,7 +97,7 @@ function ofOpenChange(
   })
 }
 
-/** What people did themselves is no news. */
+/** Reports only the autopilot's actions, not those of operators. */
 function ofUnhealthyNode(
   reads: ConfigReads,
   { node, action, by, symptoms, index, at, standby, released }: HealingView['episodes'][number],
@@ -119,7 +119,7 @@ function ofUnhealthyNode(
   return [...isolated, ...newsOf('node.released', { ...released, text: again })]
 }
 
-/** Its first stage is the activation, of which people heard when they approved it. */
+/** Skips the first stage, which is the activation and has its own notice. */
 function ofStages(
   reads: ConfigReads,
   { changeId, title, rollout }: LiveChange,
@@ -151,7 +151,7 @@ function ofPause(
   const why =
     emergency === undefined ? `by ${by.join(', ')}` : 'because an emergency change overwrote it'
   return noticeOf(reads, look, {
-    // It may be paused again at the same stage.
+    // A rollout may be paused twice at the same stage, so the key has the time.
     type: 'rollout.paused',
     index: moves.at(-1)?.index ?? 0,
     key: `${changeId}-${at}`,
@@ -161,7 +161,7 @@ function ofPause(
   })
 }
 
-/** Ends that nobody has decided. Who withdraws a change knows it. */
+/** Endings that no person decided. A withdrawal needs no notice. */
 const endings: Readonly<Partial<Record<ChangeState, string>>> = {
   EXPIRED: 'has expired. Propose it again if it is still needed.',
   STALE: 'cannot take effect, because somebody changed one of its values first. Propose it again.',
@@ -169,8 +169,8 @@ const endings: Readonly<Partial<Record<ChangeState, string>>> = {
 }
 
 /**
- * What became of a change, for its author: approved, active, rejected, about to expire, or ended otherwise. Of the
- * latest changes, and of those that something has happened to lately, however old they are.
+ * Notices for a change's author: approved, active, rejected, about to expire, or closed. Covers the newest changes and
+ * recently updated older ones.
  */
 function changeNews(reads: ConfigReads, look: Look): readonly Notice[] {
   const latest = reads.changes({ limit: lookedThroughMax })
@@ -184,7 +184,7 @@ function changeNews(reads: ConfigReads, look: Look): readonly Notice[] {
 
 interface Step {
   readonly type: NoticeType
-  /** Undefined: it has not come to that. */
+  /** Undefined if the step has not happened. */
   readonly at: number | undefined
   readonly text: string | (() => string)
   readonly data?: News['data']
@@ -251,7 +251,7 @@ function stepsOf(reads: ConfigReads, change: ChangeSummary, nowMs: number): read
   ]
 }
 
-/** With a quarter of its time left, and no sooner than a day before. */
+/** The notice is due when a quarter of the change's lifetime is left, but at most a day before it expires. */
 function expiryOf(
   reads: ConfigReads,
   { changeId, title, openedAt }: ChangeSummary,
@@ -271,31 +271,30 @@ function expiryOf(
   }
 }
 
-/** The people whose latest decision on the latest revision is this one. */
+/** Returns the people whose last decision on the current revision is `word`. */
 function whoSaid(word: 'approve' | 'reject', change: ChangeView | undefined): string[] {
   const those = change?.decisions.filter(({ revision }) => revision === change.revision) ?? []
   const latest = new Map(those.map(({ person, decision }) => [person, decision]))
   return [...latest].flatMap(([person, decision]) => (decision === word ? [person] : []))
 }
 
-/** The form of a notice. Its id follows from its event, so every leader gives it the same id. */
 export type NoticeType = WebhookEvent
 
 export interface Notice {
-  /** Identifies the event: the same from each node, and each time. */
+  /** Derived from the event, so it is the same on every node and in every attempt. */
   readonly id: string
   readonly type: NoticeType
   /** Log time. */
   readonly at: number
-  /** JSON. */
+  /** The JSON payload. */
   readonly body: string
 }
 
 interface Look {
   readonly nowMs: number
-  /** Has not been heard of yet; nothing more is asked about the others. */
+  /** True if the notice still has to be sent. Other notices are not built. */
   readonly isNew: (id: string, type: NoticeType) => boolean
-  /** Changes that something has happened to within the latest hour; some may be missing. */
+  /** Recently updated changes. The set may be incomplete. */
   readonly touched: ReadonlySet<string>
 }
 
@@ -303,7 +302,7 @@ function named(changeId: string, title: string): string {
   return `The change ${shortId(changeId)} "${title}"`
 }
 
-/** Who could approve a change now. */
+/** Returns the people who could approve the change now. */
 function candidatesOf(explanation: ChangeView['explanation'] | undefined): string[] {
   const seats = explanation?.seats ?? []
   return [...new Set(seats.flatMap(({ candidates }) => candidates))].sort()
@@ -311,13 +310,13 @@ function candidatesOf(explanation: ChangeView['explanation'] | undefined): strin
 
 interface News {
   readonly type: NoticeType
-  /** Of the entry that caused it, or of that with which the change was opened. */
+  /** Index of the entry that caused the event, or that opened the change. */
   readonly index: number
-  /** One entry may have several. */
+  /** Distinguishes the events of one entry. */
   readonly key: string
   /** Log time. */
   readonly at: number
-  /** A sentence for people. */
+  /** A sentence for human readers. */
   readonly text: string | (() => string)
   readonly data: () => Readonly<Record<string, Json>>
 }
@@ -326,7 +325,7 @@ function noticeOf(reads: ConfigReads, { nowMs, isNew }: Look, news: News): reado
   const { type, index, key, at, text, data } = news
   if (at < nowMs - noticeLifeMs) return []
   const { clusterId, clusterName } = reads.status()
-  // A full stop would make the signed text ambiguous.
+  // Dots separate the parts of the signed text, so the id must have none.
   const id = [clusterId.slice(0, 16), String(index), key, type.replace('.', '-')].join('-')
   if (!isNew(id, type)) return []
   const body = JSON.stringify({

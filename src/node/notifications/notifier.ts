@@ -1,6 +1,6 @@
 /**
- * Sends notices to webhooks while this node is the leader. They follow from the applied state, so nothing is
- * stored for them: a new leader sends those of the last hour again, under the same ids.
+ * Sends notices to webhooks while this node leads. Notices are derived from the applied state, so nothing is stored for
+ * them: a new leader resends those of the last hour, with the same ids.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
@@ -18,9 +18,9 @@ import {
 } from './limits.js'
 import { noticesIn, type Notice, type NoticeType } from './news.js'
 
-/** Some notices come by time alone. */
+/** Polling interval. Some notices become due without any entry. */
 const lookEveryMs = 5000
-/** What one entry leads to at once is sent together. */
+/** Delay after an event, so that its immediate consequences are sent with it. */
 const gatherMs = 200
 const noticesOfOneRead = 16
 
@@ -36,7 +36,7 @@ export class Notifier {
   readonly #options: NotifierOptions
   readonly #deliveries: readonly Delivery[]
   #applied: Subscription | null = null
-  /** Changes that have moved on, the latest last; followers know them too, since each may lead next. */
+  /** Recently updated changes, oldest first. Followers track them too, because any node may lead next. */
   readonly #touched = new Set<string>()
   #isStopped = false
   #isLooking = false
@@ -68,7 +68,7 @@ export class Notifier {
     await Promise.all(this.#deliveries.map((delivery) => delivery.stop()))
   }
 
-  /** In the order of the configuration. */
+  /** In configuration order. */
   facts(): readonly WebhookFacts[] {
     return this.#deliveries.map(({ facts }) => facts)
   }
@@ -114,7 +114,7 @@ export class Notifier {
     }
   }
 
-  /** A few in each read: a new leader has hundreds to write, and each reads its change whole. */
+  /** Builds only a few notices per read. A new leader has hundreds to build, and each reads a whole change. */
   async #newNotices(): Promise<readonly Notice[]> {
     const { node, clock } = this.#options
     const notices: Notice[] = []
@@ -127,7 +127,7 @@ export class Notifier {
         taken.add(id)
         return true
       }
-      // Linearizable: a leader that was replaced, or has not caught up, must send nothing.
+      // The read is linearizable, because a deposed or lagging leader must send nothing.
       const { value } = await node.read('linearizable', (reads) =>
         noticesIn(reads, { nowMs: clock.wallMs(), isNew, touched: this.#touched }),
       )
@@ -137,7 +137,7 @@ export class Notifier {
   }
 }
 
-/** What cannot wait for the next look. */
+/** True for events that should not wait for the next poll. */
 function isNews(event: MachineEvent): boolean {
   if (event.kind === 'staged' || event.kind === 'paused') return true
   if (event.kind !== 'activated') return false
@@ -147,7 +147,7 @@ function isNews(event: MachineEvent): boolean {
 
 interface DeliveryOptions {
   readonly webhook: Webhook
-  /** Null: all. */
+  /** Null means all types. */
   readonly types: ReadonlySet<NoticeType> | null
   readonly clock: Clock
   readonly random: Random
@@ -157,29 +157,29 @@ interface DeliveryOptions {
 interface Waiting {
   readonly notice: Notice
   readonly attempts: number
-  /** Monotonic. */
+  /** In monotonic time. */
   readonly dueMs: number
 }
 
 /**
- * What waits for one webhook. One request at a time: a receiver that is slow or dead costs one connection,
- * and what is new goes before what has failed already.
+ * The queue of one webhook. It sends one request at a time, so a slow or dead receiver costs one connection. New
+ * notices go before retries.
  */
 export class Delivery {
   readonly #options: DeliveryOptions
   readonly #waiting = new Map<string, Waiting>()
-  /** Taken or given up, with the time of their event. */
+  /** Delivered notices, with the time of their event. */
   readonly #done = new Map<string, number>()
   readonly #counts = { taken: 0, failed: 0, givenUp: 0 }
   #request: AbortController | null = null
   #sending: Promise<void> = Promise.resolve()
   #isStopped = false
   #isFailing = false
-  /** The receiver said that it wants nothing more; only a new start asks it again. */
+  /** True after HTTP 410. The webhook is tried again only after a restart. */
   #isGone = false
-  /** Monotonic; until then it gets nothing at all. */
+  /** Nothing is sent before this monotonic time. */
   #restUntilMs = Number.NEGATIVE_INFINITY
-  /** Answers in a row that said that it is too much. */
+  /** Consecutive answers that signalled overload. */
   #strained = 0
   #cancel: () => void = () => undefined
 
@@ -192,7 +192,7 @@ export class Delivery {
     return { name, waiting: this.#waiting.size, ...this.#counts, isGone: this.#isGone }
   }
 
-  /** Also false while the queue is full: then it is asked again. */
+  /** Also false while the queue is full. The notice is then offered again later. */
   wants(id: string, type: NoticeType): boolean {
     if (this.#isGone || this.#options.types?.has(type) === false) return false
     const isKnown = this.#waiting.has(id) || this.#done.has(id)
@@ -206,7 +206,7 @@ export class Delivery {
     this.#next()
   }
 
-  /** Gives up what nobody took in its time. */
+  /** Drops notices that are too old. */
   age(): void {
     const before = this.#options.clock.wallMs() - noticeLifeMs
     for (const [id, at] of this.#done) if (at < before) this.#done.delete(id)
@@ -222,7 +222,7 @@ export class Delivery {
     }
   }
 
-  /** Another node leads, and sends it all. */
+  /** Clears the queue when another node leads, which will send all notices. */
   forget(): void {
     this.#waiting.clear()
     this.#done.clear()
@@ -276,7 +276,7 @@ export class Delivery {
     }
     if (this.#isStopped) return
     this.#heard(problem)
-    // Otherwise it was forgotten in the meantime.
+    // The queue may have been cleared meanwhile.
     if (this.#waiting.has(notice.id)) {
       if (problem === null) {
         this.#waiting.delete(notice.id)
@@ -314,7 +314,7 @@ export class Delivery {
     )
   }
 
-  /** A receiver for which it is too much gets nothing new either, for as long as it asks or longer each time. */
+  /** Pauses all notices to an overloaded receiver, for its Retry-After or with exponential backoff. */
   #rest(problem: unknown): void {
     if (!(problem instanceof NotTaken && problem.isStrained)) {
       this.#strained = 0
@@ -325,7 +325,7 @@ export class Delivery {
     this.#restUntilMs = this.#options.clock.monotonicMs() + Math.min(restMs, noticeLifeMs)
   }
 
-  /** One line when it begins to fail, one when that is over. */
+  /** Logs once when delivery starts to fail, and once when it recovers. */
   #say(why: string | null): void {
     const isFailing = why !== null
     if (isFailing === this.#isFailing) return

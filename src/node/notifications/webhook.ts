@@ -1,4 +1,4 @@
-/** One POST of one notice, as the Standard Webhooks specification describes it (version 1.0.0). */
+/** Posts a notice according to the Standard Webhooks specification, version 1.0.0. */
 import { createHmac } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { definedFields } from '../../base/defined-fields.js'
@@ -9,21 +9,18 @@ import type { NodeConfig } from '../config/index.js'
 import type { Notice, NoticeType } from './news.js'
 
 export interface Webhook {
-  /** Host of its address, for logs and metrics: the rest of an address may be secret. */
+  /** The host of the URL, for logs and metrics. The rest of the URL may be secret. */
   readonly name: string
-  /**
-   * Rejects when the receiver did not take it, with {@link NotTaken} when it said so, and with the reason of the
-   * signal.
-   */
+  /** Rejects if delivery fails: with {@link NotTaken} for an HTTP error, or with the signal's reason on abort. */
   send(notice: Pick<Notice, 'id' | 'body'>, sentMs: number, signal: AbortSignal): Promise<void>
 }
 
 export class NotTaken extends Error {
-  /** The receiver wants nothing more from here. */
+  /** The receiver wants no more notices (HTTP 410). */
   readonly isGone: boolean
-  /** It is too much for the receiver: other notices have to wait too. */
+  /** The receiver is overloaded, so other notices must wait too. */
   readonly isStrained: boolean
-  /** What it asks to wait; null: it does not say. */
+  /** The delay from Retry-After; null if there is none. */
   readonly waitMs: number | null
 
   constructor(status: number, retryAfter: string | null, nowMs: number) {
@@ -36,7 +33,7 @@ export class NotTaken extends Error {
   }
 }
 
-/** Seconds, or a date of HTTP. */
+/** Parses Retry-After: seconds, or an HTTP date. */
 function waitOf(retryAfter: string | null, nowMs: number): number | null {
   const text = retryAfter?.trim() ?? ''
   const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs
@@ -49,7 +46,7 @@ export function webhookAt(name: string, url: string, key: Uint8Array): Webhook {
     async send(notice, sentMs, signal) {
       const headers = { 'content-type': 'application/json', ...signedHeaders(notice, sentMs, key) }
       const request = { method: 'POST', headers, body: notice.body, signal } as const
-      // Wherever it would lead to, nobody has configured that.
+      // Do not follow redirects: the operator has not configured their target.
       const response = await fetch(url, { ...request, redirect: 'manual' })
       await response.body?.cancel()
       if (response.ok) return
@@ -58,7 +55,7 @@ export function webhookAt(name: string, url: string, key: Uint8Array): Webhook {
   }
 }
 
-/** The time is that of the attempt, so that a receiver can refuse what somebody repeats later. */
+/** Signs the time of the attempt, so that a receiver can refuse a later replay. */
 export function signedHeaders(
   { id, body }: Pick<Notice, 'id' | 'body'>,
   sentMs: number,
@@ -73,10 +70,10 @@ export function signedHeaders(
   }
 }
 
-/** The webhooks that the configuration of this node names, with their secrets. */
+/** A webhook from the node's configuration, with its secret loaded. */
 export interface ConfiguredWebhook {
   readonly webhook: Webhook
-  /** Null: all. */
+  /** Null means all types. */
   readonly types: ReadonlySet<NoticeType> | null
 }
 
@@ -97,7 +94,7 @@ export async function configuredWebhooks({
   )
 }
 
-/** As others may see the configuration: the path of such an address is often a secret. */
+/** Returns the configuration with webhook URLs cut to their origin, because the path is often a secret. */
 export function shownConfiguration(config: NodeConfig): Readonly<Record<string, unknown>> {
   const webhooks = config.webhooks.map((one) => ({ ...one, url: new URL(one.url).origin }))
   return { ...config, webhooks }
@@ -108,7 +105,7 @@ function hostOf(url: string): string {
   throw invalid('one entry', 'its url is not a valid URL')
 }
 
-/** `whsec_` and 24 to 64 bytes in base64: how the specification writes a secret. */
+/** Reads a secret in the specification's form: `whsec_` and 24 to 64 bytes in base64. */
 async function readSecret(name: string, file: string): Promise<Uint8Array> {
   let text: string
   try {

@@ -1,7 +1,4 @@
-/**
- * Types only: what others see of it, and what it asks of them. compose.ts is
- * the one place where the two sides meet.
- */
+/** Types only: the interfaces that a node offers, and those it depends on. server/start/ connects them. */
 import type { Command, CommandResult, MachineEvent } from '../../state-machine/index.js'
 import type { Json } from '../../signing/index.js'
 import type {
@@ -89,7 +86,7 @@ export type {
 
 export type { CheckedClock, NodeHealth, NodeSymptom } from '../../incidents/index.js'
 
-/** Everything that happens after apply, in log order. */
+/** Called with the events of each applied entry, in log order. */
 export type AppliedListener = (applied: {
   readonly index: number
   readonly events: readonly MachineEvent[]
@@ -97,12 +94,11 @@ export type AppliedListener = (applied: {
 
 export interface NodePort {
   readonly present: PresentState
-  /** Throws NODE_ISOLATED, with a hint as of NOT_LEADER: the cluster has decided that it serves nobody. */
+  /** Throws NODE_ISOLATED, with the same leader hint as NOT_LEADER, if the cluster has isolated this node. */
   refuseClients(): void
   /**
-   * Commits and applies one command; its result when the entry is applied here. Rejects with
-   * NOT_LEADER (hint in details), BUSY, UNKNOWN_OUTCOME, NODE_STOPPING, NODE_STARTING; refusals of
-   * the state machine are results, not rejections.
+   * Commits a command, and resolves with its result once it is applied here. Rejects with NOT_LEADER (hint in details),
+   * BUSY, UNKNOWN_OUTCOME, NODE_STOPPING or NODE_STARTING. A refusal by the state machine is a result, not a rejection.
    */
   submit(command: Command): Promise<CommandResult>
   /** Rejects with NOT_LEADER, NO_QUORUM. `revision` is the applied index of the answer. */
@@ -110,27 +106,26 @@ export interface NodePort {
     consistency: Consistency,
     query: (reads: ConfigReads) => T,
   ): Promise<{ readonly value: T; readonly revision: number }>
-  /** Refuses with COMPACTED when the revision is no longer kept. `next` is called in log order. */
+  /** Throws COMPACTED if the revision is no longer kept. `next` is called in log order. */
   watch(request: WatchRequest, next: (batch: WatchBatch) => void): WatchSubscription
-  /** Calls for every applied entry from now on; for the page's and metrics' live view. */
+  /** Calls `listener` for every entry applied from now on. */
   onApplied(listener: AppliedListener): Subscription
-  /** Calls for every write, commit and apply from now on; for metrics. */
+  /** Calls `listener` with the duration of every write, commit and apply, for metrics. */
   onLatency(listener: LatencyListener): Subscription
   readonly audit: AuditPort
   /**
-   * The receipt of an activation, a file. Rejects as `read` does, and with UNKNOWN_CHANGE, NOT_ACTIVE,
-   * FEATURE_LEVEL, NOT_CERTIFIED, UNWITNESSED, UNKNOWN_TILE, TOO_LARGE.
+   * Returns the receipt file of an activation. Rejects as `read` does, and with UNKNOWN_CHANGE, NOT_ACTIVE,
+   * FEATURE_LEVEL, NOT_CERTIFIED, UNWITNESSED, UNKNOWN_TILE or TOO_LARGE.
    */
   receipt(changeId: string, options: ReceiptOptions): Promise<Uint8Array>
   /**
-   * The risk report (docs/risk.md) that a proposal would get here; null for another message. Rejects as
-   * `read` does.
+   * Returns the risk report (docs/risk.md) that a proposal would get; null for other messages. Rejects as `read` does.
    */
   previewRisk(command: Command): Promise<Json | null>
   status(): NodeStatus
   /**
-   * A client hears nothing from the leader at this address: this node checks on its leader. Resolves when another
-   * one leads, or after a while.
+   * Called when a client gets no answer from the leader at this address. The node probes its leader, and resolves when
+   * another node leads or after a timeout.
    */
   leaderSilent(clientAddress: string): Promise<void>
 }

@@ -1,4 +1,4 @@
-/** Types only: clock, chance and the other nodes, as this node asks for them. */
+/** Types only: the clock, randomness and peer transport that a node depends on. */
 import type { CertificateSummary } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { Message, NodeId, Term } from '../../raft/index.js'
@@ -15,33 +15,30 @@ import type {
 } from '../../wire/index.js'
 
 export interface Clock {
-  /** Monotonic milliseconds; for ticks and timeouts. */
+  /** Monotonic milliseconds, for ticks and timeouts. */
   monotonicMs(): number
-  /**
-   * Milliseconds since the epoch, as far as this node believes its wall clock; for stamps, samples
-   * and what is compared with log time.
-   */
+  /** Milliseconds since the epoch, for stamps, samples and comparisons with log time. May ignore a recent jump. */
   wallMs(): number
-  /** Calls back once after `ms`; returns the cancel. */
+  /** Calls back once after `ms`. Returns a function that cancels the timer. */
   after(ms: number, callback: () => void): () => void
 }
 
-/** Calls back soon, never within the call: setImmediate, or a simulator's own queue. */
+/** Calls back soon, but never synchronously: setImmediate, or a simulator's queue. */
 export type Defer = (callback: () => void) => void
 
 /** How far the wall clock of a node is believed (jump-guarded-clock.ts). */
 export interface ClockTrust {
   facts(): OwnClockFacts
-  /** Log time has come so far. */
+  /** Called with a log time that a majority has signed. */
   attested(ms: number): void
-  /** The clock of the machine as it is, to be compared with those of others. */
+  /** The unguarded machine clock, for comparison with other nodes. */
   readonly machine: Clock
 }
 
 export interface OwnClockFacts {
-  /** How far the wall clock of the machine is ahead of the time that the node believes; else 0. */
+  /** The size of the forward jump being ignored; 0 if there is none. */
   readonly wallAheadMs: number
-  /** Since when it is held back, by the time that is believed; null: it is not. */
+  /** When the jump was first ignored, in guarded time; null if there is none. */
   readonly heldBackSince: number | null
 }
 
@@ -50,86 +47,85 @@ export interface Random {
   next(): number
 }
 
-/** A service that follows its configuration, as it calls itself. */
+/** A service that watches configuration, under the name that it gave. */
 export interface Consumer {
   readonly name: string
-  /** A path, or everything below one that ends with `/`. */
+  /** A path, or a prefix that ends in `/`. */
   readonly prefix: string
 }
 
-/** What a node says to another one, after Hello; what the streams say to each other is not in it. */
+/** A frame between nodes, excluding those that the transport handles itself. */
 export type PeerFrame = Exclude<Frame, { readonly kind: 'hello' | 'rollCall' | 'present' }>
 
 export interface PeerEvents {
   /**
-   * What a peer says, in the order in which it said it, its identity checked. One frame with messages of the
-   * consensus core is what a drain of the peer made.
+   * A frame from an authenticated peer, in the order sent. A frame of Raft messages holds one drain of the peer's loop.
    */
   frame(from: NodeId, frame: PeerFrame): void
-  /** Our stream to this peer stands: a new replication session. */
+  /** The stream to this peer is open, which starts a new replication session. */
   connected(peer: NodeId, hello: PeerHello): void
   disconnected(peer: NodeId, why: CountersignError): void
-  /** A node that is not known here was let in, and says where it is to be found. */
+  /** An unknown node was admitted and has announced its address. */
   introduced(peer: PeerMember): void
-  /** Our stream broke and a plain TCP redial was refused. */
+  /** The stream to this peer broke, and a plain TCP connection was then refused. */
   refused(peer: NodeId): void
   /**
-   * Two processes are one node: its folder or its machine was copied. The one at `address` is the younger, or, where
-   * this node itself is meant, the other one.
+   * Two processes run as one node, because its folder or machine was copied. `address` is that of the younger process
+   * or, if this node is the copied one, that of the other process.
    */
   copySeen(copy: CopySeen): void
-  /** NODE_COPIED: this process is the younger one of two, and has to stop. */
+  /** This process is the younger of two with one identity, and must stop with NODE_COPIED. */
   displaced(why: CountersignError): void
-  /** The peer fetches something; it sets the pace. Throws FETCH_GONE when it is not held here. */
+  /** Serves a peer's fetch, at the peer's pace. Throws FETCH_GONE if this node does not have the data. */
   fetched(from: NodeId, wanted: Wanted): AsyncIterable<FetchAnswer>
   /** The peer says that this node was removed from the cluster. */
   removedBy(peer: NodeId): void
   /**
-   * A person who holds the key of a member asks this node to hand leadership over; null: to the
-   * voter that is furthest. Rejects with INPUT_INVALID, TRANSFER_FAILED, NODE_STOPPING.
+   * An operator with a member's key asks this node to transfer leadership; null means to the most up-to-date voter.
+   * Rejects with INPUT_INVALID, TRANSFER_FAILED or NODE_STOPPING.
    */
   transferAsked(to: NodeId | null): Promise<LeaderKnown>
-  /** A restored cluster says that this node was replaced, and by what people have signed. */
+  /** A restored cluster presents the signed notice that this node was replaced. */
   restoreShown(shown: RestoreShown): RestoreOutcome
 }
 
 export interface CopySeen {
   readonly node: NodeId
-  /** Where it dials from, or is found. */
+  /** The address that the copy dials from or listens on. */
   readonly address: string
 }
 
-/** The same, remembered for some minutes. */
+/** A sighting of a copy. It is remembered for a few minutes. */
 export interface NodeCopy extends CopySeen {
-  /** Since the epoch, by this node's wall clock. */
+  /** This node's wall time, in milliseconds since the epoch. */
   readonly seenMs: number
 }
 
-/** The root of the audit log at one size as a node has made it, signed by its two keys for the log. */
+/** A node's root of the audit log at one size, signed with its two audit keys. */
 export interface SignedRoot {
-  /** Leaves. */
+  /** The number of leaves. */
   readonly size: number
   readonly root: Uint8Array
-  /** Time and signature: what follows the key id in a C2SP cosignature. */
+  /** Timestamp and signature: the part of a C2SP cosignature after the key id. */
   readonly signature: Uint8Array
-  /** Of the checkpoint by the log key; null from a build that sends none. */
+  /** The checkpoint's signature by the log key; null from older builds. */
   readonly logSignature: Uint8Array | null
 }
 
-/** What a service has signed, with its detached parts. */
+/** A message signed by a node's service, with its detached parts. */
 export interface Statement {
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
 }
 
-/** The answer to the wish for another leader. */
+/** The answer to a request for leadership transfer. */
 export interface LeaderKnown {
-  /** This node led and was asked; false: ask the leader, if one is named. */
+  /** True if this node was the leader and handled the request. If false, ask `leader`. */
   readonly asked: boolean
-  /** Who leads now; null when this node knows of nobody. */
+  /** The current leader; null if unknown. */
   readonly leader: NodeId | null
   readonly term: Term
-  /** host:port where peers find the leader. */
+  /** The leader's peer address (host:port). */
   readonly address: string | null
 }
 
@@ -140,19 +136,19 @@ export interface PeerMember {
   readonly incarnation: string
 }
 
-/** Who a node may talk to. */
+/** The nodes that the transport dials and accepts. */
 export interface KnownMembers {
   readonly members: readonly PeerMember[]
-  /** Used ids that are gone: their streams are closed after a moment, and refused from then on. */
+  /** Ids of removed nodes. Their streams are closed after a moment, and refused from then on. */
   readonly removed: readonly NodeId[]
-  /** This node is no member yet. */
+  /** True if this node is not a member yet. */
   readonly joins: boolean
   /**
-   * This node does not know the members, since it joins, or not those of today, since it has heard
-   * no leader for long: it lets every node of the cluster CA in.
+   * True if any node with a certificate of the cluster's CA is admitted. That is the case while this node is joining,
+   * or has had no leader for so long that its member list may be stale.
    */
   readonly anyone: boolean
-  /** host:port where the others find this node; null while nobody has said so. */
+  /** This node's registered peer address (host:port); null if unknown. */
   readonly ownAddress: string | null
 }
 
@@ -165,11 +161,11 @@ export interface PeerHello {
   readonly featureLevelMax: number
   /** host:port where this node serves clients. */
   readonly clientAddress: string
-  /** host:port where other nodes find this one; empty when it does not say so. */
+  /** The node's peer address (host:port); empty if it announces none. */
   readonly peerAddress: string
-  /** Where people find its web page; absent from older builds. */
+  /** The URL of its web page; absent from older builds. */
   readonly pageUrl?: string
-  /** The process that speaks; absent from older builds. */
+  /** Identifies the sending process; absent from older builds. */
   readonly run?: Run
 }
 
@@ -179,36 +175,36 @@ export interface PeerLink {
   readonly connected: boolean
   readonly hello: PeerHello | null
   readonly lastError: string | null
-  /** Host from which its own stream to this node comes; null while there is none. Absent: not known. */
+  /** The host that the peer's inbound stream comes from; null if there is no such stream, absent if unknown. */
   readonly comesFrom?: string | null
-  /** That the peer has shown last; null or absent: none yet. */
+  /** The certificate that the peer last presented, if any. */
   readonly certificate?: CertificateSummary | null
 }
 
-/** The peer transport; one frame a drain and peer. Never buffers without bound. */
+/** The peer transport. It sends one frame per drain and peer, and its buffers are bounded. */
 export interface Peers {
   start(events: PeerEvents): Promise<void>
   send(to: NodeId, messages: readonly Message[]): void
-  /** Asks for a stamp of log time; only a peer whose log has reached `lastIndex` gives one. */
+  /** Requests a stamp for log time. A peer answers only if its log has reached `lastIndex`. */
   requestStamp(to: NodeId, request: { readonly id: number; readonly lastIndex: number }): void
   sendStamp(to: NodeId, stamp: { readonly id: number; readonly envelope: Envelope }): void
-  /** Asks for a cosignature of the audit log's tree with so many leaves. */
+  /** Requests a cosignature of the audit log's tree with `size` leaves. */
   requestCosignature(to: NodeId, size: number): void
   sendCosignature(to: NodeId, signed: SignedRoot): void
-  /** May be lost without a word, all four. */
+  /** This and the next three messages may be dropped silently. */
   sendVitals(to: NodeId, told: VitalsReport): void
   sendDiskReport(to: NodeId, stand: DiskReport): void
   sendConsumers(to: NodeId, consumers: readonly Consumer[]): void
   sendStatement(to: NodeId, statement: Statement): void
-  /** Replaces who is dialled and let in; before `start` too. */
+  /** Sets the nodes to dial and accept. May be called before `start`. */
   setMembers(known: KnownMembers): void
   /**
-   * Fetches from a member over a connection of its own, as fast as the caller takes it. Throws
-   * UNREACHABLE, PEER_REFUSED, FETCH_GONE, MALFORMED_REQUEST.
+   * Fetches from a member over a separate connection, at the caller's pace. Throws UNREACHABLE, PEER_REFUSED,
+   * FETCH_GONE or MALFORMED_REQUEST.
    */
   fetch(from: NodeId, wanted: Wanted): AsyncIterable<FetchAnswer>
   links(): readonly PeerLink[]
-  /** This process is on its way out: the next one of this node may take its place at any time. */
+  /** Marks this process as stopping, so that its successor is not mistaken for a copy. */
   leave(): void
   stop(): Promise<void>
 }

@@ -1,4 +1,4 @@
-/** Types only: reading and following the configuration, on a node or an edge. */
+/** Types only: reading and watching the configuration and the audit log, on a node or an edge. */
 import type { ChangeState, Reader } from '../../approval/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type {
@@ -19,12 +19,12 @@ import type {
 } from '../../state-machine/index.js'
 
 export interface WatchBatch {
-  /** Log index of the activation, or of the later stage of it that reached the reader; resume after it. */
+  /** Log index of the activation, or of the rollout stage that reached the reader. Resume after it. */
   readonly revision: number
   readonly at: number
   readonly changeId: string
   readonly written: readonly WrittenPath[]
-  /** An edge has changed over to a restored cluster: this batch replaces all values. */
+  /** Set when an edge has switched to a restored cluster. The batch replaces all values. */
   readonly isRestore?: true
 }
 
@@ -33,37 +33,37 @@ export interface Subscription {
 }
 
 export interface WatchSubscription extends Subscription {
-  /** Everything up to this revision has been delivered: as far as a progress message may say. */
+  /** Returns the revision up to which everything has been delivered, for progress messages. */
   delivered(): number
 }
 
 export interface WatchRequest {
-  /** A path, or a prefix ending in `/` or equal to `/`: everything below it. */
+  /** A path, or a prefix that ends in `/`. */
   readonly prefix: string
-  /** Deliver activations after this revision; absent: from now on. */
+  /** Deliver activations after this revision. Default: from now on. */
   readonly afterRevision?: number
-  /** The service that reads it, as it calls itself. */
+  /** The name that the watching service gives itself. */
   readonly consumer?: string
-  /** Absent: nobody in particular. */
+  /** Selects the stage of a rollout. Absent for an anonymous reader. */
   readonly reader?: Reader
-  /** Each activation goes out with its receipt. */
+  /** If true, each activation is sent with its receipt. */
   readonly isProven?: boolean
 }
 
 export interface ChangeFilter {
   readonly states?: readonly ChangeState[]
-  /** Only changes that touch this path or something below it. */
+  /** Only changes that touch this path or a path under it. */
   readonly prefix?: string
   readonly author?: string
   readonly idPrefix?: string
   readonly limit: number
-  /** Newest first; continue below this log index of opening. */
+  /** Results are newest first. Continue with changes opened before this log index. */
   readonly before?: number
 }
 
 export type Consistency = 'linearizable' | 'local'
 
-/** Reading happens on the applied state of this node, after a ReadIndex round if asked. */
+/** Queries on this node's applied state. */
 export interface ConfigReads extends Pick<
   MachineReads,
   'paths' | 'touched' | 'change' | 'scanChanges' | 'search' | 'waiting' | 'rollbacks' | 'keysOf'
@@ -78,9 +78,9 @@ export interface ConfigReads extends Pick<
     path: string,
     page: { readonly limit: number; readonly before?: number },
   ): readonly HistoryView[]
-  /** What any of its revisions would write; none when it is not known. */
+  /** Returns the paths that any revision of the change would write; empty for an unknown change. */
   pathsOf(changeId: string): readonly string[]
-  /** Nothing when it is not known. */
+  /** Empty for an unknown change. */
   milestones(changeId: string): Milestones
   changes(filter: ChangeFilter): readonly ChangeSummary[]
   live(): readonly LiveChange[]
@@ -91,19 +91,21 @@ export interface ConfigReads extends Pick<
   status(): MachineStatus
 }
 
-/** What an edge can answer too. */
+/** The queries that an edge supports too. */
 export type EntryReads = Pick<ConfigReads, 'get' | 'paths' | 'touched' | 'history'>
 
 /**
- * `promised`: this node gives its word, at once. `certified`: enough nodes have cosigned it. `witnessed`:
- * and the external witnesses.
+ * How strongly a receipt is backed:
+ * - `promised`: signed by this node alone, at once
+ * - `certified`: cosigned by a quorum of the nodes
+ * - `witnessed`: also cosigned by the external witnesses
  */
 export type ReceiptLevel = 'promised' | 'certified' | 'witnessed'
 
-/** What stands here at this very moment, whatever others have committed: for those who judge callers. */
+/** Synchronous reads of the local state, which may be stale. Used for access control. */
 export interface PresentState extends Pick<ConfigReads, 'get' | 'list'> {
   clusterId(): string
-  /** What the change wrote; none when it is not known. */
+  /** Returns the paths of a change; empty for an unknown change. */
   pathsOf(changeId: string): readonly string[]
 }
 
@@ -114,10 +116,10 @@ export interface ReceiptOptions {
   readonly lineage?: boolean
 }
 
-/** Who hands out configuration: a node, or an edge that follows one. */
+/** A source of configuration: a node, or an edge that follows one. */
 export interface ConfigPort {
   readonly present: PresentState
-  /** As {@link NodePort.read}; an edge refuses what is to be linearizable with ASK_A_NODE. */
+  /** Like {@link NodePort.read}. An edge refuses linearizable reads with ASK_A_NODE. */
   read<T>(
     consistency: Consistency,
     query: (reads: EntryReads) => T,
@@ -132,80 +134,72 @@ export interface ConfigPort {
   }
 }
 
-/** A node that has signed another audit log than others have. */
+/** A node that has signed a different audit log than other nodes. */
 export interface DifferingNode {
   readonly node: NodeId
-  /** Leaves of the tree that differs. */
+  /** Size of the tree that differs. */
   readonly size: number
 }
 
-/** The audit log as this node holds it. */
+/** The status of this node's copy of the audit log. */
 export interface AuditLogFacts {
-  /** Leaves in the tree, up to what is applied. */
+  /** Leaves in the tree at the applied index. */
   readonly size: number
   /** Leaves that are durable in tiles. */
   readonly flushed: number
-  /** Leaves that are still to be fetched from the others, `to` not included; null when none are. */
+  /** Leaves still to be fetched from peers (`to` is exclusive); null if there are none. */
   readonly missing: { readonly from: number; readonly to: number } | null
   /** The latest tree that enough nodes have cosigned; null before the first. */
   readonly certified: {
     readonly size: number
-    /** Since the newest cosignature of a node, by this node's wall clock; null when none tells a time. */
+    /** Age of the newest node cosignature, by this node's wall clock; null if none has a time. */
     readonly ageMs: number | null
   } | null
-  /** Whose log is not that of this node; this node itself when a majority is against it. */
+  /** Nodes whose log differs from this node's. If this node is outvoted, only this node. */
   readonly differing: readonly DifferingNode[]
 }
 
-/** What an external witness has cosigned that contradicts this cluster. */
+/** Evidence that an external witness has cosigned a tree that contradicts this cluster. */
 export interface WitnessAlarm {
-  /**
-   * `roll-back`: a larger tree than the cluster has. `split-view`: a tree that is not the beginning of
-   * the cluster's.
-   */
+  /** `roll-back`: a larger tree than the cluster has. `split-view`: a tree that is not a prefix of the cluster's. */
   readonly kind: 'roll-back' | 'split-view'
   readonly found: string
-  /** By this node's wall clock, since the epoch. */
+  /** This node's wall time, in milliseconds since the epoch. */
   readonly timeMs: number
   /** The checkpoint that was submitted, a signed note. */
   readonly own: string
-  /** The checkpoint that the witness has cosigned last, a signed note; null when it does not show it. */
+  /** The witness's latest checkpoint, a signed note; null if it does not publish one. */
   readonly seen: string | null
 }
 
-/** An external witness as this node knows it. */
+/** The status of an external witness. */
 export interface WitnessFacts {
-  /** Of its key. */
+  /** The name in the witness's key. */
   readonly name: string
   readonly url: string
-  /** What it cosigned last for this node, and how long ago by the time that it states. */
+  /** The last tree that it cosigned for this node. The age uses the time in the cosignature. */
   readonly cosigned: { readonly size: number; readonly ageMs: number } | null
-  /** Why it did not cosign when it was asked last; null when it did. */
+  /** Why the last request failed; null if it succeeded. */
   readonly problem: string | null
   /** Kept until the process ends, whatever the witness answers later. */
   readonly alarm: WitnessAlarm | null
 }
 
-/** What others read of the audit log. */
+/** Read access to the audit log. */
 export interface AuditPort {
-  /**
-   * The latest certified checkpoint, a signed note, with what external witnesses have cosigned of it;
-   * null before the first.
-   */
+  /** Returns the latest certified checkpoint as a signed note, with any witness cosignatures; null before the first. */
   checkpoint(): string | null
-  /** Resolves when that checkpoint covers what has happened so far, or after a second. */
+  /** Resolves when that checkpoint covers everything applied so far, or after a second. */
   upToDate(): Promise<void>
-  /** The latest that a majority of the external witnesses has cosigned too; null before the first. */
+  /** Returns the latest checkpoint that a majority of the witnesses has also cosigned; null before the first. */
   witnessed(): string | null
   /**
-   * A tile or bundle of the certified tree, a detached part or a piece of a snapshot, by its path below the prefix of the
-   * log. Null when there is no such thing, or this node does not hold it.
+   * Returns a tile or bundle of the certified tree, a detached part or a piece of a snapshot, by its path under the
+   * log's prefix. Null if it does not exist or this node does not have it.
    */
   resource(path: string): Promise<Uint8Array | null>
-  /** Bundles that end there or below may have been removed for good; 0 when none are. */
+  /** Bundles that end at or before this leaf may have been pruned. 0 if none are. */
   entriesFrom(): number
-  /**
-   * That the tree of `to` leaves continues that of `from` (RFC 9162). Null when this node cannot show it.
-   */
+  /** Returns the consistency proof between two tree sizes (RFC 9162); null if this node cannot build it. */
   consistency(from: number, to: number): Promise<readonly Uint8Array[] | null>
 }

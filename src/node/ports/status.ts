@@ -1,4 +1,4 @@
-/** Types only: what a node says of itself. */
+/** Types only: the status that a node reports. */
 import type { Reader, Signal, SignalSource } from '../../approval/index.js'
 import type { KnownCertificate } from '../../base/certificates.js'
 import type { CheckedClock, NodeHealth, Round, Sample, UnitsFound } from '../../incidents/index.js'
@@ -8,22 +8,22 @@ import type { MachineStatus } from '../../state-machine/index.js'
 import type { NodeCopy, OwnClockFacts, PeerLink } from './peers.js'
 import type { AuditLogFacts, WitnessFacts } from './reading.js'
 
-/** A receiver of notices; counts are of this process. */
+/** The status of a webhook. Counts are since the process started. */
 export interface WebhookFacts {
-  /** Host of its address. */
+  /** The host of its URL. */
   readonly name: string
-  /** Notices that it has not taken yet. */
+  /** Notices not delivered yet. */
   readonly waiting: number
   readonly taken: number
-  /** Attempts. */
+  /** Failed attempts. */
   readonly failed: number
-  /** Notices that it did not take in their time. */
+  /** Notices that expired undelivered. */
   readonly givenUp: number
-  /** It wants no more notices (HTTP 410), and gets none until this node starts again. */
+  /** True after HTTP 410. The webhook gets no notices until this node restarts. */
   readonly isGone: boolean
 }
 
-/** The fetch of a peer's snapshot that is under way. */
+/** Progress of the current snapshot fetch. */
 export interface FetchProgress {
   readonly from: NodeId
   readonly index: number
@@ -32,49 +32,49 @@ export interface FetchProgress {
 }
 
 export interface SnapshotFacts {
-  /** Of the newest complete one; 0 before the first. */
+  /** Index of the newest complete snapshot; 0 before the first. */
   readonly index: number
   readonly bytes: number
   readonly isSaving: boolean
   readonly fetching: FetchProgress | null
-  /** What peers fetched from this node since the process started, of whichever snapshot. */
+  /** Snapshot bytes served to peers since the process started. */
   readonly sentBytes: number
   /** How long the last restore from a snapshot took; null before the first. */
   readonly lastRestoreMs: number | null
 }
 
-/** The log that is kept, behind what snapshots have cut. */
+/** The Raft log that is retained after compaction. */
 export interface LogFacts {
   readonly entries: number
-  /** Of their payloads. */
+  /** Total size of the payloads. */
   readonly bytes: number
   /**
-   * How far back the log reaches at least, by this node's wall clock. Entries carry no time, Ticks
-   * do: this is the age of the first Tick near the beginning of the log. Null: none is near.
+   * A lower bound on the log's age, by this node's wall clock. Only Ticks carry a time, so this is the age of the first
+   * Tick near the start of the log; null if there is none.
    */
   readonly oldestAgeMs: number | null
 }
 
-/** Commands that this node did not put into the log, since the process started. */
+/** Counts of commands that this node did not append, since the process started. */
 export interface ProposalsRefused {
-  /** It did not lead (any more). */
+  /** The node was not the leader. */
   readonly notLeader: number
-  /** Too many payload bytes wait to be committed, or leadership is being handed over. */
+  /** Too many bytes were uncommitted, or leadership was being transferred. */
   readonly bytesWaiting: number
-  /** Too many commands wait for their answer on this node. */
+  /** Too many commands were waiting on this node. */
   readonly commandsWaiting: number
 }
 
 export type LatencyStage = 'persist' | 'commit' | 'apply'
 
-/** Hears how long a stage took, in milliseconds of the node's clock. */
+/** Called with the duration of a stage, in milliseconds. */
 export type LatencyListener = (stage: LatencyStage, ms: number) => void
 
-/** A node that repairs its log: what is damaged, and what nobody could give yet. */
+/** The status of a node that is repairing its log: the damage, and the entries that no peer has supplied yet. */
 export interface RepairFacts {
   readonly damages: readonly {
     readonly file: string
-    /** Which record, as a person reads it: `entries 4 to 9`. */
+    /** The damaged record in words, such as `entries 4 to 9`. */
     readonly key: string
     readonly problem: string
     readonly range: { readonly from: number; readonly to: number } | null
@@ -85,42 +85,42 @@ export interface RepairFacts {
 
 export interface MemberFacts {
   readonly id: NodeId
-  /** `outgoing`: a voter that is being left while the configuration is joint. */
+  /** `outgoing` is a voter of the old configuration only, during joint consensus. */
   readonly role: 'voter' | 'outgoing' | 'learner'
   readonly address: string
 }
 
-/** The clocks of the nodes, compared all the time. */
+/** The result of comparing the nodes' clocks. */
 export interface ClockFacts {
   /**
-   * Of those that are known, this node's among them: ahead of the clock of a majority, or of this node's as
-   * long as no majority agrees.
+   * The offset of each known clock, including this node's, from the majority's. If no majority agrees, offsets are from
+   * this node's clock.
    */
   readonly clocks: readonly CheckedClock[]
-  /** Which clock is wrong, and what to do; null: none is known to be. */
+  /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly problem: string | null
 }
 
-/** It is not found at the address of its document. */
+/** A node that is not reachable at its registered address. */
 export interface MisplacedNode {
   readonly id: NodeId
-  /** host:port of the document. */
+  /** The registered address (host:port). */
   readonly address: string
-  /** Host from which it comes to the others; null: not known here. */
+  /** The host that it connects from; null if unknown. */
   readonly from: string | null
 }
 
 export interface CertificateFacts extends KnownCertificate {
-  /** It ends soon or has ended: what to do, in a sentence. */
+  /** The remedy in a sentence, if the certificate has expired or expires soon. */
   readonly problem: string | null
 }
 
 interface SetBackFacts {
   readonly node: NodeId
-  /** End of the log that it is known to have had. */
+  /** The end of its log before it was set back. */
   readonly lastTerm: number
   readonly lastIndex: number
-  /** Since the epoch, by the wall clock of the node that noticed it. */
+  /** Wall time of the node that noticed it, in milliseconds since the epoch. */
   readonly noticedMs: number
 }
 
@@ -130,42 +130,42 @@ export interface NodeStatus {
   readonly version: string
   readonly startedAt: number
   readonly ready: boolean
-  /** Members that vote and store, and neither lead nor serve: the cluster has decided so. */
+  /** Members that the cluster has isolated. They vote and store entries, but do not lead or serve clients. */
   readonly isolated: readonly NodeId[]
   readonly clientAddress: string
   readonly leaderClientAddress: string | null
   readonly raft: RaftStatus
   readonly machine: MachineStatus
   readonly links: readonly PeerLink[]
-  /** The configuration in force, with the addresses that this node dials. */
+  /** The current Raft configuration, with the addresses that this node dials. */
   readonly members: readonly MemberFacts[]
-  /** The cluster has given this node up: it waits to be stopped. */
+  /** True if this node was removed from the cluster and waits to be stopped. */
   readonly removed: boolean
-  /** Members that have moved, this node perhaps among them. */
+  /** Members that are not at their registered address, possibly including this node. */
   readonly misplaced: readonly MisplacedNode[]
   readonly snapshot: SnapshotFacts
   readonly log: LogFacts
-  /** Null below the feature level that has the audit log. */
+  /** Null below the feature level that adds the audit log. */
   readonly audit: AuditLogFacts | null
-  /** In the order of the configuration. */
+  /** In configuration order. */
   readonly witnesses: readonly WitnessFacts[]
-  /** The health of the nodes, as this one sees it; one row a member. */
+  /** The health of each member, as this node sees it. */
   readonly health: readonly NodeHealth[]
-  /** Between all members, as each end told last. */
+  /** The links between all members, as last reported by each end. */
   readonly measuredLinks: readonly MeasuredLink[]
   readonly clocks: ClockFacts
   /** Members that run on an older copy of their disk, until they are replaced. */
   readonly setBack: readonly SetBackFacts[]
-  /** Two processes with one identity, seen in the last minutes. */
+  /** Copied nodes seen in the last few minutes. */
   readonly copies: readonly NodeCopy[]
-  /** How often this leader has found itself unfit and asked another node to lead, since the start. */
+  /** How often this node has handed over leadership because it was unhealthy or isolated, since it started. */
   readonly handovers: number
-  /** A write of the log has not come back for longer than an election timeout. */
+  /** True if a log write has been pending for longer than an election timeout. */
   readonly diskStalled: boolean
-  /** Why this leader lets no Tick into the log; null when nothing keeps it from that. */
+  /** Why this leader holds back Ticks; null if it does not. */
   readonly timeHeldBack: string | null
   readonly clock: OwnClockFacts
-  /** Of this node, of the CA, and of the nodes that it has seen. */
+  /** The certificates of this node, the CA, and the peers seen so far. */
   readonly certificates: readonly CertificateFacts[]
   readonly proposalsRefused: ProposalsRefused
   readonly watchers: number
@@ -173,38 +173,38 @@ export interface NodeStatus {
   readonly configuration: Readonly<Record<string, unknown>>
 }
 
-/** How one node finds its link to another. */
+/** One node's measurement of its link to another. */
 export interface MeasuredLink {
   readonly from: NodeId
   readonly to: NodeId
-  /** There and back; null: not measured lately. */
+  /** Null if not measured recently. */
   readonly roundTripMs: number | null
-  /** Since `from` heard `to` last. */
+  /** Time since `from` last received a message from `to`. */
   readonly silentMs: number
 }
 
 /** The health of the nodes, as this node sees it. */
 export interface HealthPort {
-  /** One row a member, in the order of their ids. */
+  /** Returns one row per member, sorted by id. */
   all(): readonly NodeHealth[]
   measuredLinks(): readonly MeasuredLink[]
-  /** As in {@link NodeStatus}. */
+  /** See {@link NodeStatus.handovers}. */
   readonly handovers: number
 }
 
-/** What others see of the signals that this node collects. */
+/** The status of one source of a signal. */
 export interface SourceFacts {
   readonly id: string
   readonly kind: SignalSource['kind']
-  /** `waiting`: none has come yet, and it is early. `missing`: none for three intervals. */
+  /** `waiting`: the first sample is not overdue yet. `missing`: no sample for three intervals. */
   readonly state: 'fresh' | 'waiting' | 'missing'
   readonly last: Sample | null
-  /** When it answered last, where that is later than `last`: nothing was measured in between. */
+  /** Time of the source's last answer, if that had no measurement and is later than `last`. */
   readonly heardAt?: number
   readonly ageMs: number | null
-  /** What went wrong lately; null when nothing did. */
+  /** A recent error, if any. */
   readonly problem: string | null
-  /** Heard in the latest interval; null: the source does not tell them apart. */
+  /** Units that reported in the latest interval; null if the source has no values per unit. */
   readonly units: number | null
 }
 
@@ -214,16 +214,16 @@ export interface SignalFacts {
   readonly direction: Signal['direction']
   readonly critical: boolean
   readonly intervalMs: number
-  /** `partial`: some source is missing, and another one is not. */
+  /** `partial`: some sources are missing, but not all. */
   readonly state: 'fresh' | 'partial' | 'waiting' | 'missing'
-  /** Critical and missing: to hear nothing is as bad as to hear of a failure. */
+  /** True if the signal is critical and missing. Silence then counts as a failure. */
   readonly failing: boolean
   readonly sources: readonly SourceFacts[]
 }
 
 /**
- * `old`: not newer than the last one. `soon`: less than half an interval after it. `untimely`: too far from
- * the clock of the node.
+ * What happened to a posted sample. `old`: not newer than the last one. `soon`: less than half an interval after it.
+ * `untimely`: too far from the node's clock.
  */
 export type Outcome = 'taken' | 'old' | 'soon' | 'untimely'
 
@@ -240,44 +240,44 @@ export interface Exporter {
 }
 
 export interface SignalsPort {
-  /** By name. */
+  /** Sorted by name. */
   list(): readonly SignalFacts[]
-  /** Oldest first, both ends included; empty for what is not collected here. */
+  /** Returns samples oldest first, with both ends inclusive. Empty for a source that is not collected here. */
   samplesOf(signal: string, source: string, from: number, to: number): readonly Sample[]
-  /** What each unit measured after that time, oldest first; empty where units are not told apart. */
+  /** Returns the values per unit after that time, oldest first. Empty if the source has none. */
   roundsOf(signal: string, source: string, after: number): readonly Round[]
-  /** A unit with the labels that its metrics have. */
+  /** Returns a unit as a reader, with the labels of its metrics. */
   readerOf(signal: string, source: string, unit: string): Reader | undefined
-  /** Calls for every sample that is taken from now on, in the order of each source. */
+  /** Calls `listener` for every sample accepted from now on, in order for each source. */
   onSample(listener: (taken: TakenSample) => void): { close(): void }
   /**
-   * An outcome for each sample. Rejects with what is wrong with the message or its signer, and with
-   * UNKNOWN_SIGNAL and NOT_A_POSTER; then none is taken.
+   * Returns an outcome for each sample. Rejects, and accepts none, for an invalid message or signer, UNKNOWN_SIGNAL or
+   * NOT_A_POSTER.
    */
   post(envelope: Envelope): Promise<readonly Outcome[]>
-  /** Null for a token that no source of this node has. */
+  /** Returns null for an unknown token. */
   exporter(token: string): Exporter | null
 }
 
 /** A signal that is bad now, and for which a change may be rolled back. */
 export interface SignalFinding {
   readonly signal: string
-  /** The first bad sample. */
+  /** Time of the first bad sample. */
   readonly since: number
   readonly why: string
-  /** Whom this node blames; null: nobody. */
+  /** The change that this node blames, if any. */
   readonly changeId: string | null
   readonly blamed: string
-  /** What it has signed, or would have; null: people have to look. */
+  /** The action that this node signed, or would have signed; null if an operator has to investigate. */
   readonly action: 'rollback' | 'freeze' | null
 }
 
-/** While a change goes out in stages: units that have it beside those that have not. */
+/** A comparison of units with and without a staged change. */
 export interface ComparisonFacts extends UnitsFound {
   readonly changeId: string
   readonly signal: string
   readonly source: string
-  /** From 0. */
+  /** Counted from 0. */
   readonly stage: number
 }
 
@@ -293,37 +293,37 @@ export interface ResponsePort {
   facts(): ResponseFacts
 }
 
-/** Where a node reports how long the parts of a request took. It has none while tracing is off. */
+/** Records how long the stages of a request take. A node has none while tracing is off. */
 export interface Tracing {
-  /** A call, from now until `end`. `traceparent`: what came with it. Null: this one is not traced. */
+  /** Starts the span of a call, under the incoming `traceparent` if any. Returns null if the call is not sampled. */
   began(call: {
     readonly side: 'client' | 'server'
     readonly name: string
     readonly requestId: string
     readonly traceparent?: string
   }): CallSpan | null
-  /** Of the way of a signed message through the log. Times are those of `performance.now()`. */
+  /** Records a stage of a signed message's path through the log. Times are from `performance.now()`. */
   passed(stage: {
     readonly requestId: string
     readonly name: LogStage
     readonly fromMs: number
     readonly toMs: number
-    /** Place in the log; absent before it has one. */
+    /** The log index, once the message has one. */
     readonly index?: number
   }): void
-  /** Sends what is left. */
+  /** Flushes the remaining spans. */
   stop(): Promise<void>
 }
 
 export interface CallSpan {
-  /** For whoever is called. */
+  /** The header to pass to the callee. */
   readonly traceparent: string
-  /** `code`: of an error. */
+  /** `code` is the error code of a failed call. */
   end(code?: string): void
 }
 
 /**
- * On the leader: `admit` until it is handed to the log, `commit` from there until it is applied, `replicate`
- * until a majority has it. On every node: `persist`, the write to the disk, and `apply`.
+ * Stages on the leader: `admit` lasts until the proposal, `commit` from there until the entry is applied, and
+ * `replicate` until a majority has it. Stages on every node: `persist` (the disk write) and `apply`.
  */
 export type LogStage = 'admit' | 'commit' | 'persist' | 'replicate' | 'apply'

@@ -1,6 +1,6 @@
 /**
- * A state store made ready for a state machine: the records of a state, and beside them what is derived from them. The
- * records pass through in portions, so memory does not have to hold the state.
+ * Fills a state store with the records of a state and the indexes derived from them. Records are streamed in portions,
+ * so the state need not fit in memory.
  */
 import { CountersignError } from '../../base/errors.js'
 import { noPauses, type Turns } from '../../base/turns.js'
@@ -10,16 +10,19 @@ import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.j
 type StateRecord = readonly [key: string, value: Uint8Array]
 type Portions = AsyncIterable<readonly StateRecord[]> | Iterable<readonly StateRecord[]>
 
-/** Records after which derived data is written: they come in another order than its pages, and share more the more wait. */
+/**
+ * Index pages are written after this many records. Records arrive in a different order than the pages, so a larger
+ * batch rewrites fewer pages.
+ */
 const indexedAtOnce = 32_768
 const recordsAtOnce = 1024
-/** About. */
+/** Approximate size of an index page. */
 const pageBytes = 1024
 
-/** Fits no state: a store with this digest is seen as broken and built again. */
+/** Matches no state, so a store with this digest is treated as broken and rebuilt. */
 const digestOfNothing = 'ff'.repeat(32)
 
-/** For a state machine. It has to be closed before the store can be thrown away as a whole. */
+/** Returns the record source for a state machine. It must be closed before the store can be discarded. */
 export function sourceIn(store: StateStore): RecordSource {
   const reader = store.reader()
   return {
@@ -30,9 +33,9 @@ export function sourceIn(store: StateStore): RecordSource {
 }
 
 /**
- * Puts these records in the place of everything that the store holds. The true applied point comes after the last, so
- * that a crash in between leaves a store that the next start throws away. Throws STORE_DAMAGED when they do not have
- * its digest. `turns`: of a node that serves meanwhile.
+ * Replaces the store's content with these records. The real applied point is written last, so after a crash the next
+ * start discards the store. Throws STORE_DAMAGED if the records do not match its digest. A node that is serving passes
+ * its `turns`.
  */
 export async function replaceStore(
   store: StateStore,
@@ -57,7 +60,7 @@ export async function replaceStore(
   )
 }
 
-/** Reads all records of the store and derives the rest again. False when they do not have the digest of `applied`. */
+/** Rebuilds the indexes from the store's records. Returns false if these do not match the digest of `applied`. */
 export function indexStore(store: StateStore, applied: AppliedPoint): Promise<boolean> {
   return derive(store, inPortions(store.readAll()), {
     applied,
@@ -68,7 +71,7 @@ export function indexStore(store: StateStore, applied: AppliedPoint): Promise<bo
 
 interface Derivation {
   readonly applied: AppliedPoint
-  /** The applied point of the writes before the last. */
+  /** The applied point for all writes except the last. */
   readonly meanwhile: AppliedPoint
   readonly turns: Turns
 }
