@@ -1,4 +1,4 @@
-/** Folders that appear whole or not at all: written beside their place, synced, then renamed. */
+/** Writes files and folders so that a crash leaves them complete or absent: write beside the target, sync, rename. */
 import { access, chmod, mkdir, mkdtemp, open, readdir, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError } from './errors.js'
@@ -16,7 +16,7 @@ export async function refuseExisting(targets: readonly string[]): Promise<void> 
       if (code === 'ENOTDIR') return ['a file']
       throw error
     })
-    // An empty directory is replaced by the rename.
+    // An empty directory is fine: the rename replaces it.
     if (names === undefined || names.length === 0) continue
     const next = names.includes('cluster.json')
       ? 'It holds a cluster: see `countersign status`. To create another one, use another --dir.'
@@ -37,7 +37,7 @@ export async function draftBeside(target: string): Promise<Draft> {
   return { at, target }
 }
 
-/** A founding was killed before it could put this folder in place. */
+/** Returns true if a process was killed before it could rename its draft to `target`. */
 export async function hasDraft(target: string): Promise<boolean> {
   const names = await readdir(path.dirname(target)).catch(() => [])
   return names.some((name) => name.startsWith(prefixOf(target)))
@@ -45,7 +45,7 @@ export async function hasDraft(target: string): Promise<boolean> {
 
 const prefixOf = (target: string): string => `.${path.basename(target).replace(/^\.+/, '')}-draft-`
 
-/** A founding takes seconds; an older draft is what a killed one left, private keys among it. */
+/** Writing a draft takes seconds. An older one was left by a killed process and may contain private keys. */
 const draftAgeMaxMs = 10 * 60_000
 
 async function sweepDrafts(parent: string, prefix: string): Promise<void> {

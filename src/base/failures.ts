@@ -1,4 +1,4 @@
-/** Failures of the command line itself. `next` is the line that tells a person what to do. */
+/** Errors about what the user typed or supplied. `next` is the line that tells the user what to do. */
 import { CountersignError, errorTable } from './errors.js'
 
 export function usage(message: string, next?: string): CountersignError {
@@ -17,7 +17,7 @@ function withNext(next: string | undefined): { details?: { next: string } } {
   return next === undefined ? {} : { details: { next } }
 }
 
-/** The process's exit code for a failure; 0 is success. docs/cli.md lists them. */
+/** Returns the process's exit code for an error. docs/cli.md lists the codes. */
 export function toExitCode(error: CountersignError): number {
   return errorTable[error.code].exit
 }

@@ -1,11 +1,10 @@
-/** A file that is there whole: as it was, or as it is to be. Durable when the promise resolves. */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { syncFolder } from './durable-files.js'
 
 /**
- * Written beside and renamed into place. Owner stays, and the mode unless it is given; where a link
- * stands, the file behind it is replaced.
+ * Replaces a file atomically and durably. The file keeps its owner, and its mode unless `mode` is given. If `file` is a
+ * symbolic link, its target is replaced.
  */
 export async function replaceFile(
   file: string,
@@ -15,7 +14,7 @@ export async function replaceFile(
   const target = await realpath(file).catch(() => file)
   const before = await stat(target).catch(() => null)
   const draft = `${target}.new`
-  // What a killed process left may have another mode.
+  // A draft left by a killed process may have a different mode.
   await rm(draft, { force: true })
   const handle = await open(draft, 'wx', 0o600)
   try {
@@ -29,7 +28,7 @@ export async function replaceFile(
     }
     await rename(draft, target)
   } catch (thrown) {
-    // On a full disk it would take the room that the next attempt needs.
+    // On a full disk, a leftover draft would use the space that the next attempt needs.
     await rm(draft, { force: true })
     throw thrown
   }

@@ -2,7 +2,7 @@ import type { Duration } from '../approval/index.js'
 import { normalizeSigns } from './text.js'
 import { usage } from './failures.js'
 
-/** For people: UTC to the second. */
+/** Formats a time for people, in UTC and to the second. */
 export function timeText(ms: number): string {
   if (!Number.isFinite(ms) || Math.abs(ms) > 8.64e15) return String(ms)
   return new Date(ms)
@@ -11,7 +11,7 @@ export function timeText(ms: number): string {
     .replace(/\.\d+Z$/, 'Z')
 }
 
-/** `in 3h 20m`, `5m ago`, `now`: two units at most. */
+/** Formats a time relative to now, in at most two units: `in 3h 20m`, `5m ago`, `now`. */
 export function distanceText(ms: number, nowMs: number): string {
   const seconds = Math.round(Math.abs(ms - nowMs) / 1000)
   if (seconds < 1) return 'now'
@@ -19,7 +19,7 @@ export function distanceText(ms: number, nowMs: number): string {
   return ms > nowMs ? `in ${text}` : `${text} ago`
 }
 
-/** Whole seconds in two units at most. */
+/** Formats whole seconds in at most two units. */
 export function lengthText(seconds: number): string {
   const parts: string[] = []
   let rest = seconds
@@ -39,7 +39,7 @@ const shownUnits = [
   ['s', 1],
 ] as const
 
-/** `500ms`, `10s`, `2m`, `8h30m`, `3d`, and in words: `3 days`, `2 hours 30 minutes`; in milliseconds. */
+/** Parses a duration into milliseconds: `500ms`, `10s`, `8h30m`, `3d`, or words such as `2 hours 30 minutes`. */
 export function parseTime(text: string): number {
   const words = normalizeSigns(text)
     .toLowerCase()
@@ -59,7 +59,9 @@ export function parseTime(text: string): number {
 
 const partForm = /(\d{1,6})\s*([a-z]+)(?:\s+and\s+|,\s*|\s+(?=\d)|(?=\d)|$)/g
 
-/** The same as signed documents have it: `3 days` is `3d`. What has their form already stays as it was typed. */
+/**
+ * Converts a duration to the form of signed documents: `3 days` becomes `3d`. Text already in that form is unchanged.
+ */
 export function parseDurationText(text: string): Duration {
   if (/^(\d{1,5}d)?(\d{1,5}h)?(\d{1,5}m)?(\d{1,5}s)?$/.test(text) && text !== '') return text
   let rest = parseTime(text)

@@ -1,4 +1,4 @@
-/** A checkpoint is used only after a trust policy has accepted it; what it lacks is a failure here. */
+/** Parses checkpoints, checks them against a trust policy, and words the findings. */
 import {
   displayName,
   checkCheckpoint,
@@ -16,7 +16,7 @@ import { plainReason } from '../review/index.js'
 import { escapeLine } from '../../cli/terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 
-/** `place`: where it was read, for the sentence. Throws CHECKPOINT_MALFORMED. */
+/** Parses a checkpoint. `place` names its file or URL in error messages. Throws CHECKPOINT_MALFORMED. */
 export function checkpointIn(bytes: Uint8Array, place: string): SignedCheckpoint {
   const note = parseNote(bytes)
   if (note.kind === 'refused') throw malformedAt(place, note.why)
@@ -65,7 +65,7 @@ export function cosignatureJson({ witness, seconds }: SeenCosignature) {
   return { witness: displayName(witness), timeMs: Number(seconds) * 1000 }
 }
 
-/** The first of the findings that gave the verdict, as part of a sentence. */
+/** Returns the first finding that led to the verdict, worded as part of a sentence. */
 export function reasonOf(verdict: Verdict, findings: readonly Finding<string>[]): string {
   return plainReason(findings.find((each) => each.verdict === verdict)?.found ?? '')
 }

@@ -1,4 +1,4 @@
-/** The leaves of a log as lines, with the chain over all of them, and the chain alone. */
+/** Exports the leaves of a log as lines linked by a hash chain, and checks such an export. */
 import { createReadStream } from 'node:fs'
 import { open, type FileHandle } from 'node:fs/promises'
 import {
@@ -28,12 +28,12 @@ import { exportedLineBytesMax } from './limits.js'
 import type { LogSource } from './log-source.js'
 
 const width = BigInt(tileWidthMax)
-/** Beyond it there are no dates (ECMAScript, time values). */
+/** The largest time that an ECMAScript Date can hold. */
 const latestMs = 8.64e15
 
 /**
- * Hands out the leaves from `from` on, a bundle at a time. Those before are read as hashes alone. Throws
- * CHECKPOINT_INVALID after the last one, when all of them do not give the root that was signed.
+ * Yields the leaves from index `from`, one bundle at a time. For earlier bundles only the hashes are read. Throws
+ * CHECKPOINT_INVALID after the last leaf if the leaves do not hash to the signed root.
  */
 export async function* exportedLeaves(
   source: LogSource,
@@ -80,17 +80,17 @@ export async function* exportedLeaves(
   )
 }
 
-/** What the chain is at a leaf of the log; null when it has no such leaf. */
+/** Returns the chain hash at a leaf, or null if the log has no such leaf. */
 export async function chainAt(source: LogSource, index: number): Promise<string | null> {
   let chain: string | null = null
-  // To the end, where the root is compared.
+  // Read to the end, because the root is checked only after the last leaf.
   for await (const [leaf] of exportedLeaves(source, BigInt(index))) chain ??= leaf?.chain ?? null
   return chain
 }
 
-/** The file that an export is written into, a line a leaf: it goes on behind the last whole line. */
+/** An export file with one line per leaf. Writing resumes after the last complete line. */
 export class ExportFile {
-  /** Index of the leaf that is to come next. */
+  /** The index of the next leaf to write. */
   readonly next: bigint
   readonly #handle: FileHandle
 
@@ -99,7 +99,7 @@ export class ExportFile {
     this.next = next
   }
 
-  /** Makes it if need be; `first` is what a new one begins with. Throws INPUT_INVALID. */
+  /** Opens or creates the file. A new file starts at leaf `first`. Throws INPUT_INVALID. */
   static async open(file: string, format: ExportFormat, first: bigint): Promise<ExportFile> {
     const handle = await open(file, 'a+').catch((thrown: unknown) => {
       throw badInput(`${file} cannot be written: ${thrown instanceof Error ? thrown.message : ''}.`)
@@ -108,7 +108,7 @@ export class ExportFile {
     if (size === 0) return new ExportFile(handle, first)
     const length = Math.min(size, exportedLineBytesMax)
     const { buffer } = await handle.read(Buffer.alloc(length), 0, length, size - length)
-    // A line without an end was torn when the writer was killed.
+    // Drop an unfinished last line, which a killed writer can leave.
     const end = buffer.lastIndexOf('\n') + 1
     const lines = buffer.toString('utf8', 0, Math.max(0, end - 1))
     const line = lines.slice(lines.lastIndexOf('\n') + 1)
@@ -128,7 +128,7 @@ export class ExportFile {
     await this.#handle.writeFile(text)
   }
 
-  /** What was written is durable when it resolves. */
+  /** Syncs and closes the file. */
   async close(): Promise<void> {
     await this.#handle.sync()
     await this.#handle.close()
@@ -137,7 +137,7 @@ export class ExportFile {
 
 const linesPerReport = 1000
 
-/** The first and the last line of a file of JSON lines. Throws EXPORT_ALTERED with the line. */
+/** Checks the hash chain of a JSON Lines export and returns its first and last line. Throws EXPORT_ALTERED. */
 export async function checkExport(
   file: string,
   onChecked: (lines: number) => void,
@@ -148,7 +148,7 @@ export async function checkExport(
   try {
     for await (const text of linesOf(createReadStream(file))) {
       number += 1
-      // Behind the last leaf only, which the next line would show.
+      // An empty line hides nothing: if a leaf is missing, the next line breaks the chain.
       if (text === '') continue
       const checked = checkJsonLine(text, last)
       if (checked.kind === 'wrong')

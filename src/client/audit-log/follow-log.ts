@@ -1,10 +1,10 @@
 /**
- * Following a log into a mirror, a round at a time: its checkpoint is checked against the policy, compared with
- * what was shown before, and mirrored once all entries give its root. The root is computed from all
- * leaves: those of the mirror were hashed when they came, and the new ones now.
+ * Copies a log into a mirror, one round at a time. Each round checks the log's checkpoint against the trust policy,
+ * compares it with earlier checkpoints, and commits it once the entries hash to its root. The root covers all leaves:
+ * those in the mirror were hashed when they arrived.
  *
- * A contradiction is an alarm (LOG_CONTRADICTED) and leaves a file with both checkpoints. An unreachable
- * log is not an alarm, nor is a checkpoint that the policy does not accept.
+ * A contradiction raises an alarm (LOG_CONTRADICTED) and leaves a file with both checkpoints. An unreachable log is not
+ * an alarm, nor is a checkpoint that the policy does not accept.
  */
 import {
   hashIn,
@@ -28,32 +28,32 @@ interface FollowOptions {
   readonly client: LogClient
   readonly mirror: LogMirror
   readonly policy: TrustPolicy
-  /** For sentences. */
+  /** The log's address, for error messages. */
   readonly url: string
   readonly signal: AbortSignal
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
   readonly wallMs: () => number
   /**
-   * The size that the log is known to have reached. A server that shows less is behind, and that is no alarm unless
-   * the mirror holds more than this. Absent: a log that shrinks is always an alarm.
+   * The size that the log is known to have reached. A server with a smaller tree is merely behind, unless the mirror
+   * holds more than this. If absent, a shrinking log always raises an alarm.
    */
   readonly reached?: bigint
-  /** Entries that are there so far, and how many there are to be. */
+  /** Reports progress: the entries fetched so far, and the total. */
   readonly onFetched: (entries: bigint, size: bigint) => void
 }
 
-/** What a round has found; `from` is the size before it. Equal sizes: nothing is new. */
+/** The result of a round. `from` is the mirror's size before it, and equals the checkpoint's size if nothing is new. */
 export interface Round {
   readonly from: bigint
   readonly checkpoint: SignedCheckpoint['checkpoint']
 }
 
-/** Why the entries do not fit what was signed. */
+/** The reason why the entries do not match the signed checkpoint. */
 type Mismatch = Pick<Contradiction, 'kind' | 'found'>
 
 /**
- * One look at the log. Throws LOG_CONTRADICTED; LOG_UNAVAILABLE; CHECKPOINT_MALFORMED, _INVALID or
- * _UNDECIDED; TILES_DAMAGED when the mirror itself is damaged; what a write to it throws.
+ * Runs one round. Throws LOG_CONTRADICTED, LOG_UNAVAILABLE, CHECKPOINT_MALFORMED, CHECKPOINT_INVALID,
+ * CHECKPOINT_UNDECIDED, TILES_DAMAGED if the mirror itself is damaged, and any error from writing to the mirror.
  */
 export async function followOnce(options: FollowOptions): Promise<Round> {
   const { mirror } = options
@@ -61,14 +61,14 @@ export async function followOnce(options: FollowOptions): Promise<Round> {
   const from = mirror.held?.checkpoint.size ?? 0n
   const { size } = seen.checkpoint
   if (mirror.held !== null && size === from) return { from, checkpoint: seen.checkpoint }
-  // Not before it was compared with the one that is pending: that one must stay what it is held against.
+  // Do not overwrite a pending checkpoint: the new entries still have to be checked against it.
   const before = mirror.pending
   if (before === null) await mirror.expect(seen)
   await grow(options, seen, before)
   return { from, checkpoint: seen.checkpoint }
 }
 
-/** Accepted, and not smaller than what was shown before: an older one may come out of a cache. */
+/** Fetches a checkpoint that the policy accepts. One that is older than a known one may be cached, so this retries. */
 async function currentCheckpoint(options: FollowOptions): Promise<SignedCheckpoint> {
   const { client, mirror, policy, url, wait, signal, reached } = options
   for (let attempt = 1; ; attempt++) {
@@ -100,7 +100,7 @@ function behind(url: string, seen: SignedCheckpoint): CountersignError {
   return new CountersignError('LOG_UNAVAILABLE', message, { details: { url } })
 }
 
-/** A log is its origin: another one in its place proves nothing against the first. */
+/** The origin identifies a log. A checkpoint of a different log is no evidence against the mirrored one. */
 function refuseOtherLog({ held, pending }: LogMirror, seen: SignedCheckpoint, place: string): void {
   const origin = (held ?? pending)?.checkpoint.origin
   if (origin === undefined || origin === seen.checkpoint.origin) return
@@ -110,7 +110,7 @@ function refuseOtherLog({ held, pending }: LogMirror, seen: SignedCheckpoint, pl
   )
 }
 
-/** With what was shown before, as far as that can be said without entries that are not here. */
+/** Compares a checkpoint with the earlier ones, as far as that is possible without fetching entries. */
 async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<void> {
   const { mirror } = options
   const { held, pending } = mirror
@@ -136,8 +136,8 @@ function otherRoot(before: SignedCheckpoint, seen: SignedCheckpoint): Contradict
 }
 
 /**
- * At first, full bundles that an interrupted run has left are taken as they are: if they are wrong, the
- * root says so. Only what was fetched again, past all caches, is held against the log.
+ * Extends the mirror to the new checkpoint. The first pass reuses full bundles left by an interrupted run. If the root
+ * does not match, a second pass fetches everything past all caches, and only its mismatch raises an alarm.
  */
 async function grow(
   options: FollowOptions,
@@ -159,7 +159,7 @@ async function grow(
   }
 }
 
-/** Appends up to the size that was seen; null when everything gives the roots that were signed. */
+/** Appends entries up to the size of `seen`. Returns null if they hash to every signed root. */
 async function fill(
   options: FollowOptions,
   store: TileStore,
@@ -186,7 +186,7 @@ async function fill(
     }
     const fresh = bundle.value.slice(known.length)
     await options.mirror.keepParts(await fetchParts(options.client, fresh))
-    // The tree of a checkpoint that was shown, and not fetched then, must lie on the way.
+    // A pending checkpoint was seen earlier but never fetched. Its tree must be a prefix of the new one.
     const stop = Number((pending?.checkpoint.size ?? 0n) - store.head.size)
     if (pending !== null && stop > 0 && stop <= fresh.length) {
       await store.append(fresh.splice(0, stop))
@@ -220,7 +220,7 @@ interface FetchedBundle {
   readonly bundle: Parsed<readonly Uint8Array[]>
 }
 
-/** In order, and a few of them on their way while one is worked on. */
+/** Yields the bundles in order, fetching a few ahead. */
 async function* bundlesAhead(
   { client, mirror }: FollowOptions,
   from: bigint,
@@ -237,7 +237,7 @@ async function* bundlesAhead(
     const tile = tileAt(0, index, size)
     if (tile !== null) {
       const next = fetched(tile)
-      // Its failure is met when its turn comes; until then nobody awaits it.
+      // Prevents an unhandled rejection. The error is thrown when this bundle is awaited.
       next.catch(() => undefined)
       ahead.push(next)
     }
@@ -273,24 +273,26 @@ function sizeOf({ checkpoint }: SignedCheckpoint): string {
   return String(checkpoint.size)
 }
 
-/** What is kept when a log contradicts itself: both checkpoints with all signatures, as they came. */
+/** Evidence that a log contradicts itself: both checkpoints as received, with all signatures. */
 interface Contradiction {
   /**
-   * other-root: two trees of one size. split-view: a tree that is not the beginning of the other.
-   * roll-back: a smaller tree than before, and no larger one again. entries: what the log serves does not
-   * give the root that it signed.
+   * The kind of contradiction:
+   * - other-root: two different trees of the same size.
+   * - split-view: the smaller tree is not a prefix of the larger one.
+   * - roll-back: the tree has shrunk and stays smaller after retries.
+   * - entries: the served entries do not hash to the signed root.
    */
   readonly kind: 'other-root' | 'split-view' | 'roll-back' | 'entries'
-  /** What was shown before; null when nothing was. */
+  /** The earlier checkpoint, or null if there was none. */
   readonly before: SignedCheckpoint | null
   readonly seen: SignedCheckpoint
-  /** For people; a part of a sentence. */
+  /** A description for people, worded as part of a sentence. */
   readonly found: string
 }
 
 /**
- * Writes it into the mirror and returns the path. The name comes from the two notes, so a contradiction
- * that is met again does not fill the folder.
+ * Writes the evidence into the mirror and returns its path. The file name is derived from the two notes, so a repeated
+ * contradiction does not fill the folder.
  */
 async function keepEvidence(
   mirror: LogMirror,
@@ -312,7 +314,7 @@ async function keepEvidence(
   return mirror.keepEvidence(`${kind}-${digest}.json`, `${JSON.stringify(evidence, null, 2)}\n`)
 }
 
-/** `note` is the whole signed note: written to a file, any tool of C2SP's formats verifies it. */
+/** `note` is the complete signed note, so any tool for the C2SP formats can verify it. */
 function checkpointJson({ note, checkpoint }: SignedCheckpoint) {
   return {
     size: String(checkpoint.size),

@@ -1,21 +1,21 @@
-/** Bounds of following a log over HTTP. docs/limits.md says what happens above. */
+/** Limits for following a log over HTTP. docs/limits.md says what happens when one is exceeded. */
 
-/** From the request to the last byte: a bundle of 16 MiB over a slow line. */
+/** Time from the request to the last byte. It allows for a 16 MiB bundle on a slow link. */
 export const answerTimeoutMs = 60_000
-/** Bundles on their way at one time; each may be 16 MiB in memory. */
+/** Bundles fetched concurrently. Each may take 16 MiB of memory. */
 export const bundlesAheadMax = 4
-/** Detached parts on their way at one time, of at most 1 MiB each. */
+/** Detached parts fetched concurrently. Each has at most 1 MiB. */
 export const partsAheadMax = 8
-/** A leaf with what a format adds to it: so far back the last line of an export is looked for. */
+/** The longest line of an export. Resuming an export searches this far back for the last line. */
 export const exportedLineBytesMax = 256 * 1024
-/** Requests for one thing, before the log counts as away or what it says as its last word. */
+/** Attempts at one request before the log counts as unavailable, or its answer as final. */
 export const attemptsMax = 4
-/** Wait before the second attempt; each further one is twice as long. */
+/** The wait before the second attempt. It doubles with each further attempt. */
 export const backoffMs = 1000
-/** Between two lines about how far a long fetch is. */
+/** The minimum time between two progress lines. */
 export const progressMs = 1000
-/** Between two looks. A log that is looked at less often than daily is not followed. */
+/** The longest polling interval: a monitor has to check its log at least daily. */
 export const everySecondsMax = 86_400
 
-/** Of an answer that there is no such thing: more of it is not read. */
+/** The most bytes that are read from the body of a 404 or 410 response. */
 export const refusalBytesMax = 4096

@@ -1,7 +1,7 @@
 /**
- * A log that is served as static files over HTTP, C2SP tlog-tiles: its checkpoint and its bundles, as
- * bytes of a bounded number. That a log is away, slow, or answers with an error says nothing about what is
- * in it: after a few attempts it is LOG_UNAVAILABLE, and never more than that.
+ * Fetches a log that is served as static files over HTTP (C2SP tlog-tiles). Every response has a size limit. A server
+ * that is down, slow or failing proves nothing about the log's content, so after a few attempts the result is
+ * LOG_UNAVAILABLE, never an alarm.
  */
 import {
   bundleBytesMax,
@@ -28,22 +28,22 @@ import {
 } from './limits.js'
 
 interface LogClientOptions {
-  /** Prefix of the log, without a slash at the end. */
+  /** The log's URL prefix, without a trailing slash. */
   readonly url: string
-  /** Ends requests and waits; they then throw its reason. */
+  /** Aborts requests and waits, which then throw the signal's reason. */
   readonly signal: AbortSignal
-  /** Resolves after so many milliseconds, or rejects when the signal fires. */
+  /** Resolves after `ms`, or rejects when the signal is aborted. */
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
   readonly timeoutMs?: number
-  /** A request that has used up its time is not repeated: there are other servers to ask. */
+  /** If true, a request that timed out is not retried, because the caller has other servers to try. */
   readonly isImpatient?: boolean
 }
 
 type Answer =
   | { readonly kind: 'bytes'; readonly bytes: Uint8Array }
-  /** `entriesFrom`: the log says that it has removed what the leaves below say. */
+  /** `entriesFrom` is set if the server reports that it has pruned the entries before that index. */
   | { readonly kind: 'missing'; readonly entriesFrom: number }
-  /** Longer than it may be: nothing that a repetition would cure. */
+  /** The response exceeded its size limit. A retry would not help. */
   | { readonly kind: 'too-large' }
 
 export class LogClient {
@@ -53,7 +53,7 @@ export class LogClient {
     this.#options = options
   }
 
-  /** `isFresh`: past all caches on the way. Throws LOG_UNAVAILABLE, CHECKPOINT_MALFORMED. */
+  /** Fetches the checkpoint. `isFresh` bypasses HTTP caches. Throws LOG_UNAVAILABLE or CHECKPOINT_MALFORMED. */
   async checkpoint(isFresh: boolean): Promise<Uint8Array> {
     const answer = await this.#get('checkpoint', noteBytesMax, isFresh)
     if (answer.kind === 'bytes') return answer.bytes
@@ -63,9 +63,8 @@ export class LogClient {
   }
 
   /**
-   * The entries of a bundle, as many as the tile is wide. A log may have removed a partial bundle once the
-   * full one is there, so that is asked for then. Throws LOG_UNAVAILABLE; UNKNOWN_TILE when the log does
-   * not keep them any more.
+   * Fetches the `tile.width` entries of a bundle. A log may delete a partial bundle once the full one exists, so the
+   * full one is the fallback. Throws LOG_UNAVAILABLE, or UNKNOWN_TILE if the log has pruned the entries.
    */
   async bundle(tile: Tile, isFresh: boolean): Promise<Parsed<readonly Uint8Array[]>> {
     const full = { ...tile, width: tileWidthMax }
@@ -78,7 +77,7 @@ export class LogClient {
     return { kind: 'ok', value: second.value.slice(0, tile.width) }
   }
 
-  /** The hashes of 256 entries, one behind the other. Throws LOG_UNAVAILABLE. */
+  /** Fetches the concatenated hashes of a full bundle (256 entries). Throws LOG_UNAVAILABLE. */
   async hashes(index: bigint): Promise<Uint8Array> {
     const path = pathOf({ kind: 'hashes', tile: { level: 0, index, width: tileWidthMax } })
     const bytesMax = tileWidthMax * hashBytes
@@ -87,13 +86,13 @@ export class LogClient {
     throw unavailable(`${this.#options.url}/${path}`, 'this tile is missing or incomplete')
   }
 
-  /** A detached part of a cluster's command; null when it is not kept there. Throws LOG_UNAVAILABLE. */
+  /** Fetches a detached part of a command, or null if the server does not have it. Throws LOG_UNAVAILABLE. */
   async part(digest: string): Promise<Uint8Array | null> {
     const answer = await this.#get(`parts/${digest}`, documentBytesMax, false)
     return answer.kind === 'bytes' ? answer.bytes : null
   }
 
-  /** `name`: `latest` for the description of the newest snapshot, else `<index>/<piece>`. Throws LOG_UNAVAILABLE. */
+  /** Fetches `latest` (the description of the newest snapshot) or `<index>/<piece>`. Throws LOG_UNAVAILABLE. */
   async snapshot(name: string): Promise<Uint8Array> {
     const answer = await this.#get(`snapshot/${name}`, bundleBytesMax, true)
     if (answer.kind === 'bytes' && answer.bytes.length > 0) return answer.bytes
@@ -165,14 +164,14 @@ export class LogClient {
   }
 }
 
-/** What a node of a cluster says of leaves that were removed; 0 when it says nothing of it. */
+/** Reads the index of the first retained entry from a node's error body. Returns 0 if the body has none. */
 function statedStart(body: Uint8Array): number {
   try {
     const { error } = JSON.parse(new TextDecoder().decode(body)) as Partial<Refused>
     const start = error?.details?.entriesFrom
     return Number.isSafeInteger(start) ? Number(start) : 0
   } catch {
-    // Any other server answers with a page of its own.
+    // A server that is not a Countersign node sends its own error page.
     return 0
   }
 }
@@ -181,7 +180,7 @@ interface Refused {
   readonly error: { readonly details?: { readonly entriesFrom?: unknown } }
 }
 
-/** An answer of the log that is no answer to the question. */
+/** An HTTP error status other than 404 and 410. */
 class BadStatus extends Error {
   readonly status: number
 
@@ -191,7 +190,7 @@ class BadStatus extends Error {
   }
 }
 
-/** The bytes are counted as they come, after any compression. */
+/** Reads a response of at most `bytesMax` bytes, counted after decompression. */
 async function readBounded(response: Response, bytesMax: number): Promise<Answer> {
   const parts: Uint8Array[] = []
   let length = 0
@@ -203,7 +202,7 @@ async function readBounded(response: Response, bytesMax: number): Promise<Answer
   return { kind: 'bytes', bytes: new Uint8Array(Buffer.concat(parts)) }
 }
 
-/** A refusal (HTTP 4xx) will not change in the next seconds, except for these two. */
+/** A 4xx status will not change within seconds, except for 408 and 429. */
 function isWorthTrying(thrown: unknown): boolean {
   if (!(thrown instanceof BadStatus)) return true
   return thrown.status >= 500 || thrown.status === 429 || thrown.status === 408
@@ -217,7 +216,7 @@ function failureOf(where: string, thrown: unknown): CountersignError {
   if (isTimeout(thrown)) {
     return unavailable(where, 'the request timed out', thrown)
   }
-  // fetch says "fetch failed", and what failed in the cause.
+  // fetch throws "fetch failed" and puts the real error in `cause`.
   const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
   return unavailable(where, inner instanceof Error ? inner.message : String(inner), thrown)
 }
@@ -229,7 +228,7 @@ function unavailable(where: string, why: string, cause?: unknown): CountersignEr
   })
 }
 
-/** Without a slash at the end. Throws USAGE for what is no address of a log. */
+/** Checks the URL of a log and removes trailing slashes. Throws USAGE. */
 export function logAddress(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : null
   const isPrefix = url !== null && url.search === '' && url.hash === '' && url.username === ''
@@ -238,8 +237,8 @@ export function logAddress(text: string): string {
 }
 
 /**
- * Detached parts of a cluster's commands, by digest: those that the leaves name and the log still has. It may have
- * deleted some of them: the replay reports that.
+ * Fetches the detached parts that the leaves refer to, keyed by digest. Parts that the log has deleted are left out,
+ * and the replay reports them.
  */
 export async function fetchParts(
   client: Pick<LogClient, 'part'>,

@@ -1,4 +1,4 @@
-/** Where a log is read from once: the folder of a mirror, or the address of a node or another server. */
+/** A log to read once, from a mirror's folder or from the URL of a node or another server. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { tileAt, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -10,17 +10,17 @@ import { fetchParts, LogClient } from './log-client.js'
 import { openMirror, type Mirror } from './mirror.js'
 
 export interface LogSource {
-  /** As it was served or mirrored; its signatures are not verified yet. */
+  /** The checkpoint as served or mirrored. Its signatures are not yet verified. */
   readonly signed: SignedCheckpoint
-  /** The entries of that tree, in order, a bundle at a time; `from` is the first bundle. */
+  /** Yields the checkpoint's entries in order, one bundle at a time, starting at bundle `from`. */
   bundles(from?: bigint): AsyncIterable<readonly Uint8Array[]>
-  /** The leaf hashes of a full bundle, one behind the other. */
+  /** Returns the concatenated leaf hashes of a full bundle. */
   hashes(bundle: bigint): Promise<Uint8Array>
-  /** The detached parts that these leaves name, as far as they are kept there, by digest. */
+  /** Returns the available detached parts that these leaves refer to, keyed by digest. */
   partsOf(leaves: readonly Uint8Array[]): Promise<ReadonlyMap<string, Uint8Array>>
 }
 
-/** `place`: a folder, or `http:`. Throws INPUT_INVALID, LOG_UNAVAILABLE, CHECKPOINT_MALFORMED. */
+/** Opens a log by its folder or URL. Throws INPUT_INVALID, LOG_UNAVAILABLE or CHECKPOINT_MALFORMED. */
 export async function openLogSource(
   place: string,
   resolve: (file: string) => string,
@@ -76,8 +76,8 @@ interface Fetched {
 }
 
 /**
- * Says how many entries of a log are there, not more often than people can read. `onFetched`: to programs as well,
- * by a command that prints an event a line; others print one result and nothing else.
+ * Returns a callback that prints progress at a readable rate. Commands that print one JSON event per line pass
+ * `onFetched` to report progress there too.
  */
 export function progressLine(
   { output, environment }: Session,

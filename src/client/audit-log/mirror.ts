@@ -22,11 +22,11 @@ import { badInput } from '../../base/failures.js'
 
 export interface Mirror extends SignedCheckpoint {
   readonly directory: string
-  /** Of the tree of `checkpoint`. */
+  /** The tiles of the checkpoint's tree. */
   readonly tiles: StoredTiles
 }
 
-/** To read; another process may go on writing it. Throws INPUT_INVALID when the folder is no mirror. */
+/** Opens a mirror for reading, while another process may be writing it. Throws INPUT_INVALID if there is none. */
 export async function openMirror(directory: string, entriesFrom = 0n): Promise<Mirror> {
   const held = await readMirror(directory, undefined, entriesFrom)
   if (held !== null) return { directory, ...held }
@@ -38,7 +38,7 @@ export async function openMirror(directory: string, entriesFrom = 0n): Promise<M
 
 type Source = Pick<Mirror, 'directory' | 'tiles' | 'checkpoint'>
 
-/** Of the tree as it was at `size`, shown to be the beginning of the tree that the mirror holds. */
+/** Returns the root of the tree at `size`, after verifying that it is a prefix of the mirror's tree. */
 export async function rootAt(mirror: Source, size: bigint): Promise<Uint8Array> {
   const { tiles, checkpoint } = mirror
   if (size === 0n) return emptyRoot()
@@ -49,8 +49,8 @@ export async function rootAt(mirror: Source, size: bigint): Promise<Uint8Array> 
 }
 
 /**
- * Each proof is verified against the checkpoint before it is handed out: a tile that has rotted gives a failure
- * here, and not to the receiver of the proof. Requires 0 < first <= second, and not above the size of the mirror.
+ * Returns a consistency proof. Every proof is verified against the checkpoint first, so a corrupt tile fails here and
+ * not at the proof's receiver. Requires 0 < first <= second <= the mirror's size.
  */
 export async function consistencyIn(
   mirror: Source,
@@ -61,7 +61,7 @@ export async function consistencyIn(
   return consistencyTo(mirror, older, { size: second, root: await rootAt(mirror, second) })
 }
 
-/** Requires index < size, and not above the size of the mirror. */
+/** Returns a verified inclusion proof. Requires index < size <= the mirror's size. */
 export async function inclusionIn(
   mirror: Source,
   index: bigint,

@@ -19,13 +19,13 @@ import { inclusionIn, type Mirror } from './mirror.js'
 
 interface Replayed {
   readonly replay: LogReplay
-  /** Why the result is undecided; null: everything was verified. */
+  /** The reason why the result is undecided, or null if everything was verified. */
   readonly undecided: string | null
 }
 
 export type Resume = ConstructorParameters<typeof LogReplay>[0]['resume']
 
-/** Throws REPLAY_DIFFERS with the leaf, GENESIS_INVALID and what the source throws. */
+/** Replays a whole log. Throws REPLAY_DIFFERS, GENESIS_INVALID, and any error of the source. */
 export async function replayLog(
   source: LogSource,
   genesisBytes: Uint8Array,
@@ -41,7 +41,7 @@ export async function replayLog(
   return { replay, undecided: verdict.kind === 'undecided' ? verdict.why : null }
 }
 
-/** Ends with the entry to which the leaf `last` belongs. */
+/** Replays up to the end of the Raft entry that contains leaf `last`. */
 async function replayUpTo(
   source: LogSource,
   genesisBytes: Uint8Array,
@@ -86,13 +86,13 @@ function failure({ index, why, ...values }: Difference): CountersignError {
 
 interface ProvenState {
   readonly record: StateProof['record']
-  /** The proof as a file. */
+  /** The content of the proof file. */
   readonly text: string
 }
 
 /**
- * Proves the value of a path after a leaf, by replaying a mirror up to there. Requires index < size
- * of the mirror. Throws REPLAY_DIFFERS, REPLAY_UNDECIDED, INPUT_INVALID.
+ * Proves the value that a path had after leaf `index`, by replaying a mirror up to there. Requires index < the mirror's
+ * size. Throws REPLAY_DIFFERS, REPLAY_UNDECIDED or INPUT_INVALID.
  */
 export async function proveState(
   mirror: Mirror,
@@ -121,7 +121,7 @@ export async function proveState(
   throw badInput(`The value at ${path} is too large. A proof file can have at most 1 MiB.`)
 }
 
-/** Without the status of a key, which is shown with its document and is no part of it. */
+/** Drops a key's status, which reads show with its document but which is not part of the stored record. */
 function recordOf(view: EntryView | undefined): StateProof['record'] {
   if (view === undefined) return null
   const { path, content, createRevision, modRevision, changeId } = view

@@ -1,4 +1,4 @@
-/** `countersign audit verify` for state proofs and for the evidence of a diverged node. */
+/** Verifies state proofs and the evidence of a diverged node, for `countersign audit verify`. */
 import { decodeGenesis, type Genesis } from '../../approval/index.js'
 import {
   cosignatureVerifier,
@@ -34,7 +34,6 @@ interface StateCheck {
   readonly report: ProofReport
 }
 
-/** Whether a file is one; other verifiers take everything else. */
 export function looksLikeStateProof(bytes: Uint8Array): boolean {
   const head = new TextDecoder().decode(bytes.subarray(0, 100))
   return head.startsWith('{') && head.includes(`"${stateProofFormat}"`)
@@ -50,7 +49,7 @@ export function checkStateFile(file: string, bytes: Uint8Array, policy: TrustPol
   return { proof, report: checkStateProof(proof, policy) }
 }
 
-/** The value, for people; only of a proof that is valid. */
+/** Formats the proven value for people. Call it only for a valid proof. */
 export function provenStateLine({ path, record }: StateProof): string {
   if (record === null) return `  ${escapeLine(path)}  did not exist`
   const { content, modRevision } = record
@@ -59,8 +58,8 @@ export function provenStateLine({ path, record }: StateProof): string {
 }
 
 /**
- * The evidence that a node leaves when it has made another audit log than its cluster, verified against genesis: a
- * majority of the nodes has signed one root, this node another one of the same size.
+ * The result of checking a diverged node's evidence against genesis. The evidence is valid if a majority of the nodes
+ * signed one root and this node signed a different root for the same size.
  */
 export interface DivergenceReport {
   readonly verdict: Verdict
@@ -112,7 +111,7 @@ export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): Di
 
 interface Evidence {
   readonly node: string
-  /** Signed notes. */
+  /** The checkpoint of the cluster, as a signed note. `own` is that of the node. */
   readonly cluster: string
   readonly own: string | null
 }
@@ -124,7 +123,7 @@ function read(bytes: Uint8Array): Evidence {
       return { node, cluster, own: typeof own === 'string' ? own : null }
     }
   } catch {
-    // Said below.
+    // Reported by the throw below.
   }
   throw malformed('it lacks the node or the checkpoint')
 }

@@ -1,4 +1,7 @@
-/** Proposes changes from another cluster here. It decides nothing: nodes verify the proof, people approve. */
+/**
+ * Proposes another cluster's changes in the local one. The courier decides nothing: the nodes verify the proof, and
+ * people approve. In this folder, `here` is the local cluster and `there` the followed one.
+ */
 import {
   durationText,
   federationPath,
@@ -34,13 +37,13 @@ export interface Author {
 interface Shown {
   readonly proven: ProvenOrigin
   readonly origin: NonNullable<ProposeInput['origin']>
-  /** Detached values that the change there wrote, by digest. */
+  /** The detached values that the original change wrote, keyed by digest. */
   readonly parts: ReadonlyMap<string, Uint8Array>
 }
 
 /**
- * What became of the change here; undefined where nothing of it can come. Throws what the nodes refuse, and before
- * them ORIGIN_INVALID, ORIGIN_STALE, ORIGIN_TOO_EARLY.
+ * Takes the next step for a change and returns the local change, or undefined if there is nothing to write. Throws
+ * ORIGIN_INVALID, ORIGIN_STALE, ORIGIN_TOO_EARLY, or the refusal of the nodes.
  */
 export async function takeStep(
   route: Route,
@@ -77,14 +80,14 @@ export async function takeStep(
     title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
   })
   const signed = await signAsync(message, signer)
-  // What the nodes refuse would be recorded in the log at every attempt.
+  // Preview first, because a refused proposal would be recorded in the log at every attempt.
   const { result } = (await here.preview(signed)).value
   if (result.kind === 'refused') throw CountersignError.fromRefusal(result.refusal)
   await here.propose(signed)
   return (await here.getChange(changeId)).value
 }
 
-/** Verifies the proof as the nodes here will, so that a bad one is never sent. */
+/** Fetches the proof of origin and verifies it as the local nodes will, so that a bad one is never sent. */
 async function showOrigin(
   { name: from, there }: Route,
   cluster: FederatedCluster,
@@ -124,7 +127,7 @@ async function carried(
     ops.map(({ path }) => path),
   )
   const isHere = new Set(base.flatMap(({ path, modRevision }) => (modRevision > 0 ? [path] : [])))
-  // As the nodes have it: to delete what is not here is nothing to be done.
+  // Like the nodes, skip the deletion of a path that does not exist locally.
   const able = ops.filter(({ action, path }) => action === 'put' || isHere.has(path))
   const written = new Set(able.map(({ path }) => path))
   return {
@@ -141,7 +144,7 @@ function proposedOp(op: Op, parts: Shown['parts']): ProposedOp {
   throw new CountersignError('ORIGIN_INVALID', `The value of ${op.path} is not in the receipt.`)
 }
 
-/** To what stood here before the change came. */
+/** Builds the change that restores the local values from before the carried change. */
 async function inverse({ here: { last } }: Surveyed, { here }: Route): Promise<Carried> {
   const { value: change } = await here.getChange(last?.changeId ?? '')
   const { ops, target, title } = await requestOfInverse(here, change)

@@ -1,4 +1,4 @@
-/** The state of another cluster's changes, there and here. Nothing is kept: both clusters know it. */
+/** Compares a followed cluster's changes with their local proposals. The courier stores nothing itself. */
 import {
   durationMs,
   federationPath,
@@ -18,20 +18,20 @@ import { isOpenState } from '../../cli/present/state.js'
 export interface Surveyed {
   readonly there: ChangeSummary
   readonly here: Proposals
-  /** Proposals to roll it back here. */
+  /** The local proposals to roll the change back. */
   readonly back: Proposals
   readonly next: NextStep
-  /** Of `propose`: it may come from then on, unless it goes out in stages there. */
+  /** The earliest time for the `propose` step. It can be later if the change is rolled out in stages there. */
   readonly dueAt?: number
 }
 
 interface Proposals {
   readonly last?: ChangeSummary
-  /** Id of the next one. A second courier computes the same id, and finds it taken. */
+  /** The id of the next proposal. A second courier computes the same id and finds it taken. */
   readonly nextId: Hex16
 }
 
-/** In the order in which they took effect there. */
+/** Lists the followed cluster's changes in the order of their activation, each with its next step. */
 export async function survey(route: Route, { cluster }: Followed): Promise<readonly Surveyed[]> {
   const found = new Map<Hex16, ChangeSummary>()
   for (const { from } of cluster.carry) {
@@ -82,7 +82,10 @@ function stateOf<Name extends string>(
     : ({ [name]: last.state } as { [key in Name]: ChangeSummary['state'] })
 }
 
-/** The ids follow from the change, so that it is never proposed twice. `purpose` is hashed: keep its words. */
+/**
+ * Finds the local proposals by ids derived from the change, so that none is made twice. `purpose` is hashed into the
+ * id, so its values must not change.
+ */
 async function proposalsOf(
   { here, clusterId }: Route,
   { changeId }: ChangeSummary,
@@ -112,19 +115,19 @@ async function changeAt(
   }
 }
 
-/** What has to follow here from where a change stands in another cluster. */
+/** The local action that follows from a change's state in the other cluster. */
 export type NextStep = 'propose' | 'withdraw' | 'take-back' | 'none'
 
 export interface Standing {
-  /** In the other cluster. */
+  /** The change's state in the followed cluster. */
   readonly there: ChangeState
-  /** Of the last proposal of it here. */
+  /** The state of its latest local proposal. */
   readonly here?: ChangeState
-  /** Of the last proposal here to take it back. */
+  /** The state of the latest local proposal to roll it back. */
   readonly back?: ChangeState
 }
 
-/** Nobody has decided: it may be asked again, on the base of now. */
+/** A proposal that ended without a decision may be made again, based on the current values. */
 function mayComeAgain(state: ChangeState | undefined): boolean {
   return state === undefined || state === 'STALE' || state === 'EXPIRED'
 }
@@ -136,9 +139,9 @@ export function nextStep({ there, here, back }: Standing): NextStep {
   return here === 'ACTIVE' && mayComeAgain(back) ? 'take-back' : 'none'
 }
 
-/** Another cluster as this one knows it, with a way to ask both. */
+/** A followed cluster, with clients for it and for the local cluster. */
 export interface Route {
-  /** Of the document. */
+  /** The name of the followed cluster's federation document. */
   readonly name: string
   readonly clusterId: string
   readonly here: CountersignClient
@@ -147,11 +150,11 @@ export interface Route {
 
 export interface Followed {
   readonly cluster: FederatedCluster
-  /** Of the document, which a proposal asserts. */
+  /** The revision of the federation document. Proposals assert it. */
   readonly modRevision: number
 }
 
-/** `eu=../eu/.countersign`: the document, and the public material of that cluster. */
+/** Connects to the followed clusters. `eu=../eu/.countersign` names a federation document and a cluster folder. */
 export async function openRoutes(
   session: Session,
   texts: readonly string[],
@@ -191,13 +194,13 @@ export async function readFollowed({ here, name }: Route): Promise<Followed> {
   return { cluster, modRevision: base[0]?.modRevision ?? 0 }
 }
 
-/** Of one prefix, the newest: older ones have to be proposed by hand. */
+/** Only this many of the newest changes under a prefix are carried. Older ones must be proposed by hand. */
 const changesMax = 200
-/** Of one change, when its base moved each time before people had decided. */
+/** The most proposals for one change, when each goes stale or expires before people decide. */
 const proposalsMax = 20
-/** Until something is tried again that could not come. */
+/** The wait before a failed step is retried. */
 export const againAfterMs = 10 * 60 * 1000
-/** Until the nodes of the other cluster may have cosigned their tree again. */
+/** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
 export const soonMs = 60 * 1000
-/** Between two looks at the other clusters. */
+/** The interval at which the followed clusters are polled. */
 export const lookMs = 10_000

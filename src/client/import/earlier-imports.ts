@@ -1,7 +1,7 @@
 /**
- * What earlier imports have proposed and nobody has decided yet. An import knows its own changes again by their ids,
- * which are made of their content: so it closes those that the files have overtaken, and of two runs at the same time
- * only one proposes, since an id counts once.
+ * Finds the open changes that earlier imports proposed. An import derives a change's id from its content and source. So
+ * it recognises its own changes and can withdraw those that no longer match the files. Of two concurrent runs only one
+ * proposes, because an id can be used only once.
  */
 import path from 'node:path'
 import { existsSync } from 'node:fs'
@@ -22,7 +22,7 @@ import { isOpenState } from '../../cli/present/state.js'
 import { isDrillFolder, refuseProductionChange } from '../../cli/drill.js'
 import type { Session } from '../../cli/session.js'
 
-/** What an import is known by: the same call again is the same import. */
+/** Identifies an import: the same prefix and source mean the same import. */
 export interface ImportOrigin {
   readonly below: string
   /** The file or folder: see `sourceOf`. */
@@ -32,9 +32,9 @@ export interface ImportOrigin {
 export interface EarlierChange {
   readonly change: ChangeView
   readonly opened: OpenedRevision
-  /** What it writes, by path, each in one line. */
+  /** The value that the change writes to each path, as one line of text. */
   readonly written: ReadonlyMap<string, string>
-  /** Not proposed by hand, nor by the import of another file or below another prefix. */
+  /** True if this import proposed the change, and not a person or an import with another source or prefix. */
   readonly isOwn: boolean
 }
 
@@ -42,7 +42,7 @@ export function writtenBy({ after }: Pick<DiffView, 'after'>): string {
   return contentLine(after ?? { kind: 'deleted' })
 }
 
-/** Pipelines check a repository out at another place each time: within one, its own folder does not count. */
+/** Names the source relative to its Git repository, because pipelines check out into a different folder each time. */
 export function sourceOf(typed: string, resolved: string): string {
   for (let folder = resolved; folder !== path.dirname(folder); folder = path.dirname(folder)) {
     if (existsSync(path.join(folder, '.git')))
@@ -51,7 +51,7 @@ export function sourceOf(typed: string, resolved: string): string {
   return path.join(typed, '.').replace(/[/\\]$/, '')
 }
 
-/** Open changes of this person that write below the prefix; newest first. */
+/** Lists this person's open changes that write under the prefix, newest first. */
 export async function earlierChanges(
   client: CountersignClient,
   { clusterId, person, ...origin }: ImportOrigin & Record<'clusterId' | 'person', string>,
@@ -75,7 +75,10 @@ export async function earlierChanges(
   return found
 }
 
-/** The files say something else by now. `wanted`: what each path is to be by them; `isUnread`: files that were left out may say it. */
+/**
+ * Returns true if the import's own change no longer matches the files. `wanted` has the value of each path according to
+ * the files. `isUnread` is true for a path that a skipped file might set.
+ */
 export function isOvertaken(
   { isOwn, written }: EarlierChange,
   wanted: ReadonlyMap<string, string>,
@@ -85,17 +88,17 @@ export function isOvertaken(
   return [...written].some(([at, line]) => {
     const now = wanted.get(at)
     if (now !== undefined) return !isSameOrSealed(line, now)
-    // The line has gone.
+    // The setting was removed from the files.
     return line !== deleted && !isUnread(at)
   })
 }
 
-/** Once people have begun to approve a change, only people withdraw it. */
+/** An import withdraws only changes without approvals. After the first approval, a person has to do it. */
 export function isUntouched({ state, approvals }: ChangeView): boolean {
   return state === 'OPEN' && approvals === 0
 }
 
-/** Nobody can compare what is sealed already; plain text is not to replace it. */
+/** A sealed value cannot be compared and must not be replaced by plain text, so it counts as equal. */
 export function isSameOrSealed(line: string, wanted: string): boolean {
   return line === wanted || (isSealed(line) && wanted !== deleted)
 }
@@ -129,12 +132,13 @@ export async function withdrawOvertaken(
   await client.withdraw(await signAsync(message, signer))
 }
 
-/* An id of 32 hex digits: half of it says what is written, half of it which import wrote it. */
-
-/** So often the same content can be withdrawn or rejected, and imported again on the same base. */
+/** How often the same content can be withdrawn or rejected and then imported again on the same base. */
 const timesMax = 200
 
-/** Throws WRONG_REVISION when another run of the same person has just proposed the same. */
+/**
+ * Returns the next unused change id. Of its 32 hex digits, half identify the content and half the import. Throws
+ * WRONG_REVISION if another run by the same person has just proposed the same content.
+ */
 export async function nextIdOf(
   client: CountersignClient,
   diff: readonly DiffView[],
@@ -151,7 +155,7 @@ export async function nextIdOf(
       },
     )
     if (found === null) return changeId
-    // Other people import the same file, and a revised change says something else.
+    // Another person may import the same file, and a revised change has different content. Neither is a duplicate.
     if (isOpenState(found.state) && found.author === person && found.revision === 1) {
       throw new CountersignError(
         'WRONG_REVISION',

@@ -1,4 +1,4 @@
-/** What an import would do now: files beside what is in effect, and beside what waits for approval. */
+/** Plans an import by comparing the files with the active values and with the changes that wait for approval. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { shortId } from '../../base/short-id.js'
 import { sealValue, type CountersignClient, type SealTarget } from '../index.js'
@@ -30,9 +30,9 @@ export interface Wish {
   readonly origin: ImportOrigin
   readonly author: Author
   readonly prune: boolean
-  /** Secrets are sealed for these; none: they stay as they are. */
+  /** The services to seal secrets for. If empty, secrets stay in plain text. */
   readonly sealFor: readonly SealTarget[]
-  /** Found by the nodes alone. */
+  /** Paths with secrets that only the nodes' scanner found. */
   readonly alsoSecret?: ReadonlySet<string>
 }
 
@@ -40,19 +40,19 @@ export interface ImportPlan {
   readonly entries: readonly EntryView[]
   readonly same: number
   readonly waiting: number
-  /** What is left to propose. */
+  /** The differences that still have to be proposed. */
   readonly differences: readonly DiffView[]
   /** Older changes of this import that no longer match the files. */
   readonly overtaken: readonly EarlierChange[]
-  /** Other changes of the same person that write something else at the same paths, or what the files had before. */
+  /** The same person's other open changes that write different or outdated values to the same paths. */
   readonly rivals: readonly EarlierChange[]
-  /** Secrets that wait for approval: whether the files have another one by now, nobody can tell. */
+  /** Paths whose sealed value waits for approval. It cannot be compared with the files. */
   readonly sealedWaiting: readonly string[]
-  /** Sealed values at paths that the files have, too. */
+  /** Paths in the files whose active value is sealed. */
   readonly sealed: readonly string[]
-  /** Not deleted, since files that were left out may have them. */
+  /** Paths that are not pruned, because a skipped file may set them. */
   readonly kept: readonly string[]
-  /** Values that may have been meant as something else. */
+  /** Warnings about values whose type is ambiguous. */
   readonly remarks: readonly string[]
 }
 
@@ -73,7 +73,7 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
   const lines = new Map(wanted.map((item) => [item.path, writtenBy(item)]))
   for (const { path, value } of settings) {
     if (lines.has(path)) continue
-    // What is the same keeps the type that it has: `8080` of a file may be a text there.
+    // An unchanged setting keeps its stored type: `8080` in a file may be stored as a string.
     lines.set(
       path,
       writtenBy({ after: { kind: 'value', value: plainOf(inEffect.get(path)) ?? value } }),
@@ -112,7 +112,10 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
   }
 }
 
-/** Also those that are in effect in plain text as the files have them: `again` of these. */
+/**
+ * Seals the secrets among the differences, and also active plain-text secrets that match the files. `again` counts the
+ * latter.
+ */
 async function sealSecrets(
   differences: readonly DiffView[],
   settings: readonly Setting[],
@@ -157,7 +160,7 @@ async function sealedContent(
   return { kind: 'sealed', ...(await sealValue(path, text, sealFor)) }
 }
 
-/** What people should know of it beside the differences. */
+/** Returns the notes that are shown with the differences. */
 export function planLines({
   overtaken,
   rivals,

@@ -1,6 +1,6 @@
 /**
- * The files of a folder that hold settings, and what of it is left out. Links are followed: Kubernetes mounts each
- * ConfigMap as links into a folder `..data`.
+ * Finds the settings files in a folder, and lists the files that are skipped. Symbolic links are followed, because
+ * Kubernetes mounts a ConfigMap as links into a folder named `..data`.
  */
 import type { Stats } from 'node:fs'
 import { lstat, readdir, realpath, stat } from 'node:fs/promises'
@@ -12,25 +12,28 @@ import { escapeLine } from '../../cli/terminal-text.js'
 
 interface SettingsFile {
   readonly file: string
-  /** As a person finds it, from the folder on. */
+  /** The file's path relative to the folder. */
   readonly shown: string
-  /** The prefix that the file stands for; ends in "/". */
+  /** The prefix for the file's settings. It ends in "/". */
   readonly below: string
-  /** As in `LeftOut`, in case the file is empty. */
+  /** See {@link LeftOut.holds}. Used if the file turns out to be empty. */
   readonly holds: readonly string[]
 }
 
 export interface LeftOut {
   readonly file: string
   readonly why: string
-  /** What it may hold: these paths and all below them, or what stands directly below a prefix that ends in "/". */
+  /**
+   * The paths that the file might set. An entry that ends in "/" means its direct children. Any other entry means that
+   * path and everything under it.
+   */
   readonly holds: readonly string[]
 }
 
-/** Links to folders can multiply what there is to read. */
+/** Links to folders can multiply the number of files, so the walk needs a limit. */
 const filesMax = 10_000
 
-/** `stemOf`: what of a name belongs to the path; undefined when files with such an ending are not read. */
+/** `stemOf` returns the part of a file name that goes into the path, or undefined for an unsupported extension. */
 export async function filesInFolder(
   root: string,
   below: string,
@@ -46,7 +49,7 @@ export async function filesInFolder(
     const names = await readdir(place).catch((error: unknown) => {
       throw readFailure(place, error)
     })
-    // What is in there is linked beside it, under the names that are meant.
+    // In a mounted ConfigMap, skip the `..` folders: links with the real names point into them.
     const isMounted = names.includes('..data')
     for (const name of names.sort(compareCodeUnits)) {
       if (isMounted && name.startsWith('..')) continue
@@ -81,7 +84,7 @@ export async function filesInFolder(
   }
 }
 
-/** Null for a link whose end is missing. */
+/** Returns null for a broken link. */
 async function statOf(file: string): Promise<Stats | null> {
   try {
     return await stat(file)
@@ -100,10 +103,13 @@ function isWithin(inner: string, outer: string): boolean {
   return way !== '..' && !way.startsWith(`..${path.sep}`) && !path.isAbsolute(way)
 }
 
-/** Notes, examples and what editors keep: nothing of these is in effect. */
+/** Notes, examples and editor backups. These files never hold active settings. */
 const isNoSetting = /(~|\.(md|bak|orig|old|swp|example|sample|template|dist))$/i
 
-/** `.env.production` may hold what `.env` holds, and `pay.v2.yaml.gpg` what `pay.v2.yaml` or `pay` does. */
+/**
+ * Guesses the paths of a skipped file: `.env.production` may set those of `.env`, and `pay.v2.yaml.gpg` those of
+ * `pay.v2.yaml` or `pay`.
+ */
 function heldBy(name: string, prefix: string): readonly string[] {
   if (isNoSetting.test(name)) return [prefix + name]
   if (name.startsWith('.env')) return [prefix]
@@ -121,7 +127,7 @@ export function mayHold({ holds }: LeftOut, at: string): boolean {
   })
 }
 
-/** One line for each reason, however many files there are. */
+/** Returns one line per reason, however many files were skipped. */
 export function leftOutLines(leftOut: readonly LeftOut[]): readonly string[] {
   const reasons = new Map<string, string[]>()
   for (const { file, why } of leftOut) reasons.set(why, [...(reasons.get(why) ?? []), file])

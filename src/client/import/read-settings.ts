@@ -1,7 +1,7 @@
 /**
- * Settings from .env, JSON, YAML, .properties or INI files, each with the path that it belongs to. In a folder
- * the names of folders and files are part of the path: `shop/payments.yaml` holds what is below
- * `/shop/payments/`, and `shop/.env` what is below `/shop/`.
+ * Reads settings from .env, JSON, YAML, .properties and INI files, and gives each a path. In a folder, the names of
+ * subfolders and files are part of the path: `shop/payments.yaml` sets the paths under `/shop/payments/`, and
+ * `shop/.env` those under `/shop/`.
  */
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -20,20 +20,20 @@ import { maskedValue } from './secrets.js'
 export interface Setting {
   readonly path: string
   readonly value: Json
-  /** What the value was made of: beside what is in effect it may be another. */
+  /** The value as written in the file. Its type is decided again when it is compared with an active value. */
   readonly written: Written
-  /** As a person finds it. */
+  /** The file's path relative to the imported folder. */
   readonly file: string
 }
 
 interface Placing {
-  /** The prefix that the file or folder stands for; ends in "/". */
+  /** The prefix for the settings. It ends in "/". */
   readonly below: string
-  /** So many levels of names become segments of a path; what is deeper is a value. 0: the whole file. */
+  /** How many levels of names become path segments. Deeper names stay in the value. With 0, a file is one value. */
   readonly levels: number
 }
 
-/** What a folder holds and is not read is added to `leftOut`. */
+/** Reads a file or a folder. Skipped files of a folder are added to `leftOut`. */
 export async function readSettings(
   place: string,
   placing: Placing,
@@ -79,7 +79,7 @@ async function settingsInFolder(
   return settings
 }
 
-/** What of a file's name belongs to the path; undefined: files with its ending are not read. */
+/** Returns the part of a file name that goes into the path, or undefined for an unsupported extension. */
 function stemOf(name: string): string | undefined {
   return formatOf(name) === undefined ? undefined : name.slice(0, -extensionOf(name).length)
 }
@@ -105,7 +105,7 @@ function settingsIn(
   })
 }
 
-/** `.env` itself is all extension. */
+/** The name `.env` counts as an extension with an empty stem. */
 function extensionOf(name: string): string {
   const base = path.basename(name)
   return base === '.env' ? base : path.extname(base).toLowerCase()
@@ -129,13 +129,13 @@ const isBranch = (written: Written): written is ReadonlyMap<string, Written> =>
 const isEmpty = (written: Written): boolean =>
   written === null || (isNames(written) && written.size === 0)
 
-/** Where files belong in the configuration: the same for import and drift. */
+/** The options with which `import` and `drift` map files to paths. */
 export interface PlacingOptions {
   readonly below: string
   readonly levels: number
 }
 
-/** As deep as a path may be. */
+/** The most segments that a path can have. */
 const everyLevel = 32
 
 export function addPlacingOptions(command: Command): Command {
@@ -165,21 +165,21 @@ function levelsOf(text: string): number {
 }
 
 interface Comparison {
-  /** By path. `before` is in effect, `after` stands in a file. */
+  /** The differences, sorted by path. `before` is the active value and `after` the value in the files. */
   readonly differences: readonly DiffView[]
   readonly same: number
-  /** Nobody here can read these, so they are neither the same nor different. */
+  /** Paths whose active value is sealed and so cannot be compared. */
   readonly sealed: readonly DiffView[]
-  /** Values that may have been meant as something else. */
+  /** Warnings about values whose type is ambiguous. */
   readonly remarks: readonly string[]
 }
 
-/** Undefined where nothing stands, or what nobody here can read. */
+/** Returns the plain value, or undefined if the content is absent or sealed. */
 export function plainOf(content: EntryContent | undefined): Json | undefined {
   return content === undefined || content.kind === 'sealed' ? undefined : content.value
 }
 
-/** What files say beside what is in effect. */
+/** Compares the settings in files with the active values. */
 export function compareSettings(
   settings: readonly Setting[],
   entries: readonly EntryView[],

@@ -1,12 +1,14 @@
 /**
- * Secrets in plain text among new values, by the rules that approvers are warned by (docs/risk.md). What is printed
- * has them masked: a terminal and the log of a pipeline are read by more people than the file.
+ * Finds plain-text secrets in new values, with the rules of the risk report (docs/risk.md), and masks them for output.
+ * More people read a terminal or a pipeline's log than the file itself.
  */
 import { findSecurityFaults, readReport } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 
-/** Paths whose new value holds one. `reports`: of the nodes, which know more forms. */
+/**
+ * Returns the paths whose new value contains a secret. `reports` are the nodes' risk reports, which know more formats.
+ */
 export function pathsWithSecrets(
   diff: readonly DiffView[],
   reports: readonly (Json | null)[] = [],
@@ -19,7 +21,7 @@ export function pathsWithSecrets(
   return new Set(found.map(({ path }) => path))
 }
 
-/** `secrets`: of `pathsWithSecrets`. What was in effect is masked, too. */
+/** Masks secrets in both the old and the new values. `secrets` comes from {@link pathsWithSecrets}. */
 export function maskSecrets(
   diff: readonly DiffView[],
   secrets: ReadonlySet<string> = new Set(),
@@ -28,7 +30,7 @@ export function maskSecrets(
     const { path, before, after } = item
     const old = secretsIn(path, valueOf(before))
     const now = secretsIn(path, valueOf(after))
-    // Reported by a node, and of no form that is known here: every text of it.
+    // A node reported a secret in a format that is not known here, so every scalar of the value is masked.
     const isWhole = secrets.has(path) && now.size === 0
     if (old.size === 0 && now.size === 0 && !isWhole) return item
     const isNew = (one: Scalar): boolean => before !== undefined && !old.has(one)
@@ -47,7 +49,7 @@ export function maskSecrets(
   })
 }
 
-/** For remarks, which go to everybody who reads the terminal. */
+/** Masks the secrets in a value that a warning quotes. */
 export function maskedValue(path: string, value: Json): Json {
   const secrets = secretsIn(path, value)
   return secrets.size === 0 ? value : mapped(value, (one) => (secrets.has(one) ? '(secret)' : one))
@@ -81,7 +83,7 @@ function mapped(value: Json, mask: (one: Scalar) => Scalar): Json {
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapped(one, mask)]))
 }
 
-/** Each text by itself, with the names above it: in an object the others stay readable. */
+/** Checks each scalar separately, under its full path, so that the other fields of an object stay readable. */
 function secretsIn(
   path: string,
   value: Json | undefined,
@@ -99,11 +101,12 @@ function secretsIn(
 
 function isSecret(path: string, value: Scalar): boolean {
   const isNamed = secretName.test(path) && !/public[^/]*$/i.test(path)
-  // One of digits alone is read as a number.
+  // A secret of only digits is parsed as a number.
   if (typeof value === 'number') return isNamed && String(value).length >= 4
   if (wellKnown.some((form) => form.test(value))) return true
   const edits = [{ path, before: undefined, after: value }]
-  // The rules pass over short texts and some names: too much is hidden rather than too little.
+  // The risk rules skip short strings and some names. Check again as a long password, to mask too much rather than too
+  // little.
   if (isNamed && !noSecret.test(value)) {
     edits.push({ path: '/password', before: undefined, after: value.padEnd(8, '.') })
   }
@@ -114,7 +117,10 @@ function isAboutSecret({ ruleId }: { readonly ruleId: string }): boolean {
   return ruleId === 'security.secret' || ruleId === 'security.random-text'
 }
 
-/** The end of a path, also `password_2` and `token_old`; not `bypass`, and not `max_token`. */
+/**
+ * Matches the last name of a path that suggests a secret, such as `password_2` or `token_old`, but not `bypass` or
+ * `max_token`.
+ */
 const secretName = new RegExp(
   [
     '(passwords?|passwd|passphrase|pwd|(?<!by|com)pass|secrets?|(?<!max[-_]?)token|credentials?',
@@ -124,14 +130,14 @@ const secretName = new RegExp(
   'i',
 )
 
-/** What stands where a secret may be, and is none. */
+/** Values that are no secret even under a secret's name. */
 const noSecret = /^(none|null|file|env|vault|yes|no|on|off|true|false)?$/i
 
-/** Whatever they are called. The nodes look for many more. */
+/** Formats that are secrets under any name. The nodes check many more. */
 const wellKnown = [
   /-----BEGIN [A-Z ]*PRIVATE KEY/,
   /AGE-SECRET-KEY-1/,
-  // A password in an address; not `${PASSWORD}`, which only names it.
+  // A password in a URL, but not a placeholder such as `${PASSWORD}`.
   /:\/\/[^\s/:@]*:(?![$<{])[^\s/@]+@/,
   /\b(gh[opsur]_|github_pat_|glpat-|xox[abprs]-|sk_live_|rk_live_|npm_)[\w-]{10,}/,
   /\b(AKIA|ASIA)[0-9A-Z]{16}\b/,

@@ -1,5 +1,5 @@
 /**
- * What would happen to a change with other people or policies. Uses the same checks as the state machine, in the
+ * Predicts what would happen to a change under different people or policies. It runs the state machine's checks in the
  * same order (`reevaluate` in src/state-machine/lifecycle.ts).
  */
 import {
@@ -30,7 +30,7 @@ import type { Session } from '../../cli/session.js'
 import { cut, table } from '../../cli/columns.js'
 import { escapeLine } from '../../cli/terminal-text.js'
 
-/** People, keys and policies of one moment. */
+/** The people, keys and policies at one point in time. */
 export interface Circumstances {
   readonly genesis: Genesis
   readonly governed: Governed
@@ -42,7 +42,7 @@ type Effect = 'voided' | 'rejected' | 'reopened' | 'approvals-lost' | 'none'
 interface Outlook {
   readonly effect: Effect
   readonly why?: Refusal
-  /** Whose approvals would not count any more. */
+  /** The people whose approvals would stop counting. */
   readonly lost: readonly Id[]
 }
 
@@ -52,7 +52,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
     whyNotAdmitted(change, after, hardest) ??
     whyNotReached(change, after, hardest, eligible(change, after, hardest))
   if (voided !== null) return { effect: 'voided', why: voided, lost: [] }
-  // Without a risk report the top tier applies in the end.
+  // If no risk report arrives, the highest tier applies eventually.
   const binding = bindingOf(change, after, change.tier === 'none' ? 'high' : change.tier)
 
   const standing = change.decisions.filter(
@@ -78,7 +78,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
       .filter(({ envelope }) => after.governed.key(envelope.keyId)?.status === 'active')
       .map(({ person }) => person),
   )
-  // An approval names the rules that its person saw.
+  // An approval is bound to the rules that the approver saw.
   const sameRules = rulesDigest(binding.rules) === change.rulesDigest
   const kept = approvers.filter(
     (person) => sameRules && withKey.has(person) && mayFill(person, after, binding),
@@ -95,7 +95,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
   return { effect: 'approvals-lost', ...(why !== null && { why }), lost }
 }
 
-/** Why those who approved an activated change would not have been enough; null when they would. */
+/** Returns why the approvers of an activated change would not have been enough, or null if they would. */
 export function whyNotPassed(change: ChangeView, circumstances: Circumstances): Refusal | null {
   const tier = change.activation?.tier ?? 'none'
   const binding = bindingOf(change, circumstances, tier === 'none' ? 'high' : tier)
@@ -115,7 +115,7 @@ interface Binding {
   readonly groups: readonly Id[]
 }
 
-/** `atRisk`: the tier, where the rules ask for one. */
+/** Returns the rules for a change. The tier is `atRisk` if any rule depends on risk, and otherwise low. */
 function bindingOf(change: ChangeView, { governed }: Circumstances, atRisk: Tier): Binding {
   const rules = effectiveRules(governed, change)
   const tier = rules.some(({ rule }) => rule.risk !== undefined) ? atRisk : 'low'
@@ -164,7 +164,7 @@ function mayFill(person: Id, { governed }: Circumstances, { groups }: Binding): 
   return holdsGroup && isActiveHuman(governed.person(person))
 }
 
-/** Who can approve it: not an author or sponsor, and with a key older than the change. */
+/** Returns the people who can approve: not an author or sponsor, and with a key that is older than the change. */
 function eligible(
   change: ChangeView,
   circumstances: Circumstances,
@@ -182,7 +182,7 @@ function eligible(
     if (status !== 'active' || !uses.includes('approve')) continue
     if (!isKeyAdmitted(key, binding.rules)) continue
     const standing = standings.get(keyId)
-    // A key of genesis has no such moment: it is active from the first day.
+    // A key from genesis has no `countsFrom`, because it counts from the start.
     const isOld =
       standing?.countsFrom === undefined
         ? standing === undefined || standing.state === 'active'
@@ -194,7 +194,7 @@ function eligible(
   )
 }
 
-/** Open and past changes that would be affected by other people or policies, for tables and programs. */
+/** An open or past change that different people or policies would affect. */
 export interface AffectedChange {
   readonly change: ChangeView
   readonly effect: Outlook['effect'] | 'not-passed'
@@ -209,7 +209,7 @@ export async function readChanges(
 ): Promise<ChangeView[]> {
   const { value: listed } = await client.listChanges(query)
   const changes: ChangeView[] = []
-  // One after the other: a cluster has more to do than to answer this.
+  // Read one change at a time, to keep the load on the cluster low.
   for (const { changeId } of listed) {
     output.progress(`read ${changes.length} of ${listed.length} changes`)
     changes.push((await client.getChange(changeId)).value)

@@ -1,4 +1,6 @@
-/** The admission webhook, put together: a verified copy, the port for the API server, and the one for probes. */
+/**
+ * Assembles the admission webhook from a verified copy, a port for the Kubernetes API server, and a port for probes.
+ */
 import { certificatesIn, summaryOf, type LiveIdentity } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
@@ -12,17 +14,17 @@ import { createAdmissionMetrics, createStatusServer, type AdmissionStatus } from
 import { createWebhookServer, webhookPath } from './webhook-server.js'
 
 export interface AdmissionOptions extends Omit<CopyOptions, 'completed'> {
-  /** Its policy is `/admission/<name>`. */
+  /** The webhook's name. Its policy is at `/admission/<name>`. */
   readonly name: string
-  /** `host:port` of the webhook, and of probes and metrics. */
+  /** The `host:port` of the webhook. `http` is that of the probes and metrics. */
   readonly listen: string
   readonly http: string
   readonly tls: LiveIdentity
-  /** PEM. With it, only callers with a certificate of this CA get an answer. */
+  /** A CA in PEM. If set, callers need a client certificate from this CA. */
   readonly clientCa?: string
-  /** Of a clock that nobody sets. */
+  /** A monotonic clock. */
   readonly elapsedMs: () => number
-  /** False when the line was lost. */
+  /** Writes a log line. Returns false if the line was dropped. */
   readonly log: (event: AdmissionEvent) => boolean
 }
 
@@ -43,14 +45,17 @@ export type AdmissionEvent =
   | { readonly event: 'error'; readonly message: string }
 
 export interface Admission {
-  /** Where the API server posts its reviews. */
+  /** The URL to which the API server posts its reviews. */
   readonly url: string
   readonly statusUrl: string
   status(): AdmissionStatus
   stop(): Promise<void>
 }
 
-/** Answers from its disk from the first moment on. Throws CONFIG_INVALID, and what {@link openCopy} throws. */
+/**
+ * Starts the webhook, which answers from its stored copy at once. Throws CONFIG_INVALID and the errors of {@link
+ * openCopy}.
+ */
 export async function startAdmission(options: AdmissionOptions): Promise<Admission> {
   const { tls, clientCa, elapsedMs, wallMs } = options
   const policyPath = `${policiesPrefix}${options.name}`
@@ -85,7 +90,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     for (const step of undo.splice(0).reverse()) await step()
   }
   try {
-    // Nothing that a caller sends may stop the webhook: all pods of a cluster wait for it.
+    // Only log the error. No request may stop the webhook, because every new pod depends on it.
     const unexpected = ({ message }: CountersignError): void => {
       log({ event: 'error', message })
     }
@@ -147,7 +152,8 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const knowledge = reader.now()
     const { state } = knowledge
     const stale = staleUnder(knowledge) !== null
-    // After a long stop the other replicas know better, and a few seconds usually bring the news.
+    // After a long downtime, stay unready for a few seconds: the other replicas are more current, and catching up is
+    // usually quick.
     const isCatchingUp = stale && elapsedMs() - startedMs < admissionLimits.catchUpMs
     const ofCopy = copy.status()
     const [own] = certificatesIn(tls.certificate)

@@ -1,4 +1,4 @@
-/** Whether one image may run in one namespace, and what to tell the person who tried. */
+/** Decides whether one image may run in one namespace, and words the reason for the person who deploys it. */
 import { lengthInWords } from '../../approval/index.js'
 import { deploymentPath, readReference } from '../../client/deployments/index.js'
 import { staleUnder, type Knowledge } from './knowledge.js'
@@ -21,14 +21,16 @@ interface Denial {
     | 'restricted'
     | 'fail-closed'
   readonly why: string
-  /** What to do about it. A command comes last and without a full stop, so that it can be copied. */
+  /** The remedy. A command comes last and has no full stop, so that it can be copied. */
   readonly next: string
 }
 
-/** The characters of a reference. Any other could mean something to the shell that the suggested command is pasted into. */
+/**
+ * The characters allowed in an image reference. Others could be special to the shell that runs the suggested command.
+ */
 const plainImage = /^[A-Za-z0-9][\w.:/@-]*$/
 
-/** `image`: null where the field is not text. */
+/** `image` is null if the field is not a string. */
 export function checkImage(
   image: string | null,
   namespace: string,
@@ -92,7 +94,7 @@ function checkApproval(
   if (approval.kind === 'approved') {
     return { allowed: true, reason: 'approved', changeId: approval.changeId }
   }
-  // An outage may hide a new approval. It does not undo a revocation that is known.
+  // An outage can hide a new approval, but it does not undo a known revocation.
   if (fail === 'open' && knowledge.isCutOff && approval.kind === 'absent') {
     const why = `Admitted without an approval. ${copyAge(knowledge)}, and the policy fails open.`
     return { allowed: true, reason: 'fail-open', why }

@@ -1,6 +1,6 @@
 /**
- * The answer to one review: a synchronous function of the review and of what the copy says, so it cannot wait for
- * anybody. A dry run gets the same answer, since a decision changes nothing.
+ * Decides one review. The decision is a synchronous function of the review and the local copy, so it never waits for
+ * the network. A dry run gets the same answer, because deciding has no side effects.
  */
 import { membersOf } from '../../base/unknown-json.js'
 import { escapeLine, escapeSentence } from '../../client/review/index.js'
@@ -12,7 +12,7 @@ import { tooManyValues, type Answer, type Review } from './review.js'
 
 const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLimits
 
-/** Why an object is admitted, the most doubtful first. */
+/** The reasons to admit an object, weakest first. */
 export const allowingReasons = [
   'fail-open',
   'exception',
@@ -31,7 +31,7 @@ type Denying = (typeof denyingReasons)[number]
 
 export interface Decision extends Answer {
   readonly reason: Allowing | Denying
-  /** Those that are new in the object. */
+  /** The images that are new in the object. */
   readonly images: readonly CheckedImage[]
 }
 
@@ -44,7 +44,7 @@ interface Checked extends ImageUse {
   readonly verdict: Verdict
 }
 
-/** Undefined for a kind that is neither built in nor in the policy. */
+/** Returns the image fields of a kind, or undefined if it is neither built in nor in the policy. */
 export function imageFieldsOf(kind: string, { state }: Knowledge): ImageFields | undefined {
   const ofPolicy = state.kind === 'active' ? state.policy.kinds.get(kind) : undefined
   return builtInKinds.get(kind) ?? ofPolicy
@@ -68,7 +68,7 @@ export function decide(review: Review, knowledge: Knowledge): Decision {
     return deny('unknown-kind', `It is not known where ${kind} has its images. ${next}`)
   }
 
-  // What is there already is not checked again: finalizers must be removable after a revocation, and in an outage.
+  // Unchanged images are not checked again, so that finalizers can still be removed after a revocation or in an outage.
   const uses = imagesIn(object, fields)
   const before = operation === 'UPDATE' ? imagesIn(review.oldObject, fields) : null
   const kept = new Set(before?.map(keyOf))
@@ -92,7 +92,7 @@ export function decide(review: Review, knowledge: Knowledge): Decision {
   })
   if (fresh.length > 0) return conclude(fresh.map(check), knowledge)
 
-  // The pods of this object will be checked, and their denial shows only in its events.
+  // Warn now: this object's pods are checked later, and their denial would show only in its events.
   const doomed = kind === 'Pod' ? [] : uses.slice(0, imagesMax).map(check)
   const warnings = doomed.flatMap(({ place, verdict }) =>
     verdict.allowed ? [] : [line(place, `New pods will be denied. ${verdict.why}`)],
@@ -100,7 +100,7 @@ export function decide(review: Review, knowledge: Knowledge): Decision {
   return { ...allow('unchanged'), warnings: fewOf(warnings) }
 }
 
-/** With its place: a revoked image that runs in one container must not start in another. */
+/** The key includes the container, so that a revoked image running in one container cannot start in another. */
 function keyOf({ place, image }: ImageUse): string {
   return JSON.stringify([place, image])
 }
@@ -136,7 +136,7 @@ function conclude(checked: readonly Checked[], knowledge: Knowledge): Decision {
   }
 }
 
-/** Faults of the policy are left to the log: not everybody who deploys may read it. */
+/** The policy's faults go only to the log, because the person who deploys may not be allowed to read the policy. */
 function withoutPolicy(kind: Exclude<PolicyState['kind'], 'active'>, path: string): Decision {
   switch (kind) {
     case 'starting':
@@ -154,7 +154,7 @@ function proposePolicy(path: string): string {
   return `Check one with \`countersign admission check FILE\`, then run: countersign propose --set-file ${path}=FILE`
 }
 
-/** kubectl prints it to a terminal, and the names in it are chosen by the author of the object. */
+/** Escapes the line, because kubectl prints it to a terminal and the object's author chose the names in it. */
 function line(place: string, text: string): string {
   return escapeLine(`${shortPlace(place)}: ${text}`)
 }

@@ -1,17 +1,17 @@
 /**
- * A bounded amount of something, such as bytes or connections, that callers hold. Refusing newcomers at the bound
- * would let idle strangers shut the API server out. So the address that holds the most loses its oldest claim.
+ * Shares a limited resource, such as bytes or connections, among callers. If new callers were refused at the limit,
+ * idle connections could lock out the API server. So the address that holds the most loses its oldest claim instead.
  */
 
 export interface Claim {
   readonly address: string
-  /** Called when the claim has been taken away. */
+  /** Called when the claim is evicted. */
   readonly evicted: () => void
 }
 
 interface Holder {
   total: number
-  /** The oldest first. */
+  /** The amount of each claim, oldest claim first. */
   readonly claims: Map<Claim, number>
 }
 
@@ -24,7 +24,7 @@ export class FairShare {
     this.#max = max
   }
 
-  /** Evicts claims until the rest fits. This claim can be among them. */
+  /** Adds to a claim, then evicts claims until the total fits. This claim may be evicted too. */
   add(claim: Claim, amount: number): void {
     const holder = this.#holders.get(claim.address) ?? {
       total: 0,
@@ -37,13 +37,13 @@ export class FairShare {
     while (this.#total > this.#max) this.#evictOne()
   }
 
-  /** Makes it the newest claim of its address. */
+  /** Makes the claim the newest of its address. */
   renew(claim: Claim): void {
     const amount = this.release(claim)
     if (amount > 0) this.add(claim, amount)
   }
 
-  /** Returns what it held. */
+  /** Releases the claim and returns its amount. */
   release(claim: Claim): number {
     const holder = this.#holders.get(claim.address)
     const amount = holder?.claims.get(claim)

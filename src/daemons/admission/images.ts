@@ -1,22 +1,24 @@
-/** Where the objects of each kind name their images. */
+/** Finds the image references in Kubernetes objects of each kind. */
 import { membersOf } from '../../base/unknown-json.js'
 
 /** Fields are written as `spec.steps[].image`, where `[]` stands for each item of a list. */
 export interface ImageFields {
   readonly podSpecs: readonly string[]
   readonly images: readonly string[]
-  /** An object may have none. Otherwise that is taken for a mistyped field, which would check nothing. */
+  /** If true, an object may have no image. Otherwise that is denied, since a mistyped field would check nothing. */
   readonly optional: boolean
 }
 
 export interface ImageUse {
-  /** Such as `container web`. The same in the old and the new object of an update. */
+  /** The image's position, such as `container web`. It is the same in the old and the new object of an update. */
   readonly place: string
-  /** Null: the field, or one on the way to it, has another type than expected. */
+  /** Null if the field, or a field on the path to it, has an unexpected type. */
   readonly image: string | null
 }
 
-/** As kubectl writes it: `Deployment.apps`. A custom resource named Pod is not a pod. */
+/**
+ * Names a kind with its group, as kubectl does (`Deployment.apps`), so that a custom resource named Pod is not a pod.
+ */
 export function kindName({
   group,
   kind,
@@ -32,7 +34,7 @@ const template = podAt('spec.template.spec')
 const none: ImageFields = { podSpecs: [], images: [], optional: true }
 
 export const builtInKinds: ReadonlyMap<string, ImageFields> = new Map([
-  // Also the object of the subresources ephemeralcontainers, resize and status.
+  // The subresources ephemeralcontainers, resize and status send a Pod too.
   ['Pod', podAt('spec')],
   ['PodTemplate', podAt('template.spec')],
   ['ReplicationController', template],
@@ -59,7 +61,7 @@ export function isFieldPath(text: string): boolean {
   return text.split('.').every((step) => /^[\w-]+(\[\])?$/.test(step))
 }
 
-/** Every field that {@link imagesIn} looks at. */
+/** Lists every field that {@link imagesIn} reads. */
 export function fieldsReadFor({ podSpecs, images }: ImageFields): readonly string[] {
   const inPods = podSpecs.flatMap((spec) =>
     inPodSpec.flatMap(({ list, field }) => [`${spec}.${list}.name`, `${spec}.${list}.${field}`]),
@@ -88,10 +90,10 @@ export function imagesIn(object: unknown, { podSpecs, images }: ImageFields): re
   return uses
 }
 
-/** Takes the place of what cannot be walked through, so that it is denied and not skipped. */
+/** Replaces a value that cannot be traversed, so that it is denied and not skipped. */
 const wrongType = Symbol('wrong type')
 
-/** Calls `found` with each value that the steps from `at` on lead to. */
+/** Calls `found` with each value that the steps from index `at` lead to. */
 function visit(
   value: unknown,
   steps: readonly string[],

@@ -1,4 +1,4 @@
-/** Bounds what callers can make the webhook hold: connections, and the bytes of unfinished requests. */
+/** Limits the connections and the bytes of unfinished requests that callers can make the webhook hold. */
 import type { IncomingMessage, Server, ServerOptions } from 'node:http'
 import type { Socket } from 'node:net'
 import { CountersignError } from '../../base/errors.js'
@@ -13,10 +13,10 @@ export const deadlines: ServerOptions = {
   connectionsCheckingInterval: 1000,
 }
 
-/** Above `max` connections, the address with the most loses the one that has gone longest without a request. */
+/** Above `max` connections, closes the longest-idle connection of the address that has the most. */
 export function limitConnections(server: Server, max: number): void {
   const share = new FairShare(max)
-  // A TLS request comes on another socket object than its connection, but has the same ends.
+  // A TLS request has a different socket object than its TCP connection, so they are matched by their endpoints.
   const claims = new Map<string, Claim>()
   const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =>
     [remoteAddress, remotePort, localAddress].join(' ')
@@ -36,7 +36,7 @@ export function limitConnections(server: Server, max: number): void {
   })
 }
 
-/** What a Buffer costs beside its bytes, rounded up. */
+/** The memory that a Buffer uses in addition to its bytes, rounded up. */
 const pieceOverheadBytes = 512
 
 /**

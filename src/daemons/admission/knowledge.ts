@@ -1,4 +1,4 @@
-/** What the verified copy says at this moment. Everything here reads memory, and nothing waits. */
+/** Reads the policy and the approvals from the verified copy. All reads are synchronous and from memory. */
 import type { Id, Path } from '../../approval/index.js'
 import {
   deploymentPath,
@@ -14,7 +14,7 @@ import { readPolicy, type Policy } from './policy.js'
 export type PolicyState =
   | { readonly kind: 'active'; readonly policy: Policy; readonly faults: readonly string[] }
   | { readonly kind: 'invalid'; readonly faults: readonly string[] }
-  /** `starting`: there is no whole copy yet. `restricted`: the webhook may not read the path. */
+  /** `starting`: the copy is not complete yet. `restricted`: the webhook may not read the path. */
   | { readonly kind: 'starting' | 'missing' | 'restricted' }
 
 export type Approval =
@@ -27,12 +27,15 @@ export interface Knowledge {
   readonly state: PolicyState
   readonly nowMs: number
   readonly ageMs: number
-  /** This process has itself waited in vain for a newer checkpoint, so the age is not that of a restart or a wrong clock. */
+  /**
+   * True if this process has waited in vain for a newer checkpoint, so a restart or a wrong clock does not explain the
+   * age.
+   */
   readonly isCutOff: boolean
   approvalOf(key: DeploymentKey): Approval
 }
 
-/** The policy if the copy is older than it allows; else null. */
+/** Returns the policy if the copy is older than the policy allows, and otherwise null. */
 export function staleUnder({ state, ageMs }: Knowledge): Policy | null {
   return state.kind === 'active' && ageMs > state.policy.staleAfterMs ? state.policy : null
 }
@@ -40,23 +43,23 @@ export function staleUnder({ state, ageMs }: Knowledge): Policy | null {
 interface Sources {
   readonly copy: Copy
   readonly policyPath: Path
-  /** As whom the copy is read; null: anonymously. */
+  /** The person that the copy reads as, or null for anonymous reads. */
   readonly reader: Id | null
-  /** Since the start, or since the copy last got a newer checkpoint. */
+  /** The time since the copy last got a newer checkpoint, or since the start. */
   readonly silentMs: () => number
 }
 
 export class CopyReader {
   readonly #sources: Sources
   #isOpen: ((path: Path) => boolean) | null = null
-  /** By the entry, which the view replaces with each write. */
+  /** Parsed policies, keyed by their entry. The view replaces the entry object on each write. */
   readonly #policies = new WeakMap<object, PolicyState>()
 
   constructor(sources: Sources) {
     this.#sources = sources
   }
 
-  /** To be called in the turn in which the view changes. */
+  /** Call this in the same event-loop turn in which the view changes. */
   changed(): void {
     this.#isOpen = null
   }
@@ -103,7 +106,7 @@ export class CopyReader {
     return found.kind === 'approved' ? { kind: 'approved', changeId: entry?.changeId ?? '' } : found
   }
 
-  /** The copy keeps what it got before a path was restricted, and would never hear of its revocation. */
+  /** The copy keeps values from before a path was restricted but gets no later revocation, so they must not be used. */
   #mayRead(path: Path): boolean {
     const { copy, reader } = this.#sources
     this.#isOpen ??= pathsOpenTo(copy.replica.view, reader)

@@ -1,9 +1,9 @@
 /**
- * Reads some fields of a JSON text and steps over the others. `JSON.parse` would build them all, and 8 MiB of tiny
- * values take hundreds of MiB. Of what is stepped over, only strings and the depth of brackets are looked at.
+ * Reads selected fields of a JSON text and skips the rest. `JSON.parse` would build every value, and 8 MiB of tiny
+ * values take hundreds of MiB. In skipped text, only strings and bracket depth are checked.
  */
 
-/** The members to read of an object, and what to read of each item of a list. */
+/** The members to read from an object, and the selection for each item of a list. */
 export interface Selection {
   readonly members: { readonly name: string; readonly bytes: Buffer; readonly inner: Selection }[]
   items?: Selection
@@ -30,8 +30,8 @@ export class TooManyValues extends Error {
 }
 
 /**
- * What `JSON.parse` returns, without the members and items that are not selected. Throws SyntaxError, and
- * {@link TooManyValues} as soon as it has read more than `valuesMax` values.
+ * Returns the same as `JSON.parse`, without the members and items that are not selected. Throws SyntaxError, or {@link
+ * TooManyValues} as soon as it has read more than `valuesMax` values.
  */
 export function pickJson(text: Buffer, selection: Selection, valuesMax: number): unknown {
   return new Picker(text, valuesMax).whole(selection)
@@ -61,7 +61,7 @@ class Picker {
     return value
   }
 
-  /** The recursion is as deep as the selection, however deep the text is. */
+  /** The recursion depth is bounded by the selection, not by the text. */
   #value(selection: Selection): unknown {
     this.#count()
     const first = this.#peek()
@@ -96,7 +96,7 @@ class Picker {
     return list
   }
 
-  /** Reads a name. It becomes a string only if it has an escape, because an object can have a million names. */
+  /** Reads a member name. It is decoded only if it has an escape, because an object can have a million names. */
   #member(members: Selection['members']): Selection['members'][number] | undefined {
     if (this.#peek() !== quote) throw this.#unexpected()
     const start = this.#at
@@ -138,7 +138,7 @@ class Picker {
     if (depth > 0 || this.#at === start) throw this.#unexpected()
   }
 
-  /** True if the string has an escape. */
+  /** Returns true if the string has an escape. */
   #skipString(): boolean {
     const text = this.#text
     let hasEscape = false
@@ -160,7 +160,7 @@ class Picker {
     return JSON.parse(this.#text.toString('utf8', start, this.#at))
   }
 
-  /** The next byte that is not white space. */
+  /** Skips white space and returns the next byte. */
   #peek(): number {
     while (isSpace(this.#text[this.#at])) this.#at += 1
     return this.#text[this.#at] ?? end

@@ -1,6 +1,6 @@
 /**
- * The form of an admission policy, in the keywords that nodes can check (docs/policies.md#schemas). The webhook uses
- * the same schema, so a policy that the nodes have checked never fails here as a whole.
+ * The schema of an admission policy, using only keywords that nodes can check (docs/policies.md#schemas). The webhook
+ * uses the same schema, so it never rejects a whole policy that the nodes have accepted.
  */
 import type { SchemaDocument, ValueSchema } from '../../approval/index.js'
 import { admissionLimits } from './limits.js'
@@ -10,7 +10,7 @@ export const policiesPrefix = '/admission/'
 export const failModes = ['static', 'closed', 'open'] as const
 export type FailMode = (typeof failModes)[number]
 
-/** What the schema lets through. */
+/** A policy that has passed the schema. */
 export interface PolicyDocument {
   readonly format: 1
   readonly namespaces: Readonly<Record<string, string>>
@@ -72,7 +72,7 @@ export const policySchema: SchemaDocument = {
     format: { const: 1 },
     namespaces: { type: 'object', additionalProperties: text(400), maxProperties: namespacesMax },
     stale: object(['afterMinutes', 'fail'], {
-      // A healthy copy is up to two minutes old. With less, `open` would be the normal state.
+      // A healthy copy can be two minutes old. With a lower limit, failing open would be the normal state.
       afterMinutes: { type: 'integer', minimum: 5, maximum: 525_600 },
       fail: { enum: failModes },
     }),

@@ -1,7 +1,7 @@
 /**
- * The admission policy of one Kubernetes cluster: the target of each namespace, the exceptions, and what a stale
- * copy means. No fault admits anything. What the schema finds voids the policy; what it cannot find (it has no
- * patterns) voids only that entry, so that a mistyped date does not stop a whole cluster.
+ * Reads the admission policy of one Kubernetes cluster: each namespace's target, the exceptions, and how to handle a
+ * stale copy. A fault in the policy never admits an image. A schema violation invalidates the whole policy. Any other
+ * fault (the schema has no patterns) invalidates only its entry, so a mistyped date does not stop a whole cluster.
  */
 import { validateAgainst } from '../../approval/index.js'
 import { isTarget } from '../../client/deployments/index.js'
@@ -13,24 +13,24 @@ export interface Exception {
   readonly namespaces: readonly string[]
   readonly images: readonly string[]
   readonly reason: string
-  /** Infinite without an end. */
+  /** Infinity if the exception never expires. */
   readonly untilMs: number
 }
 
 export interface Policy {
-  /** By the name of a namespace, or by its beginning and `*`. */
+  /** Targets, keyed by a namespace or by a prefix that ends in `*`. */
   readonly targets: ReadonlyMap<string, string>
   readonly staleAfterMs: number
   readonly fail: FailMode
   readonly exceptions: readonly Exception[]
-  /** By {@link kindName}. */
+  /** Custom kinds, keyed by {@link kindName}. */
   readonly kinds: ReadonlyMap<string, ImageFields>
 }
 
 export interface ReadPolicy {
-  /** Null when it is not valid as a whole. */
+  /** Null if the whole policy is invalid. */
   readonly policy: Policy | null
-  /** Each a sentence without its end. */
+  /** One sentence per fault, without a full stop. */
   readonly faults: readonly string[]
 }
 
@@ -39,11 +39,11 @@ type Fault = (place: string, why: string) => void
 const usualStale = { afterMinutes: 10, fail: 'static' } as const
 const ownName = '{namespace}'
 const namespacePattern = /^(\*|[a-z0-9][a-z0-9-]{0,62}\*?)$/
-/** A star follows a separator: `registry.example*` would also match `registry.example.evil.test/`. */
+/** A star must follow a separator, or `registry.example*` would also match `registry.example.evil.test/`. */
 const imagePattern = /^(\*|[^*\s]+[/:@]\*|[^*\s]+)$/
 
 export function readPolicy(value: Json): ReadPolicy {
-  // The size of a value bounds the work.
+  // No work budget is needed, because the size limit of a value bounds the work.
   const report = validateAgainst(policySchema.schema, value, { left: Infinity }, { faultsMax: 20 })
   const faults = report.faults.map(({ place, why }) => `${place === '' ? 'it' : place} ${why}`)
   if (faults.length > 0) return { policy: null, faults }
@@ -60,7 +60,7 @@ export function readPolicy(value: Json): ReadPolicy {
   return { policy, faults }
 }
 
-/** The exact name counts, else the longest pattern. Null: it has none. */
+/** Returns the target of the exact namespace, else that of the longest matching pattern, else null. */
 export function targetOf({ targets }: Policy, namespace: string): string | null {
   let found = targets.get(namespace)
   for (let length = namespace.length; found === undefined && length >= 0; length--) {
@@ -70,7 +70,7 @@ export function targetOf({ targets }: Policy, namespace: string): string | null 
   return target !== undefined && isTarget(target) ? target : null
 }
 
-/** Of those that cover the image there, the one that lasts longest. It may have expired. */
+/** Returns the longest-lasting exception that covers the image in this namespace. It may have expired. */
 export function exceptionFor(policy: Policy, namespace: string, image: string): Exception | null {
   let found: Exception | null = null
   for (const each of policy.exceptions) {
@@ -92,7 +92,7 @@ function matchesImage(pattern: string, image: string): boolean {
   return !pattern.endsWith(':*') || !image.includes('/', pattern.length - 1)
 }
 
-/** A wrong target stays in, or its namespace would get that of a wider pattern. */
+/** An invalid target is kept. Without it, its namespace would get the target of a wider pattern. */
 function targetsIn({ namespaces }: PolicyDocument, fault: Fault): Policy['targets'] {
   for (const [name, target] of Object.entries(namespaces)) {
     const place = `namespaces.${name.slice(0, 64)}`
@@ -128,7 +128,7 @@ const exceptionFaults = {
   until: 'must be a time in UTC such as 2030-01-31T18:00:00Z',
 }
 
-/** NaN for any other form, and for a day that does not exist. */
+/** Parses a UTC time. Returns NaN for any other format and for a date that does not exist. */
 function momentOf(text: string): number {
   const moment = new Date(text)
   const isExact = !Number.isNaN(moment.getTime()) && momentText(moment.getTime()) === text

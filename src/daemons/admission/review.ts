@@ -1,4 +1,4 @@
-/** The AdmissionReview of Kubernetes (admission.k8s.io/v1): what the API server asks, and what it is answered. */
+/** Reads and answers the AdmissionReview of Kubernetes (admission.k8s.io/v1). */
 import { CountersignError } from '../../base/errors.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import { fieldsReadFor, kindName, type ImageFields } from './images.js'
@@ -6,13 +6,13 @@ import { admissionLimits } from './limits.js'
 import { pickJson, selectionOf, TooManyValues, type Selection } from './pick-json.js'
 
 const head = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' } as const
-/** The longest name of an object, and of a group. */
+/** The longest name of a Kubernetes object or group. */
 const nameLengthMax = 253
 
 export interface Review {
   readonly uid: string
   readonly operation: string
-  /** By {@link kindName}. */
+  /** The kind as {@link kindName} writes it. */
   readonly kind: string
   readonly subResource: string
   /** Empty for an object that belongs to no namespace. */
@@ -27,16 +27,16 @@ export interface Review {
 
 export interface Answer {
   readonly allowed: boolean
-  /** A word for programs. */
+  /** A machine-readable reason. */
   readonly reason: string
-  /** Why it is denied; else empty. */
+  /** The reason for a denial, for people. Empty if the object is allowed. */
   readonly message: string
   readonly warnings: readonly string[]
-  /** Ids of the changes that approved its images. */
+  /** The ids of the changes that approved the object's images. */
   readonly changes: readonly string[]
 }
 
-/** Stands for an object that was not read to its end. */
+/** Replaces an object that has too many values to be read. */
 export const tooManyValues = Symbol('too many values')
 
 const headSelection = selectionOf([
@@ -48,8 +48,8 @@ const headSelection = selectionOf([
 ])
 
 /**
- * Reads the body twice, because the kind says which fields of the objects are needed. Throws INPUT_INVALID for what
- * cannot be answered, since the answer has to repeat its uid.
+ * Parses a review. The body is read twice, because the kind determines which fields are needed. Throws INPUT_INVALID if
+ * the review cannot be answered, for example without the uid that the answer must repeat.
  */
 export function readReview(
   body: Buffer,
@@ -119,7 +119,7 @@ export function reviewAnswer(uid: string, answer: Answer): object {
     allowed,
     ...(!allowed && { status: { code: 403, reason: 'Forbidden', message } }),
     ...(warnings.length > 0 && { warnings }),
-    // They go into the audit log of Kubernetes, after the name of the webhook.
+    // Kubernetes writes these to its audit log, prefixed with the webhook's name.
     auditAnnotations: { reason, ...(changes.length > 0 && { changes: changes.join(',') }) },
   }
   return { ...head, response }

@@ -1,4 +1,7 @@
-/** What probes and Prometheus see of the webhook. Plain HTTP without a login, so it names no image and no namespace. */
+/**
+ * The webhook's probes and metrics. They are served over plain HTTP without a login, so they name no image or
+ * namespace.
+ */
 import Fastify, { type FastifyInstance } from 'fastify'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
@@ -134,7 +137,7 @@ export function createAdmissionMetrics(status: () => AdmissionStatus): Admission
     labelNames: ['allowed', 'reason'],
     registers,
   })
-  // `increase()` misses the first one of a series that did not exist before.
+  // Start each series at 0, or `increase()` would miss its first increment.
   for (const reason of allowingReasons) decisions.inc({ allowed: 'true', reason }, 0)
   for (const reason of denyingReasons) decisions.inc({ allowed: 'false', reason }, 0)
   const durations = new Histogram({

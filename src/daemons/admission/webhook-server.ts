@@ -13,11 +13,11 @@ export const webhookPath = '/validate'
 
 export function createWebhookServer(options: {
   readonly tls: LiveIdentity
-  /** PEM. With it, only callers with a certificate of this CA get an answer. */
+  /** A CA in PEM. If set, callers need a client certificate from this CA. */
   readonly clientCa: string | undefined
-  /** From the body of a request to that of its answer. */
+  /** Turns a request body into the response body. */
   readonly answer: (body: Buffer) => object
-  /** A request got an HTTP error, so the `failurePolicy` of Kubernetes decides. */
+  /** Called when a request gets an HTTP error. The `failurePolicy` in Kubernetes then decides. */
   readonly refused: (status: number) => void
   readonly unexpected: (error: CountersignError) => void
 }): FastifyInstance {
@@ -33,7 +33,7 @@ export function createWebhookServer(options: {
     },
     requestTimeout: requestTimeoutMs,
     keepAliveTimeout: idleTimeoutMs,
-    // A review that arrives while we stop is still answered: an error would deny it.
+    // Answer reviews that arrive during shutdown, because an error would deny them.
     return503OnClosing: false,
   })
   const port: HttpsServer = server.server
@@ -53,7 +53,7 @@ export function createWebhookServer(options: {
   })
   server.addHook('preClose', (done) => {
     stopRenewing()
-    // Idle connections close at once. A caller that never ends its request must not keep the process.
+    // Idle connections close at once. A caller that never finishes its request must not keep the process alive.
     setTimeout(() => port.closeAllConnections(), lastAnswersMs).unref()
     done()
   })

@@ -1,4 +1,6 @@
-/** A verified copy of the configuration that follows its upstreams: what an edge and the admission webhook stand on. */
+/**
+ * A verified copy of the configuration that follows its upstreams. The edge and the admission webhook are built on it.
+ */
 import { decodeGenesis } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
 import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
@@ -14,60 +16,62 @@ import { usualPace, type Pace } from './limits.js'
 import { Replica } from './replica.js'
 
 export interface CopyOptions {
-  /** `host:port` of the client ports of nodes or other edges. */
+  /** The upstreams: `host:port` of the client ports of nodes or other edges. */
   readonly join: readonly string[]
-  /** PEM of the CA that their certificates are of, also as `connect` takes it; absent: loopback without TLS. */
+  /**
+   * The CA of the upstreams' certificates, as `connect` takes it. If absent, the copy connects to loopback without TLS.
+   */
   readonly ca?: ConnectOptions['ca']
-  /** The founding document of the cluster, from somebody who is trusted. */
+  /** The cluster's genesis file, from a trusted source. */
   readonly genesis: Uint8Array
-  /** A trust policy: takes the place of the nodes of genesis. */
+  /** A trust policy, which replaces the nodes in genesis as the trusted signers. */
   readonly policy?: Uint8Array
-  /** Names of restores to believe although the copy does not know their signers' keys as current. */
+  /** Names of restores to accept even if the copy does not know their signers' keys as current. */
   readonly restores?: readonly string[]
   readonly level: ProvenLevel
-  /** Made when it is missing. */
+  /** The data directory. It is created if it is missing. */
   readonly directory: string
-  /** Its identity towards its upstreams: it copies what it may read. */
+  /** The identity with which the copy reads. It copies only the paths that this reader may read. */
   readonly readAs?: ReadAs<AsyncSigner>
   readonly wallMs: () => number
-  /** There is a whole configuration now; not called when there was one at the start. */
+  /** Called when the copy first becomes complete. Not called if it was complete at the start. */
   readonly completed: () => void
   readonly alarmed: (alarm: Alarm) => void
-  /** The upstreams keep sending what the copy refuses. Called once for each reason. */
+  /** Called once per error code when the upstreams keep sending data that the copy refuses. */
   readonly stuck?: (error: CountersignError) => void
-  /** A copy that was complete has gone over to a restored cluster. */
+  /** Called when a complete copy switches to a restored cluster. */
   readonly switched?: (to: RestoreSwitch) => void
-  /** The copy cannot go on; it is to be stopped. */
+  /** Called on a fatal error. The caller must stop the copy. */
   readonly failed: (error: CountersignError) => void
   readonly pace?: Pace
 }
 
 export interface CopyEvents {
-  /** In the same turn in which the view changes. */
+  /** Called in the same event-loop turn in which the view changes. */
   readonly activated?: (batches: readonly WatchBatch[]) => void
-  /** The copy has everything of a newer checkpoint. */
+  /** Called when the copy has caught up with a newer checkpoint. */
   readonly refreshed?: () => void
 }
 
 export interface CopyStatus {
   readonly clusterId: string
-  /** There is a whole view to be shown, and it is not stuck. */
+  /** True if the copy is complete and not stuck. */
   readonly ready: boolean
-  /** Why the copy cannot follow upstreams that answer; else null. */
+  /** The reason why the copy cannot follow upstreams that do answer, or null. */
   readonly stuck: { readonly code: ErrorCode; readonly message: string } | null
-  /** Since the nodes signed its checkpoint; null as long as there is none. */
+  /** The time since the nodes signed the confirmed checkpoint, or null if there is none yet. */
   readonly viewAgeMs: number | null
-  /** When they did, by their clocks. */
+  /** The time at which the nodes signed that checkpoint, by their clocks. */
   readonly viewSeenAt: number | null
-  /** Of the latest activation. */
+  /** The revision of the latest activation. */
   readonly revision: number
   readonly paths: number
   readonly above: {
     readonly addresses: readonly string[]
-    /** Null while nobody serves this copy. */
+    /** The current upstream, or null while there is none. */
     readonly following: string | null
     readonly problem: { readonly code: ErrorCode; readonly message: string } | null
-    /** Views that were refused since the start. */
+    /** The number of upstream answers that failed verification since the start. */
     readonly refused: number
   }
   readonly alarms: { readonly count: number; readonly latest: readonly Alarm[] }
@@ -76,17 +80,17 @@ export interface CopyStatus {
 export interface Copy {
   readonly clusterId: string
   readonly replica: Replica
-  /** Not started yet. Stop it before {@link close}. */
+  /** The follower is not started yet. Stop it before calling {@link close}. */
   readonly follower: Follower
-  /** No earlier than the nodes have signed: a clock that is behind would keep expired things valid. */
+  /** Returns the time, but no earlier than the nodes' last signature. A slow clock would keep expired things valid. */
   nowMs(): number
   status(): CopyStatus
   close(): Promise<void>
 }
 
 /**
- * With what the disk has, and without a call to anybody. Throws GENESIS_INVALID, TRUST_POLICY_INVALID,
- * INPUT_INVALID, and what {@link EdgeStore.open} throws.
+ * Opens the copy from disk, without any network call. Throws GENESIS_INVALID, TRUST_POLICY_INVALID, INPUT_INVALID and
+ * the errors of {@link EdgeStore.open}.
  */
 export async function openCopy(options: CopyOptions, events: CopyEvents): Promise<Copy> {
   const { join, wallMs, level, failed, completed, alarmed, restores = [] } = options

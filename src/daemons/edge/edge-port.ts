@@ -1,4 +1,4 @@
-/** The replica as the ports of the edge see it: what a node offers to readers, as far as an edge can. */
+/** Adapts the replica to the read interface of a node, so that the edge can reuse the node's HTTP and gRPC servers. */
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import type {
@@ -24,7 +24,7 @@ export class EdgePort implements ConfigPort {
   readonly #hub: WatchHub
   readonly #reads: EntryReads
 
-  /** `level`: of the receipts that the replica takes. */
+  /** `level` is the level of the receipts that the replica accepts. */
   constructor(options: {
     readonly replica: Replica
     readonly level: ProvenLevel

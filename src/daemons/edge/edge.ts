@@ -1,4 +1,4 @@
-/** An edge: a copy of the configuration without a vote, that keeps serving when its upstreams are down. */
+/** An edge is a non-voting copy of the configuration that keeps serving when its upstreams are down. */
 import { Callers } from '../../server/access/index.js'
 import {
   fittingShare,
@@ -16,12 +16,12 @@ import { edgeApiLimits, httpConnectionsMax } from './limits.js'
 
 export interface EdgeOptions extends CopyOptions {
   readonly http: { readonly listen: string; readonly callers: ConfigCallers }
-  /** Null: no gRPC port. */
+  /** Null if the edge has no gRPC port. */
   readonly grpc: {
     readonly listen: string
     readonly tls: ServerIdentity | 'plaintext'
   } | null
-  /** Tokens of readers are taken that were made for this name. */
+  /** The edge accepts reader tokens that were issued for this name. */
   readonly audience?: string
 }
 
@@ -30,14 +30,15 @@ const fewReaders = 1000
 export interface Edge {
   readonly url: string
   readonly grpcAddress: string | null
-  /** Readers over HTTP at one time, where that is few since the system lets it open few files; else null. */
+  /** The limit on concurrent HTTP readers if the open-file limit makes it low, and otherwise null. */
   readonly readersMax: number | null
   status(): EdgeStatus
   stop(): Promise<void>
 }
 
 /**
- * Serves what it has from the first moment on. Throws CONFIG_INVALID, FILE_LIMIT, and what {@link openCopy} throws.
+ * Starts an edge, which serves its stored copy at once. Throws CONFIG_INVALID, FILE_LIMIT and the errors of {@link
+ * openCopy}.
  */
 export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const { wallMs, level, http, grpc, failed } = options

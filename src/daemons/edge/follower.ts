@@ -1,7 +1,7 @@
 /**
- * Follows the configuration from the upstreams: nodes, or other edges. The client verifies each activation
- * by its receipt and switches upstream if that fails; here it is checked against the audit
- * log. When all upstreams are down, the follower keeps trying, and the replica keeps what it has.
+ * Follows the configuration from the upstreams, which are nodes or other edges. The client verifies the receipt of each
+ * activation and switches upstream if that fails. The replica then checks the activation against the known audit log.
+ * While all upstreams are down, the follower keeps trying and the replica keeps its data.
  */
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
@@ -22,34 +22,34 @@ interface FollowerPorts {
   readonly activated: (batches: readonly WatchBatch[]) => void
   readonly alarmed: (alarm: Alarm) => void
   readonly stuck: (error: CountersignError) => void
-  /** The replica cannot be written: the edge must not go on. */
+  /** Called on a fatal error, such as a failed write. The edge must stop. */
   readonly failed: (error: CountersignError) => void
   readonly pace: Pace
 }
 
 /** The state of the upstream connection. */
 interface Above {
-  /** Whom it follows; null while nobody serves it. */
+  /** The current upstream, or null while there is none. */
   readonly address: string | null
-  /** What went wrong last; null since something went well. */
+  /** The last error, or null after a success. */
   readonly problem: CountersignError | null
-  /** Views that were refused: unproven, or of another history. */
+  /** The number of answers that were refused as unverified or as belonging to a different history. */
   readonly refused: number
-  /** Why the upstreams that answer cannot be followed; else null. */
+  /** The reason why upstreams that do answer cannot be followed, or null. */
   readonly stuck: CountersignError | null
 }
 
 export class Follower {
   readonly #ports: FollowerPorts
   readonly #stop = new AbortController()
-  /** Of the watch that runs. */
+  /** Aborts the current watch. */
   #leave = new AbortController()
   #address: string | null = null
   #sinceMs = 0
   #problem: CountersignError | null = null
   #refused = 0
   readonly #refusals: Refusals
-  /** The last code for being stuck that was reported. */
+  /** The error code that was last reported through `stuck`. */
   #reported = ''
   #runs: Promise<unknown> = Promise.resolve()
 
@@ -82,7 +82,7 @@ export class Follower {
     await this.#runs
   }
 
-  /** Until the edge is stopped, whatever happens above. */
+  /** Repeats `work` until the edge stops, whatever errors the upstreams cause. */
   async #again(work: () => Promise<void>, pauseMs: () => number): Promise<void> {
     const { signal } = this.#stop
     while (!signal.aborted) {
@@ -104,7 +104,7 @@ export class Follower {
     const { client, replica } = this.#ports
     this.#leave = new AbortController()
     const signal = AbortSignal.any([this.#stop.signal, this.#leave.signal])
-    // Several activations may share a revision; they are taken together.
+    // Several activations may share a revision. They are applied together.
     let batches: ProvenBatch[] = []
     const afterRevision = replica.view.revision
     for await (const event of client.watch({ prefix: '/', afterRevision, signal })) {
@@ -115,7 +115,7 @@ export class Follower {
         this.#gotOn()
         batches = []
       } else if (event.kind === 'snapshot') {
-        // A list verifies the values in it, but not that none was left out: it counts only after a restore.
+        // A snapshot proves its values but not that it is complete, so it is accepted only after a restore.
         await replica.restored(event, this.#ports.activated)
         this.#gotOn()
         batches = []
@@ -141,7 +141,7 @@ export class Follower {
     }
   }
 
-  /** At first nothing is served before a checkpoint confirms it. */
+  /** Poll faster at first, because nothing is served until a checkpoint confirms the copy. */
   #untilNextQuestionMs(): number {
     const { pace, replica } = this.#ports
     return replica.confirmed === null ? pace.followAgainMs : pace.checkpointEveryMs
@@ -151,7 +151,7 @@ export class Follower {
     const { client, replica, wallMs } = this.#ports
     const address = this.#address
     if (address === null) return
-    // This upstream may be cut off itself while another one is not.
+    // A stale upstream may itself be partitioned, so try another one.
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
     if (isOld && client.addresses.length > 1) this.#leave.abort()
     const how = { deadlineMs: answerMs, signal: this.#stop.signal }
@@ -172,7 +172,7 @@ export class Follower {
     this.#reported = ''
   }
 
-  /** Of whom the edge follows, then of the others. */
+  /** Requests consistency proofs from the current upstream first, then from the others. */
   #proofs(): Proofs {
     const { client } = this.#ports
     const { signal } = this.#stop
@@ -235,24 +235,24 @@ function provenBatch({
 }
 
 /**
- * What cannot be explained by a node that is slow or away: the audit log was shown with another history, or
- * an older one, by keys that this edge trusts. Each is kept with both checkpoints, as evidence against the signers.
+ * Evidence that keys trusted by this edge signed a different or an older history of the audit log. A slow or
+ * unreachable node cannot cause this. Each alarm is stored with both checkpoints.
  */
 export interface Alarm {
-  /** `other-root`, `split-view`, `roll-back`: as `audit monitor` has them. */
+  /** `other-root`, `split-view` or `roll-back`, as in `audit monitor`. */
   readonly kind: string
   readonly found: string
-  /** Of the upstream that sent it. The time is by the clock of this edge. */
+  /** The upstream that sent the checkpoint. `timeMs` is by this edge's clock. */
   readonly address: string
   readonly timeMs: number
-  /** Signed notes. */
+  /** The known checkpoint and the contradicting one (`seen`), as signed notes. */
   readonly before: string | null
   readonly seen: string
 }
 
 export class Alarms {
   readonly #store: EdgeStore
-  /** The latest first. */
+  /** The most recent alarms, newest first. */
   #latest: readonly Alarm[]
   #count: number
 
@@ -273,12 +273,14 @@ export class Alarms {
     return this.#latest
   }
 
-  /** Since the folder was made. */
+  /** The number of alarms since the data directory was created. */
   get count(): number {
     return this.#count
   }
 
-  /** Null when it is none, or the same as the latest of that kind: a bad upstream repeats itself. */
+  /**
+   * Stores an alarm for a LOG_CONTRADICTED error. Returns null for other errors, and for a repeat of a recent alarm.
+   */
   async raise(error: CountersignError, address: string, timeMs: number): Promise<Alarm | null> {
     if (error.code !== 'LOG_CONTRADICTED') return null
     const { kind, before, seen } = error.details as Pick<Alarm, 'kind' | 'before' | 'seen'>
@@ -295,7 +297,7 @@ export class Alarms {
   }
 }
 
-/** Origin, size and root: the signatures may be new ones. */
+/** Returns a note without its signatures, which can differ for the same checkpoint. */
 function textOf(note: string): string {
   return note.slice(0, note.indexOf('\n\n'))
 }

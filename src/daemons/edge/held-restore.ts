@@ -1,4 +1,7 @@
-/** Which restores a copy believes without being told: the one that it holds, and a later one by current keys. */
+/**
+ * Decides which restores a copy accepts without the operator naming them: its current one, and a later one signed by
+ * current keys.
+ */
 import {
   beginningOf,
   checkRecovery,
@@ -17,7 +20,7 @@ import { verifyStrict } from '../../signing/index.js'
 import { receiptIn } from './records.js'
 import type { View } from './view.js'
 
-/** The document in a verified proof of restored values; null for the receipt of a change. */
+/** Returns the restore document in a verified proof of restored values, or null for the receipt of a change. */
 export function restoreIn(proof: Uint8Array | null | undefined): RestoreDocument | null {
   const file = proof && receiptIn(proof)
   if (!file || 'members' in file || file.epoch === null) return null
@@ -28,18 +31,21 @@ export function restoreIn(proof: Uint8Array | null | undefined): RestoreDocument
 /** An honest restore may be prepared while the old cluster still runs for some hours. */
 const overlapMs = 24 * 60 * 60_000
 
-/** Whether the old cluster signed a checkpoint so long after the document that people may have given it up. */
+/**
+ * Returns true if the old cluster was still signing checkpoints long after the restore was prepared, so the restore was
+ * probably abandoned.
+ */
 export function isOutlived({ body }: RestoreDocument, checkpointAtMs: number): boolean {
   return checkpointAtMs > body.at + overlapMs
 }
 
-/** What the operator is told when the copy goes over to a restored cluster. */
+/** The report to the operator when the copy switches to a restored cluster. */
 export interface RestoreSwitch {
   readonly name: string
   readonly epoch: number
   /** How many paths the restore changed or deleted in this copy, apart from the nodes and the epoch. */
   readonly setBack: number
-  /** The first of them; those under `/sys/` lead, because they hold the revocations of keys and people. */
+  /** The first of those paths. Paths under `/sys/` come first, because they hold the revocations of keys and people. */
   readonly paths: readonly Path[]
 }
 
@@ -57,13 +63,15 @@ export function switchOf(
   return { name, epoch: body.epoch, setBack: all.length, paths: paths.slice(0, pathsShownMax) }
 }
 
-/** Whether a restore begins after the view's epoch, and is signed by enough keys that the view has as current. */
+/**
+ * Returns true if a restore starts after the view's epoch and is signed by enough keys that are current in the view.
+ */
 export function isSignedByCurrentKeys(
   view: View,
   { genesis, clusterId }: { readonly genesis: Genesis; readonly clusterId: string },
   { signed, body }: RestoreDocument,
 ): boolean {
-  // A document that says nothing about the old cluster is from a build that did not mark its drills.
+  // A document that does not mention the old cluster comes from a build that did not mark drills, so it could be one.
   if (readOldCluster(body.reason).old === null) return false
   if (body.index <= beginningOf(view.revision)) return false
   const governed = governedIn(view)
@@ -76,7 +84,7 @@ export function isSignedByCurrentKeys(
     coolOffMs: durationMs(genesis.coolOff),
     keyOf(keyId) {
       const key = governed.key(keyId)
-      // The copy has no acknowledgements. A signature of the key shows as well that somebody holds it.
+      // The copy has no key acknowledgements, but a signature also proves possession of the key.
       return key && { key, acknowledged: true, registeredAt: view.createdAt(`/sys/keys/${keyId}`) }
     },
   })

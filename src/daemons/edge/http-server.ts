@@ -33,7 +33,7 @@ const routes: readonly RouteRow[] = [
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
 ]
 
-/** Some connections are kept, so that readers above the limit get BUSY. */
+/** Returns the reader limit. It leaves spare connections, so that further readers can be answered with BUSY. */
 export const readersWithin = (connectionsMax: number): number =>
   Math.min(watchersMax, Math.floor(connectionsMax * 0.9))
 
@@ -88,7 +88,7 @@ export function createEdgeServer(options: {
 /** The status of an edge, as `GET /status` shows it. */
 export interface EdgeStatus extends CopyStatus {
   readonly watchers: number
-  /** Of the gRPC port; null without one. */
+  /** The certificate of the gRPC port, or null without one. */
   readonly certificate: { readonly endsAtMs: number; readonly problem: string | null } | null
 }
 

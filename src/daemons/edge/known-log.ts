@@ -1,6 +1,6 @@
 /**
- * What an edge knows of the cluster's audit log: which trees the nodes have certified, and that each of them
- * continues the one before. So an upstream cannot lead it into another history, nor back into the past.
+ * Tracks the certified trees of the cluster's audit log and verifies that each extends the previous one. So an upstream
+ * cannot move the edge to a different history or back to an older one.
  */
 import {
   isSameHash,
@@ -20,15 +20,15 @@ import { passingSizesMax } from './limits.js'
 /** A checkpoint that the policy has accepted. */
 export interface Certified {
   readonly tree: SizedTree
-  /** A signed note. */
+  /** The checkpoint as a signed note. */
   readonly text: string
-  /** When each cosigner has seen this tree as the largest, in seconds. */
+  /** The time at which each cosigner signed this tree as its largest, in seconds. */
   readonly seenAt: ReadonlyMap<string, number>
 }
 
 type ContradictionKind = 'other-root' | 'split-view' | 'roll-back'
 
-/** Proofs of consistency between two sizes, the smaller first: one from each upstream that has any. */
+/** Yields consistency proofs between two sizes (smaller first), one from each upstream that has one. */
 export type Proofs = (first: bigint, second: bigint) => AsyncIterable<readonly Uint8Array[]>
 
 export class KnownLog {
@@ -44,14 +44,15 @@ export class KnownLog {
     return this.#tip
   }
 
-  /** Null unless both sizes are known here. */
+  /** Returns a consistency proof, or null unless both sizes are known. */
   prove(first: bigint, second: bigint): readonly Uint8Array[] | null {
     return this.#tree.prove(first, second)
   }
 
   /**
-   * `isKept`: an activation is proven by this tree, which may then be an old one. Throws LOG_CONTRADICTED
-   * when it is of another history, or when its cosigners have gone back; UNPROVEN when nobody can tell.
+   * Adds a checkpoint. `isKept` means that an activation's receipt uses this tree, so it may be an old one. Throws
+   * LOG_CONTRADICTED if the tree has a different history or its cosigners have gone back, and UNPROVEN if no upstream
+   * supplies a proof.
    */
   async take(seen: Certified, isKept: boolean, proofs: Proofs): Promise<TreeChange> {
     const tip = this.#tip
@@ -94,7 +95,10 @@ export class KnownLog {
 
 const nothing: TreeChange = { written: [], gone: [] }
 
-/** The checkpoint that a node or another edge shows. Throws CHECKPOINT_MALFORMED, _INVALID, _UNDECIDED. */
+/**
+ * Parses and verifies an upstream's checkpoint. Throws CHECKPOINT_MALFORMED, CHECKPOINT_INVALID or
+ * CHECKPOINT_UNDECIDED.
+ */
 export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Certified {
   const note = parseNote(bytes)
   const checkpoint = note.kind === 'ok' ? parseCheckpoint(note.value.text) : note
@@ -104,7 +108,7 @@ export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Cer
   return certifiedBy(policy, { note: note.value, checkpoint: checkpoint.value })
 }
 
-/** Throws CHECKPOINT_INVALID, CHECKPOINT_UNDECIDED unless the policy accepts it. */
+/** Throws CHECKPOINT_INVALID or CHECKPOINT_UNDECIDED unless the policy accepts the checkpoint. */
 export function certifiedBy(
   policy: TrustPolicy,
   { note, checkpoint }: { readonly note: Note; readonly checkpoint: ParsedCheckpoint },
@@ -123,13 +127,13 @@ export function certifiedBy(
   return { tree: { size, root }, text: renderNote(note), seenAt: new Map(seenAt) }
 }
 
-/** The middle of what the cosigners state, so that one of them alone cannot make a view look fresh. */
+/** Returns the median of the cosigners' times, so that a single cosigner cannot make a view look fresh. */
 export function seenAtMs({ seenAt }: Certified): number {
   const times = [...seenAt.values()].sort((a, b) => b - a)
   return (times[times.length >> 1] ?? 0) * 1000
 }
 
-/** A node signs no tree that is smaller than one that it has signed already. */
+/** Returns true if a cosigner signed the smaller tree after the larger one. An honest node never does that. */
 function wentBack(tip: Certified, seen: Certified): boolean {
   if (seen.tree.size >= tip.tree.size) return false
   return [...seen.seenAt].some(([name, seconds]) => seconds > (tip.seenAt.get(name) ?? Infinity))

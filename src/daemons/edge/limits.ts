@@ -1,37 +1,37 @@
-/** Bounds and times of an edge. docs/limits.md says what happens above. */
-/** Watches of the gRPC port and readers over HTTP at one time. */
+/** Limits and timeouts of an edge. docs/limits.md says what happens when one is exceeded. */
+/** Concurrent gRPC watches and HTTP readers. */
 export const watchersMax = 20_000
-/** Probes and scrapers need some when all readers are there. */
+/** Leaves connections for probes and scrapers when the reader limit is reached. */
 export const httpConnectionsMax = watchersMax + 256
-/** For the answer of an upstream. */
+/** The timeout for an upstream's answer. */
 export const answerMs = 5_000
-/** Nodes at rest have their checkpoint cosigned every 90 s. A view that is older is looked for elsewhere. */
+/** Idle nodes cosign a checkpoint every 90 s. If the view is older than this, the edge tries another upstream. */
 export const staleMs = 150_000
 
-/** For each upstream, up to three: a copy that has refused everything for so long is not ready. */
+/** A copy that refuses all answers for this long per upstream (counting at most three) is not ready. */
 export const refusedForMs = 5_000
-/** An upstream that has sent nothing to refuse for so long counts as down. */
+/** A refusal is forgotten after this long without another one. The upstream then counts as down. */
 export const refusalKeptMs = 30_000
 
 export interface Pace {
-  /** Between two questions for the latest checkpoint. */
+  /** The interval between requests for the latest checkpoint. */
   readonly checkpointEveryMs: number
-  /** After a watch that ended, or a view that was refused. */
+  /** The pause after a watch has ended or an answer was refused. */
   readonly followAgainMs: number
-  /** Instead of {@link refusedForMs}. */
+  /** Overrides {@link refusedForMs}. */
   readonly refusedForMs?: number
 }
 
 export const usualPace: Pace = { checkpointEveryMs: 5_000, followAgainMs: 1_000 }
 
-/** Checkpoints without an activation of their own that a next edge can still continue from. */
+/** How many checkpoints without an activation are kept, so that a downstream edge can get proofs from them. */
 export const passingSizesMax = 256
-/** That are shown; older ones stay on the disk. */
+/** Alarms shown in the status. Older ones stay on disk. */
 export const alarmsShownMax = 16
-/** Time for a request to arrive whole. */
+/** The time allowed for a whole request to arrive. */
 export const requestTimeoutMs = 10_000
 
-/** Of the gRPC port: all watchers may come through one proxy. */
+/** Limits of the gRPC port. They allow for all watchers coming through one proxy. */
 export const edgeApiLimits = {
   connectionsMax: 4096,
   streamsPerConnectionMax: 4096,

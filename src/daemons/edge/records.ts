@@ -1,4 +1,4 @@
-/** What an edge writes down, and how: each record by its key. */
+/** The keys and encodings of the records that an edge stores. */
 import { type Path, type ProposeBody } from '../../approval/index.js'
 import type { TreeChange, TreeStep } from '../../audit/index.js'
 import {
@@ -38,7 +38,7 @@ export function jsonRecord(key: string, value: unknown): EdgeRecord {
   return { key, content: text.encode(JSON.stringify(value)) }
 }
 
-/** Of a record that this edge has written; its checksum was right. */
+/** Parses a record without validation: this edge wrote it, and the store has verified its checksum. */
 export function readJson(content: Uint8Array): unknown {
   return JSON.parse(new TextDecoder().decode(content))
 }
@@ -101,7 +101,7 @@ function digits(revision: number): string {
   return String(revision).padStart(16, '0')
 }
 
-/** It was checked when it came. */
+/** Decodes a receipt that was verified when it arrived. */
 export function receiptIn(bytes: Uint8Array): Receipt | StoodFile {
   const decoded = decodeReceiptFile(bytes)
   invariant(
@@ -111,7 +111,7 @@ export function receiptIn(bytes: Uint8Array): Receipt | StoodFile {
   return decoded.value.kind === 'stood' ? decoded.value.stood : decoded.value.receipt
 }
 
-/** All paths that the receipt reveals. A reader needs access to each of them to get it. */
+/** Returns all paths that the receipt reveals. A reader needs access to each of them to get the receipt. */
 export function pathsIn(file: Receipt | StoodFile): readonly Path[] {
   if ('members' in file) {
     const body = JSON.parse(new TextDecoder().decode(file.revision.body)) as ProposeBody
@@ -120,13 +120,13 @@ export function pathsIn(file: Receipt | StoodFile): readonly Path[] {
   return Object.values(file.records).map((record) => (record as unknown as StoodEntry).path)
 }
 
-/** Empty when nothing has taken effect yet. */
+/** Returns the id of the latest activated change, or an empty string if there is none. */
 export function latestChange({ latest }: View, restored: Restored | null): string {
   if (restored === null || latest?.isRestore !== true) return latest?.changeId ?? ''
   return newestOf(restored.entries)
 }
 
-/** The change that wrote last among the current values. */
+/** Returns the id of the change that wrote the newest of these entries. */
 export function newestOf(entries: readonly EntryView[]): string {
   let newest: EntryView | undefined
   for (const entry of entries) {

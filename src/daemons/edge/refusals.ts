@@ -1,6 +1,6 @@
 /**
- * Tells a copy that cannot follow from one whose upstreams are down. The second keeps serving what it has, and is
- * ready. The first is refusing what they send, so the cluster may have gone on without it.
+ * Distinguishes a stuck copy from one whose upstreams are down. With upstreams down, the copy stays ready and serves
+ * its data. A stuck copy keeps refusing what the upstreams send, so the cluster may have moved on without it.
  */
 import type { CountersignError, ErrorCode } from '../../base/errors.js'
 import { refusalKeptMs } from './limits.js'
@@ -20,11 +20,11 @@ export const isRefusal = ({ code }: CountersignError): boolean => refusals.has(c
 
 export class Refusals {
   readonly #patienceMs: number
-  /** Since the copy last got on. */
+  /** The current series of refusals, since the copy last made progress. */
   #run: { readonly fromMs: number; readonly toMs: number; readonly last: CountersignError } | null =
     null
 
-  /** `patienceMs`: long enough to try each upstream, so that one bad node makes no copy unready. */
+  /** `patienceMs` must be long enough to try each upstream, so that one bad node cannot make the copy unready. */
   constructor(patienceMs: number) {
     this.#patienceMs = patienceMs
   }
@@ -38,7 +38,7 @@ export class Refusals {
     this.#run = null
   }
 
-  /** The latest refusal, if there has been nothing else for too long. */
+  /** Returns the latest refusal if the series has lasted for `patienceMs`, and otherwise null. */
   stuck(nowMs: number): CountersignError | null {
     const run = this.#current(nowMs)
     return run !== null && run.toMs - run.fromMs >= this.#patienceMs ? run.last : null

@@ -1,6 +1,6 @@
 /**
- * What an edge holds: the configuration with its receipts, and what it knows of the audit log, on disk and in
- * memory. What comes from above gets in here, one thing after the other, or not at all.
+ * The data of an edge, on disk and in memory: the configuration, its receipts, and the known audit log. Updates from
+ * upstreams are verified and applied one at a time.
  */
 import {
   beginningOf,
@@ -57,7 +57,7 @@ import {
 } from './records.js'
 import { View, type Restored } from './view.js'
 
-/** An activation whose receipt was checked. */
+/** An activation whose receipt has been verified. */
 export interface ProvenBatch extends WatchBatch {
   readonly receipt: Uint8Array
 }
@@ -67,11 +67,11 @@ export interface ProvenSnapshot {
   readonly revision: number
   readonly entries: readonly EntryView[]
   readonly receipts?: ReadonlyMap<string, Uint8Array>
-  /** Why there is nothing to go on from. */
+  /** The error that prevented the watch from resuming. */
   readonly reason: CountersignError
 }
 
-/** A tree of which the view has everything, and the revision that it goes up to. */
+/** A checkpoint that the view has caught up with, and the revision that the checkpoint covers. */
 export interface Confirmed {
   readonly certified: Certified
   readonly revision: number
@@ -82,11 +82,11 @@ export interface ReplicaOptions {
   readonly genesis: Genesis
   readonly clusterId: string
   readonly trust: Trust
-  /** What is held is a whole configuration for the first time. */
+  /** Called when the replica first has the complete configuration. */
   readonly completed: () => void
-  /** It has everything of a newer checkpoint. */
+  /** Called when the replica has caught up with a newer checkpoint. */
   readonly refreshed?: () => void
-  /** A copy that was complete has gone over to a restored cluster. */
+  /** Called when a complete replica switches to a restored cluster. */
   readonly switched?: (to: RestoreSwitch) => void
 }
 
@@ -94,7 +94,7 @@ export class Replica {
   readonly view: View
   readonly #trust: Trust
   readonly #cluster: Pick<ReplicaOptions, 'genesis' | 'clusterId'>
-  /** The name of the restore that the view continues; null in the first epoch. */
+  /** The name of the restore that began the view's epoch, or null in the first epoch. */
   #restore: string | null
   readonly #store: EdgeStore
   #log: KnownLog
@@ -104,11 +104,11 @@ export class Replica {
   /** The trusted signers of the next checkpoints. */
   #signers: TrustPolicy
   #confirmed: Confirmed | null
-  /** Certified, and waiting until the view has all of it. */
+  /** A certified checkpoint that the view has not caught up with yet. */
   #next: Confirmed | null = null
-  /** The upstream says that nothing up to here is missing. */
+  /** The revision up to which the upstream says it has sent everything. */
   #heard = 0
-  /** Steps of the log that are known: what came with them may have been refused. */
+  /** Accepted steps of the log that are not on disk yet, for example because their activation was refused. */
   #unwritten: EdgeRecord[] = []
   #last: Promise<unknown> = Promise.resolve()
 
@@ -138,7 +138,7 @@ export class Replica {
     this.#switched = parts.switched
   }
 
-  /** Throws STORE_DAMAGED. */
+  /** Loads the replica from its store. Throws STORE_DAMAGED. */
   static async read(options: ReplicaOptions): Promise<Replica> {
     const { store, genesis, clusterId, trust, completed, refreshed = () => undefined } = options
     const restore = await heldRestore(store, trust)
@@ -171,17 +171,22 @@ export class Replica {
     })
   }
 
-  /** Null until the view was complete once: what is half of a configuration is shown to nobody. */
+  /**
+   * The latest confirmed checkpoint. It is null until the view is first complete, and nothing is served before that.
+   */
   get confirmed(): Confirmed | null {
     return this.#confirmed
   }
 
-  /** No certified checkpoint is waiting for changes that the view lacks. */
+  /** True if no certified checkpoint is waiting for changes that the view lacks. */
   get isCaughtUp(): boolean {
     return this.#next === null
   }
 
-  /** The restore that the view continues stays accepted. A copy that was never complete knows only genesis. */
+  /**
+   * Decides whether to trust a restore. The current one stays trusted. A copy that was never complete knows only
+   * genesis and trusts no other.
+   */
   accepts(restore: RestoreDocument): boolean {
     if (restore.name === this.#restore) return true
     if (this.#confirmed === null) return false
@@ -189,7 +194,7 @@ export class Replica {
     return isSignedByCurrentKeys(this.view, this.#cluster, restore)
   }
 
-  /** Since the nodes have said that there was nothing else; infinite before they ever have. */
+  /** Returns the time since the nodes signed the confirmed checkpoint, or Infinity if there is none. */
   ageMs(nowMs: number): number {
     if (this.#confirmed === null) return Infinity
     return Math.max(0, nowMs - seenAtMs(this.#confirmed.certified))
@@ -199,14 +204,14 @@ export class Replica {
     return this.#log.prove(BigInt(first), BigInt(second))
   }
 
-  /** Null when there is none of this change. */
+  /** Returns the receipt of a change, or null if none is stored. */
   receipt(changeId: string): Promise<Uint8Array | null> {
     return this.#store.get(keys.receipt(changeId))
   }
 
   /**
-   * All activations of one revision. Watchers are notified in the same turn in which the view changes:
-   * otherwise one could hear that it is up to date before it has the change. Throws as {@link KnownLog.take}.
+   * Applies all activations of one revision. Watchers are notified in the same event-loop turn in which the view
+   * changes, or one could be told that it is up to date before it has the change. Throws like {@link KnownLog.take}.
    */
   activated(
     batches: readonly ProvenBatch[],
@@ -216,7 +221,7 @@ export class Replica {
     return this.#inTurn(async () => {
       const records: EdgeRecord[] = []
       for (const [place, { receipt: bytes, ...batch }] of batches.entries()) {
-        // Readers are served between the check of a large receipt and the work on it here.
+        // Yield to readers between verifying a large receipt and processing it.
         if (turns.isSpent(bytes.length)) await turns.next()
         const receipt = receiptIn(bytes)
         invariant('proof' in receipt, 'The receipt of an activation has no proof.')
@@ -225,7 +230,7 @@ export class Replica {
         const certified = certifiedBy(signers, receipt.proof)
         this.#unwritten.push(...stepRecords(await this.#log.take(certified, true, proofs)))
         records.push(batchRecord(batch, place))
-        // A change that was rolled back has a newer receipt, which proves both.
+        // A change that was rolled back has a newer receipt, which proves both the activation and the rollback.
         if (batch.revision >= this.view.revision || (await this.receipt(batch.changeId)) === null) {
           records.push({ key: keys.receipt(batch.changeId), content: bytes })
         }
@@ -239,9 +244,9 @@ export class Replica {
   }
 
   /**
-   * Over to the cluster as people have restored it: other values, another log, other nodes. Throws the reason of
-   * the snapshot unless the restore is believed, and begins later than the one that is held: so nobody leads the
-   * copy back, nor into a cluster that they made up.
+   * Switches to a restored cluster, which has different values, nodes and a new log. Throws the snapshot's `reason`
+   * unless the restore is trusted and starts later than the current epoch. So an upstream cannot move the copy back or
+   * into a forged cluster.
    */
   restored(
     { revision, entries, receipts, reason }: ProvenSnapshot,
@@ -276,15 +281,15 @@ export class Replica {
   }
 
   /**
-   * The latest checkpoint of an upstream, and how far a view must reach to have all of its tree. Throws
-   * CHECKPOINT_MALFORMED, _INVALID, _UNDECIDED; what {@link KnownLog.take} throws.
+   * Takes an upstream's latest checkpoint. `revision` is the revision that the view must reach to confirm it. Throws
+   * like {@link certifiedCheckpoint} and {@link KnownLog.take}.
    */
   checkpoint(note: Uint8Array, revision: number, proofs: Proofs): Promise<void> {
     return this.#inTurn(async () => {
       const certified = certifiedCheckpoint(this.#signers, note)
       this.#unwritten.push(...stepRecords(await this.#log.take(certified, false, proofs)))
       await this.#write([])
-      // Of somebody who is behind: what is known already says more.
+      // Ignore the checkpoint of an upstream that is behind.
       const latest = this.#next ?? this.#confirmed
       if (latest !== null && !this.#isNews(certified, latest)) return
       this.#next = { certified, revision }
@@ -292,7 +297,7 @@ export class Replica {
     })
   }
 
-  /** The upstream has sent everything up to this revision. */
+  /** Records that the upstream has sent everything up to this revision. */
   heard(revision: number): Promise<void> {
     return this.#inTurn(() => {
       this.#heard = Math.max(this.#heard, revision)
@@ -300,12 +305,12 @@ export class Replica {
     })
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when all queued updates have finished. */
   async settled(): Promise<void> {
     await this.#last
   }
 
-  /** The clocks of the nodes may have been ahead when the latest was signed, so a larger tree is news at any time. */
+  /** A larger tree is always newer, whatever its time, because the nodes' clocks may have been ahead earlier. */
   #isNews(seen: Certified, { certified, revision }: Confirmed): boolean {
     const isOfEndedLog = revision < beginningOf(this.view.revision)
     const isLarger = seen.tree.size > certified.tree.size
@@ -344,7 +349,7 @@ export class Replica {
   }
 }
 
-/** Removes what is known of a log that has ended. */
+/** Returns the deletions that remove all records of an ended log. */
 async function recordsOfLog(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
   for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
@@ -353,11 +358,14 @@ async function recordsOfLog(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   return before
 }
 
-/** The name of the restore that the stored copy continues. The copy of a drill that nobody names is dropped. */
+/**
+ * Returns the name of the restore that the stored copy belongs to. The copy of a drill is deleted unless the operator
+ * names that drill.
+ */
 async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
   const key = keys.receipt(restoreProofId)
   const own = await store.get(key)
-  // Earlier builds kept the proof only under the zero id.
+  // Copies written by earlier builds have the proof only under the all-zero id.
   const proof = own ?? (await store.get(keys.receipt(restoreId)))
   const restore = restoreIn(proof)
   if (restore === null) return null
