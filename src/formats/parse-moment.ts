@@ -1,6 +1,6 @@
 /**
- * Moments as people write them. What could mean two things is refused with both: a moment that is signed binds
- * others. Whoever shows one says its time zone (`momentText`).
+ * Parses dates and times as people write them. Ambiguous input is refused with both readings, because a signed time
+ * binds other people. Always show a parsed time with its zone ({@link momentText}).
  */
 import type { CountersignError } from '../base/errors.js'
 import { normalizeSigns } from '../base/text.js'
@@ -8,14 +8,14 @@ import { badInput } from '../base/failures.js'
 import { parseTime } from '../base/time-text.js'
 
 /**
- * `2026-11-24T08:00:00Z`, `2026-12-24 18:00`, `friday 18:00`, `tomorrow 9:00`, `24 dec 18:00`, `in 2h`, `+2h`, in
- * milliseconds since the epoch. Without a zone it is that of this machine.
+ * Returns milliseconds since the epoch for `2026-11-24T08:00:00Z`, `2026-12-24 18:00`, `friday 18:00`, `tomorrow 9:00`,
+ * `24 dec 18:00`, `in 2h` or `+2h`. The zone defaults to this machine's.
  */
 export function parseMoment(text: string, nowMs: number, zone: string = localZone()): number {
   const words = wordsOf(text)
   const plain = plainMoment(words, nowMs)
   if (plain !== undefined) return plain
-  // Not every version of Node takes a distance for the name of a zone.
+  // Handle a UTC offset here, because not every version of Node accepts one as a time zone.
   const [, rest, blank, ahead = ''] = /^(.*[^ ])( ?)([+-]\d\d:\d\d)$/.exec(words) ?? []
   if (rest === undefined) return inZone(text, words, nowMs, zone)
   if (blank === '' && ahead.startsWith('-')) {
@@ -39,7 +39,7 @@ function wordsOf(text: string): string {
   )
 }
 
-/** Of `+05:30` from UTC, in milliseconds. None is farther than those of Baker Island and Kiritimati. */
+/** Converts an offset such as `+05:30` to milliseconds. Real zones range from -12:00 to +14:00. */
 function distanceOf(text: string, ahead: string): number {
   const [hours = 0, minutes = 0] = ahead.slice(1).split(':').map(Number)
   const distance = (hours * 60 + minutes) * (ahead.startsWith('-') ? -60_000 : 60_000)
@@ -50,7 +50,7 @@ function distanceOf(text: string, ahead: string): number {
   )
 }
 
-/** In a file, which is read on other machines too: nothing that depends on their zone. */
+/** Parses a time in a file. Other machines read the file too, so the result must not depend on the local zone. */
 export function parseMomentInFile(text: string, nowMs: number): number {
   const words = wordsOf(text)
   const ms = plainMoment(words, nowMs)
@@ -64,7 +64,7 @@ export function parseMomentInFile(text: string, nowMs: number): number {
 
 const withZone = /\d ?(Z|[+-]\d\d:\d\d|(?![AP]M$)[A-Z]{3,5}|[A-Za-z]+(\/[\w+-]+)+)$/
 
-/** The same everywhere. */
+/** Parses the forms that do not depend on a zone. */
 function plainMoment(words: string, nowMs: number): number | undefined {
   if (words.startsWith('+')) return nowMs + parseTime(words.slice(1))
   if (/^in /i.test(words)) return nowMs + parseTime(words.slice(3))
@@ -72,7 +72,7 @@ function plainMoment(words: string, nowMs: number): number | undefined {
   const form = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d{1,3})?)?(Z|[+-]\d\d:\d\d)$/
   if (!form.test(words)) return undefined
   const [year = 0, month = 0, day = 0] = words.slice(0, 10).split('-').map(Number)
-  // Date.parse takes the 31st of April for the 1st of May.
+  // Date.parse would turn 31 April into 1 May.
   if (!isDate({ year, month, day })) throw noSuchDay(words)
   const ahead = /[+-]\d\d:\d\d$/.exec(words)?.[0]
   if (ahead !== undefined) distanceOf(words, ahead)
@@ -80,9 +80,9 @@ function plainMoment(words: string, nowMs: number): number | undefined {
   return Number.isFinite(ms) ? ms : undefined
 }
 
-/** `Thu 2026-12-24 18:00 (Europe/Berlin), 17:00 UTC`. */
+/** Formats a time as `Thu 2026-12-24 18:00 (Europe/Berlin), 17:00 UTC`. */
 export function momentText(ms: number, zone: string = localZone()): string {
-  // Signed by somebody else it may be any number.
+  // A time that another person signed can be any number.
   if (!Number.isFinite(ms) || Math.abs(ms) > 8.64e15) return String(ms)
   const clock = wallClockAt(ms, zone)
   const utc = wallClockAt(ms, 'UTC')
@@ -114,7 +114,7 @@ function inZone(text: string, words: string, nowMs: number, otherwise: string): 
   )
 }
 
-/** A zone at the end: `UTC`, `Europe/Berlin`, `+01:00`. */
+/** Splits off a trailing zone such as `UTC` or `Europe/Berlin`. */
 function zoneIn(
   text: string,
   words: string,
@@ -126,7 +126,7 @@ function zoneIn(
     return { zone: otherwise, rest: words }
   }
   const zone = name === 'Z' || name === 'GMT' ? 'UTC' : name
-  // Short names such as CST and IST are those of several zones.
+  // Abbreviations such as CST and IST are ambiguous.
   if (zone === 'UTC' || (zone.includes('/') && isZone(zone))) return { zone, rest }
   throw badInput(
     `"${text}": the time zone ${name} is not clear.`,
@@ -140,7 +140,7 @@ function timeIn(text: string, words: string): { readonly time: TimeOfDay; readon
   const found =
     /^(?:(.*?)[ ,]+)?(?:at )?(\d{1,2})(?::(\d\d))?(?::00)? ?([ap]m)?$/i.exec(words) ?? undefined
   const [, rest = '', hours = '', minutes, half] = found ?? []
-  // `24 dec` ends with no time, and `2026-12-24` neither.
+  // The trailing number of `24 dec` or `2026-12-24` is not a time of day.
   if (found === undefined || (minutes === undefined && half === undefined)) {
     if (/\bmidnight$/i.test(words)) {
       throw badInput(
@@ -207,7 +207,7 @@ function weekday(text: string, date: string, isPast: boolean, today: WallClock):
   )
 }
 
-/** `24 dec`, `december 24 2026`; without a year the next one. */
+/** Parses `24 dec` or `december 24 2026`. Without a year, the next such date is meant. */
 function namedMonth(date: string, { today, time, nowMs, zone }: Asked): Day | undefined {
   const form =
     /^(?:(\d\d?)(?:st|nd|rd|th|\.)? ([a-z]{3,9})|([a-z]{3,9}) (\d\d?)(?:st|nd|rd|th)?)(?: (\d{4}))?$/
@@ -222,7 +222,7 @@ function namedMonth(date: string, { today, time, nowMs, zone }: Asked): Day | un
   return at < nowMs ? { ...thisYear, year: today.year + 1 } : thisYear
 }
 
-/** 3/4 is in March for some and in April for others. */
+/** Always throws, because 3/4 is in March in some countries and in April in others. */
 function slashed(text: string, date: string, time: TimeOfDay): never {
   const [, first, second, year] = /^(\d\d?)[/.](\d\d?)(?:[/.](\d{4}|\d\d))?$/.exec(date) ?? []
   if (first === undefined || second === undefined) throw notClear(text)
@@ -271,7 +271,7 @@ const dateText = ({ year, month, day }: Day): string =>
 const timeOfDay = ({ hour, minute }: TimeOfDay): string => `${twoDigits(hour)}:${twoDigits(minute)}`
 const isoText = (ms: number): string => new Date(ms).toISOString().replace(/:00\.000Z$/, 'Z')
 
-/** Of this machine, or what TZ says. */
+/** Returns this machine's zone, or the one in TZ. */
 function localZone(): string {
   return new Intl.DateTimeFormat().resolvedOptions().timeZone
 }
@@ -286,8 +286,8 @@ function isZone(name: string): boolean {
 }
 
 /**
- * How far a zone is ahead of UTC, in milliseconds, for what holds the whole year: `+01:00`, or a place that does
- * not change its clocks. Throws INPUT_INVALID.
+ * Returns a zone's fixed offset from UTC in milliseconds. Accepts `+01:00`, or a place without daylight saving time.
+ * Throws INPUT_INVALID.
  */
 export function offsetOfZone(zone: unknown): number {
   const name = typeof zone === 'string' ? normalizeSigns(zone) : ''
@@ -317,10 +317,10 @@ function offsetText(ms: number): string {
   return `${ms < 0 ? '-' : '+'}${timeOfDay({ hour: Math.floor(minutes / 60), minute: minutes % 60 })}`
 }
 
-/** What the clocks of a time zone show, by the rules that Node knows. */
+/** The local date and time in a zone. */
 interface WallClock {
   readonly year: number
-  /** From 1. */
+  /** 1 is January. */
   readonly month: number
   readonly day: number
   readonly hour: number
@@ -351,7 +351,9 @@ function wallClockAt(ms: number, zone: string): WallClock {
   }
 }
 
-/** When the clocks of the zone show this: none in the hour that summer time skips, two in the one it repeats. */
+/**
+ * Returns the instants that have this local time: none in the hour that daylight saving skips, two in the repeated one.
+ */
 function momentsOf(clock: WallClock, zone: string): readonly number[] {
   const asUtc = utcOf(clock)
   const day = 86_400_000
@@ -366,7 +368,7 @@ function utcOf({ year, month, day, hour, minute, second }: WallClock): number {
   return Date.UTC(year, month - 1, day, hour, minute, second)
 }
 
-/** False for a 30th of February. */
+/** Returns false for a date such as 30 February. */
 function isDate({ year, month, day }: Pick<WallClock, 'year' | 'month' | 'day'>): boolean {
   const date = new Date(Date.UTC(year, month - 1, day))
   return date.getUTCMonth() === month - 1 && date.getUTCDate() === day

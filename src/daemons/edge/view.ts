@@ -1,7 +1,6 @@
 /**
- * The configuration as its activations made it, beginning with what genesis wrote. Only a verified
- * activation changes it, so nothing can vanish from it without a signed deletion; or a restore of the cluster,
- * which people have signed.
+ * The configuration in memory, built from genesis and the activations since. Only a verified activation or a signed
+ * restore changes it, so no path can disappear without a signature.
  */
 import { restoreId, type Path } from '../../approval/index.js'
 import { SortedList, Touches, type EntryView, type WrittenPath } from '../../state-machine/index.js'
@@ -11,15 +10,15 @@ import { canonicalText, type Json } from '../../signing/index.js'
 
 const genesisRevision = 1
 
-/** With what a restored cluster goes on. */
+/** The state with which a restored cluster starts. */
 export interface Restored {
   readonly revision: number
   readonly at: number
   /** All values at that revision. */
   readonly entries: readonly EntryView[]
-  /** Paths that had a value here at some time, and have none now. */
+  /** Paths that once had a value in this view and have none after the restore. */
   readonly gone: readonly Path[]
-  /** By change, all that its receipt tells: also what others have written over since. */
+  /** The paths that each change's receipt reveals, including those that were overwritten since. */
   readonly told: readonly (readonly [changeId: string, paths: readonly Path[]])[]
 }
 
@@ -27,16 +26,16 @@ export class View {
   /** Replaced by a restore, which may change every path. */
   touches = new Touches()
   readonly #entries = new Map<Path, EntryView>()
-  /** When each path was written last; a deleted one too. */
+  /** The revision of each path's last write, including deletions. */
   readonly #writtenAt = new Map<Path, number>()
   readonly #paths = new SortedList<Path>()
-  /** In rising order of their revisions. */
+  /** All activations, in ascending order of revision. */
   readonly #batches: WatchBatch[] = []
-  /** The same by all that a watch may name, so that it looks only at what it gets. */
+  /** The same activations by every prefix that a watch can name, so that a watch scans only its own. */
   readonly #byPrefix = new Map<string, WatchBatch[]>()
-  /** Asked for each watcher and each activation. */
+  /** The same activations by change id. This is looked up for each watcher and activation. */
   readonly #byChange = new Map<string, WatchBatch[]>()
-  /** Of changes that came with a restore. */
+  /** The paths that the receipts of restored changes reveal. */
   #told: ReadonlyMap<string, readonly Path[]> = new Map()
 
   constructor(founded: Iterable<readonly [Path, Json]>) {
@@ -65,8 +64,8 @@ export class View {
   }
 
   /**
-   * Returns what is news of it. An activation that somebody had kept back may come behind later ones, and
-   * then only what they have not written since.
+   * Applies an activation and returns the part that took effect. An upstream may have withheld it until after later
+   * ones, and then only paths that those have not written are applied.
    */
   apply(batch: WatchBatch): WatchBatch {
     const written = batch.written
@@ -79,7 +78,7 @@ export class View {
     return { ...batch, written }
   }
 
-  /** Of another view of the cluster, in the place of all that is held here. */
+  /** Returns the entries of a restored cluster, with the paths of this view that they lack. */
   restoredWith(entries: readonly EntryView[]): Pick<Restored, 'entries' | 'gone'> {
     const standing = new Set(entries.map(({ path }) => path))
     const known = new Set([...this.#writtenAt.keys(), ...this.#entries.keys()])
@@ -87,8 +86,8 @@ export class View {
   }
 
   /**
-   * Returns what is news of it. Existing readers get everything as one activation at the revision of the
-   * restore: they may hold newer values that the restore has lost.
+   * Replaces the view and returns the values that changed. Readers that resume get everything as one activation at the
+   * restore's revision, because they may hold newer values that the restore has lost.
    */
   restore({ revision, at, entries, gone, told }: Restored): WatchBatch {
     const before = new Map(this.#entries)
@@ -133,12 +132,12 @@ export class View {
     return this.#entries.get(path)
   }
 
-  /** The path has had a value, and has none now. */
+  /** Returns true if the path once had a value and has none now. */
   isDeleted(path: Path): boolean {
     return this.#writtenAt.has(path) && !this.#entries.has(path)
   }
 
-  /** What a change wrote; none when it is not known. */
+  /** Returns the paths that a change wrote, or none for an unknown change. */
   pathsOf(changeId: string): readonly Path[] {
     const batches = this.#byChange.get(changeId) ?? []
     const since = batches.flatMap(({ written }) => written.map(({ path }) => path))
@@ -152,7 +151,7 @@ export class View {
     return batch?.revision === revision && batch.isRestore !== true ? batch.at : 0
   }
 
-  /** As a node lists: the path itself and everything under it, in code-unit order. */
+  /** Lists the path itself and everything under it, in code-unit order, as a node does. */
   list(
     prefix: Path,
     { limit, after }: { readonly limit: number; readonly after?: Path },
@@ -174,7 +173,7 @@ export class View {
     return found
   }
 
-  /** The batches of one revision in each step. The view may move on between two steps. */
+  /** Yields the batches after a revision, one revision per step. The view may change between steps. */
   *catchUp(after: number, prefix: string): Generator<readonly WatchBatch[], void, undefined> {
     for (let from = after; ;) {
       const batches = this.#byPrefix.get(prefix) ?? []
@@ -204,7 +203,7 @@ export class View {
     }
   }
 
-  /** `createRevision` is counted here: no receipt proves it. */
+  /** `createRevision` is computed locally, because no receipt proves it. */
   #write(written: WrittenPath, changeId: string): WrittenPath {
     const { path, modRevision, content } = written
     const createRevision = this.#entries.get(path)?.createRevision ?? modRevision
@@ -225,7 +224,7 @@ export class View {
   }
 }
 
-/** Place of the first batch behind this revision. */
+/** Returns the index of the first batch after this revision. */
 function firstAfter(batches: readonly WatchBatch[], revision: number): number {
   let [low, high] = [0, batches.length]
   while (low < high) {

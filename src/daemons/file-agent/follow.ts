@@ -15,7 +15,7 @@ import type { Configuration } from './memory.js'
 import type { Plan } from './read-plan.js'
 import { sealedIn } from './template.js'
 
-/** From the cluster. During an outage: the remembered one, with the error. */
+/** Reads from the cluster. During an outage, returns the saved configuration together with the error. */
 export async function readConfiguration(
   reading: () => ReturnType<CountersignClient['list']>,
   held: Configuration | null,
@@ -32,7 +32,7 @@ export async function readConfiguration(
 }
 
 /**
- * The configurations after `from`. Each heartbeat of the watch yields the same object again, so that the caller can
+ * Yields each configuration after `from`. A heartbeat of the watch yields the same object again, so that the caller can
  * retry after a failure.
  */
 export async function* follow(
@@ -66,8 +66,8 @@ function valuesOf(
 }
 
 /**
- * Sealed values as their service reads them, for the files alone: the memory keeps them sealed. What no template
- * reads, or is for others, stays as it is. Throws CANNOT_OPEN.
+ * Decrypts the sealed values that the templates read and that are sealed for this service. The result is only for
+ * rendering: the memory file keeps them sealed. Throws CANNOT_OPEN.
  */
 export async function openValues(
   { identities, service, files }: Pick<Plan, 'identities' | 'service' | 'files'>,

@@ -17,20 +17,20 @@ export interface Configuration {
 
 export interface FormerFile {
   readonly to: string
-  /** Null: there was none. */
+  /** Null if the file did not exist. */
   readonly bytes: Buffer | null
-  /** Undefined: keep the mode, or the default for a new file. */
+  /** If undefined, the file keeps its mode, and a new file gets the default. */
   readonly mode: number | undefined
 }
 
 interface Stored {
-  /** What the configuration belongs to; another cluster or prefix knows nothing of it. */
+  /** The cluster and prefix of the saved configuration. It is ignored for any other. */
   readonly of: string
   readonly revision: number
   readonly values: Readonly<Record<string, Json>>
-  /** Texts by file. */
+  /** The text of each file as the service last accepted it. */
   readonly taken: Readonly<Record<string, string>>
-  /** Bytes as base64. */
+  /** The previous files, with their bytes in base64. */
   readonly former: readonly {
     readonly to: string
     readonly bytes: string | null
@@ -39,7 +39,7 @@ interface Stored {
 }
 
 export class Memory {
-  /** Why what was remembered is gone; null when nothing is. */
+  /** The reason why the memory file could not be used, or null. */
   readonly loss: string | null
   readonly #file: string
   #stored: Stored
@@ -51,7 +51,10 @@ export class Memory {
     this.loss = loss
   }
 
-  /** A missing or damaged file is like a first start: the files are written when the cluster answers. */
+  /**
+   * Opens the memory file. A missing or damaged one means a first start: the files are written once the cluster
+   * answers.
+   */
   static async open(file: string, belongsTo: readonly string[]): Promise<Memory> {
     const of = belongsTo.join(' ')
     const nothing = { of, revision: 0, values: {}, taken: {}, former: [] }
@@ -66,7 +69,7 @@ export class Memory {
     if (stored !== null) {
       return new Memory(file, stored.of === of ? stored : { ...stored, of, revision: 0 }, null)
     }
-    // After a power cut some file systems show zeros.
+    // After a power cut, some file systems show a file of zeros.
     const isEmpty = /^[\s\0]*$/.test(text)
     return new Memory(file, nothing, isEmpty ? 'is empty' : await setAside(file, 'is damaged'))
   }
@@ -76,7 +79,7 @@ export class Memory {
     return revision === 0 ? null : { revision, values: new Map(Object.entries(values)) }
   }
 
-  /** Those that were being replaced when the agent ended. */
+  /** The previous content of the files that were being replaced when the agent stopped. */
   get former(): readonly FormerFile[] {
     return this.#stored.former.map(({ to, bytes, mode }) => ({
       to,
@@ -90,19 +93,19 @@ export class Memory {
     return text === undefined ? null : Buffer.from(text)
   }
 
-  /** Whether the file says all that is remembered. */
+  /** True if everything in memory has been written to the file. */
   get isKept(): boolean {
     return this.#isWritten
   }
 
-  /** Written with whatever is kept next: a service that waits for its files waits for one write less. */
+  /** Remembers a configuration without writing it yet, so that the service gets its files one write sooner. */
   learn({ revision, values }: Configuration): void {
     this.#remember({ revision, values: Object.fromEntries(values) })
   }
 
   /**
-   * The service has accepted these, so the previous ones can go. Written by {@link keep}: on a full disk the
-   * service keeps what it has taken.
+   * Remembers the files that the service accepted and forgets the previous ones. The write is left to {@link keep}, so
+   * that a full disk does not undo a successful reload.
    */
   learnTaken(files: readonly { readonly to: string; readonly text: string }[]): void {
     this.#remember({
@@ -111,7 +114,7 @@ export class Memory {
     })
   }
 
-  /** What was learned, if it was not written since. */
+  /** Writes the memory file if anything has changed. */
   async keep(): Promise<void> {
     if (!this.#isWritten) await this.#write(this.#stored)
   }
@@ -133,7 +136,7 @@ export class Memory {
   async #write(stored: Stored): Promise<void> {
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
-      // Values may be for the eyes of the service only.
+      // The values may be secret, so only the owner can read the file.
       await placeFile(this.#file, Buffer.from(`${JSON.stringify(stored)}\n`), 0o600)
     } catch (thrown) {
       const { message, details } = writeFailure(this.#file, thrown)
@@ -145,7 +148,10 @@ export class Memory {
   }
 }
 
-/** It may be a file of somebody else that the plan names by mistake. Returns what to say. */
+/**
+ * Renames the file instead of overwriting it, because the plan may name an unrelated file by mistake. Returns the text
+ * for the warning.
+ */
 async function setAside(file: string, why: string): Promise<string> {
   const kept = `${file}.broken`
   return rename(file, kept).then(
@@ -154,7 +160,7 @@ async function setAside(file: string, why: string): Promise<string> {
   )
 }
 
-/** Null when it is not what {@link Memory} writes. */
+/** Parses a memory file. Returns null if it is not in the format that {@link Memory} writes. */
 function storedIn(text: string): Stored | null {
   let stored: Partial<Stored> | null
   try {

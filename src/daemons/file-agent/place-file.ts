@@ -1,19 +1,19 @@
-/** A file of a service, whole where it can be replaced, and with its old content where that fails half way. */
+/** Writes a service's file atomically where possible, and otherwise restores its old content after a failed write. */
 import { open, readFile, realpath, type FileHandle } from 'node:fs/promises'
 import type { CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 
 /**
- * Replaced as a whole. Where only the file itself may be written (it is mounted alone into a container, or its
- * folder belongs to somebody else, or the disk is full), it is written in place.
+ * Replaces the file, or overwrites it in place if it cannot be replaced: it is mounted on its own into a container, its
+ * folder belongs to another user, or the disk is full.
  */
 export async function placeFile(file: string, content: Uint8Array, mode?: number): Promise<void> {
   try {
     await replaceFile(file, content, mode)
   } catch (thrown) {
     if (!cannotReplace.has(codeOf(thrown) ?? '')) throw thrown
-    // Nothing to write in place: the folder is what is wrong.
+    // If the file cannot be opened either, report the original error.
     const handle = await open(await realpath(file).catch(() => file), 'r+').catch(() => null)
     if (handle === null) throw thrown
     try {
@@ -25,8 +25,8 @@ export async function placeFile(file: string, content: Uint8Array, mode?: number
 }
 
 /**
- * A mount, another file system behind the name, a folder or an owner that is not ours, a folder at the draft's place.
- * On a full disk there may be no room for a second file, but enough to write the previous content over the new one.
+ * Errors that allow overwriting in place: a mount point, another file system, a folder or file of another user, or a
+ * folder with the draft's name. A full disk may have no room for a second file but enough to overwrite this one.
  */
 const cannotReplace: ReadonlySet<string> = new Set([
   ...['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ERR_FS_EISDIR', 'ENOSPC', 'EDQUOT'],
@@ -35,7 +35,7 @@ const cannotReplace: ReadonlySet<string> = new Set([
 async function overwrite(handle: FileHandle, content: Uint8Array, mode?: number): Promise<void> {
   const before = await readFile(handle)
   const { mode: modeBefore } = await handle.stat()
-  // First: a secret must never be readable under the old mode.
+  // Change the mode first, so that a secret is never readable under the old mode.
   if (mode !== undefined && (modeBefore & 0o777) !== mode) await handle.chmod(mode)
   try {
     await writeOver(handle, content, before.length)

@@ -1,4 +1,4 @@
-/** Replaces the files of a service together. If the reload fails, the previous files are restored. */
+/** Replaces all files of a service together. If the reload fails, the previous files are restored. */
 import { spawn } from 'node:child_process'
 import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -12,17 +12,17 @@ import type { Plan, Reload } from './read-plan.js'
 export interface Placing {
   readonly plan: Plan
   readonly memory: Memory
-  /** Null when the reload succeeded, else what happened. */
+  /** Runs the reload command. Returns null on success, and otherwise a description of the failure. */
   readonly run: (reload: Reload) => Promise<string | null>
 }
 
-/** Returns the files that changed. The memory has to be kept then. */
+/** Renders and installs the files, and returns those that changed. The caller must then call `memory.keep()`. */
 export async function putInPlace(
   { plan, memory, run }: Placing,
   { values }: Configuration,
 ): Promise<readonly string[]> {
   const rendered = plan.files.map((file) => ({ ...file, text: file.template.render(values) }))
-  // Otherwise the leftovers of a failed attempt would count as the previous files.
+  // Restore first, or the leftovers of a failed attempt would count as the previous files.
   await putBack(memory)
   const changed: ((typeof rendered)[number] & {
     readonly bytes: FormerFile['bytes']
@@ -56,7 +56,7 @@ export async function putInPlace(
   return changed.map(({ to }) => to)
 }
 
-/** Under /run the folder of a service is gone after each start of the machine. */
+/** Creates the folder too, because a folder under /run is gone after each reboot. */
 async function placeInFolder(file: string, content: Uint8Array, mode?: number): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true })
   await placeFile(file, content, mode)
@@ -67,7 +67,7 @@ interface FileOnDisk {
   readonly mode: number
 }
 
-/** Whether nothing is left to do. Windows has no such modes. */
+/** Compares content and mode. Windows has no such modes. */
 function isUnchanged(found: FileOnDisk | null, bytes: Buffer, mode: number | undefined): boolean {
   if (found?.bytes.equals(bytes) !== true) return false
   return mode === undefined || mode === found.mode || process.platform === 'win32'
@@ -83,8 +83,8 @@ async function readFormer(file: string): Promise<FileOnDisk | null> {
 }
 
 /**
- * Also after a crash, when it is unknown whether the service accepted the new files. What cannot be
- * put back now is remembered for the next attempt.
+ * Restores the previous files. This also runs after a crash, when it is unknown whether the service accepted the new
+ * ones. Files that cannot be restored are remembered for the next attempt.
  */
 export async function putBack(memory: Memory): Promise<void> {
   const { former } = memory
@@ -115,15 +115,15 @@ function reloadFailed({ service, reload }: Plan, first: string, second: string |
 }
 
 /**
- * Runs the command that tells a service to read its files, without a shell. Null when it succeeded, else what
- * happened. What it prints goes to stderr as it comes.
+ * Runs the service's reload command without a shell, with its output going to stderr. Returns null on success, and
+ * otherwise a description of the failure.
  */
 export function runReload(
   { program, parameters, folder, timeoutMs }: Reload,
   env: CliEnvironment['variables'],
 ): Promise<string | null> {
   return new Promise((resolve) => {
-    // A group of its own: Ctrl-C is for the agent, and the time limit ends what it has started, too.
+    // In its own process group, the command does not get the agent's Ctrl-C, and a timeout kills its children too.
     const stdio = ['ignore', 2, 2] as const
     const child = spawn(program, parameters, {
       cwd: folder,
@@ -139,7 +139,7 @@ export function runReload(
       clearTimeout(timer)
       resolve(`could not be started: ${error.message}`)
     })
-    // Not `close`: a service that it leaves running keeps the streams.
+    // Wait for `exit`, not `close`: a service that the command leaves running keeps the streams open.
     child.once('exit', (code, signal) => {
       clearTimeout(timer)
       resolve(code === 0 ? null : `failed with ${signal ?? `exit code ${String(code)}`}`)

@@ -13,20 +13,20 @@ import { parseTemplate, type Template } from './template.js'
 export interface Plan {
   readonly service: string
   readonly files: readonly PlannedFile[]
-  /** Absent: the service watches its files. */
+  /** Absent if the service watches its files itself. */
   readonly reload?: Reload
-  /** The text of the service's identity file; absent: sealed values stay sealed. */
+  /** The content of the service's identity file. If absent, sealed values stay sealed. */
   readonly identities?: string
-  /** Where the agent keeps what it has to remember. */
+  /** The path of the agent's memory file. */
   readonly memory: string
-  /** The narrowest prefix that holds everything that the templates read. */
+  /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
 }
 
 export interface PlannedFile {
   readonly to: string
   readonly template: Template
-  /** Absent: as it is, 0644 for a new one. */
+  /** If absent, the file keeps its mode, and a new file gets 0644. */
   readonly mode?: number
 }
 
@@ -52,7 +52,7 @@ export async function readPlan(file: string): Promise<Plan> {
   }
   const [program, ...parameters] = fields.texts('reload').map(fromHome)
   const identityFile = identity === undefined ? undefined : placeOf(folder, 'identity', identity)
-  // What the agent itself reads and keeps. A service's file in its place would be the end of it.
+  // The agent's own files, which no template may overwrite.
   const taken = new Map([
     [file, 'this plan'],
     [memory, "the agent's memory file"],
@@ -92,7 +92,7 @@ export async function readPlan(file: string): Promise<Plan> {
   }
 }
 
-/** Beside the plan, or in the folder that is named. */
+/** Returns the path of the memory file. It is beside the plan unless the plan names a file or a folder. */
 async function memoryFile(plan: string, given: string | undefined): Promise<string> {
   const name = `${path.basename(plan)}.memory`
   const folder = path.dirname(plan)
@@ -105,16 +105,18 @@ async function memoryFile(plan: string, given: string | undefined): Promise<stri
   return isFolder ? path.join(place, name) : place
 }
 
-/** The service gets the line ends that its template has. */
+/** Reads a template and keeps its line endings for the service. */
 async function readTemplate(file: string): Promise<string> {
   const decoded = decodeText(await readBytes(file), { keepsLineEnds: true })
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
-  // What a copy that failed leaves. Many services take an empty file, and lose their configuration.
+  // A failed copy can leave an empty template. Many services would accept an empty file and lose their configuration.
   if (decoded.text.trim() === '') throw badInput(`${file} is empty.`, 'Write the template into it.')
   return decoded.text
 }
 
-/** Paths are written here as in a shell, and no shell reads them: a folder with the name "~" is never meant. */
+/**
+ * Resolves a path in the plan. No shell expands it, so `~user` and variables are refused instead of taken literally.
+ */
 function placeOf(folder: string, field: string, text: string): string {
   const given = fromHome(text)
   const [first = ''] = given.split(/[\\/]/, 1)
@@ -131,7 +133,7 @@ function fromHome(text: string): string {
   return text === '~' || text.startsWith('~/') ? path.join(homedir(), text.slice(1)) : text
 }
 
-/** YAML reads 0o640 as the number 416, which is a mode, too. */
+/** Requires a quoted mode, because YAML reads 0o640 as the number 416, which also looks like a mode. */
 function modeOf(fields: Fields): number | undefined {
   const mode = fields.any('mode')
   if (mode === undefined) return undefined
@@ -139,7 +141,7 @@ function modeOf(fields: Fields): number | undefined {
   throw badInput(`${fields.place('mode')} must be a string in quotes, such as "0640".`)
 }
 
-/** A single path is its own; `/` when nothing is read. */
+/** Returns the narrowest prefix of the paths. A single path is returned as it is, and no path gives `/`. */
 export function commonPrefix(reads: readonly string[]): string {
   const [first = '/', ...others] = reads
   if (others.every((each) => each === first)) return first

@@ -1,6 +1,6 @@
 /**
- * The template language of the file agent (docs/reading-configuration.md#file-agent). The paths that a template
- * reads are known once it is parsed, so nothing else has to be fetched. Pure.
+ * The template language of the file agent (docs/reading-configuration.md#file-agent). Parsing finds every path that a
+ * template reads, so the agent fetches nothing else. This file does no I/O.
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -9,11 +9,13 @@ import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 
 export interface Template {
-  /** Paths and prefixes (ending in "/") that it reads. */
+  /** The paths and prefixes (ending in "/") that the template reads. */
   readonly reads: readonly string[]
-  /** Prefixes that it may have meant: their content tells a typo from an empty list. */
+  /**
+   * Prefixes that the author may have meant instead of a path. Their content distinguishes a typo from an empty list.
+   */
   readonly mayMean: readonly string[]
-  /** Throws UNKNOWN_PATH for what is not set, INPUT_INVALID for a value of the wrong type. */
+  /** Throws UNKNOWN_PATH for a path that is not set, and INPUT_INVALID for a value of the wrong type. */
   readonly render: (values: ReadonlyMap<string, Json>) => string
 }
 
@@ -25,7 +27,7 @@ interface Tag {
   readonly line: number
 }
 
-/** `name` is for messages. */
+/** `name` identifies the template in error messages. */
 export function parseTemplate(text: string, name: string): Template {
   const parts = split(text, fault)
   const reads = new Set<string>()
@@ -40,7 +42,7 @@ export function parseTemplate(text: string, name: string): Template {
     render: (values) => whole({ values, prefixes: new Map(), turns: { count: 0 } }),
   }
 
-  /** Up to the `end` or `else` of the block that `opened` began, or to the end of the text. */
+  /** Parses up to the `end` or `else` of the block that `opened` began, or to the end of the text. */
   function sequence(opened: Tag | null): Node {
     const nodes: Node[] = []
     for (;;) {
@@ -71,7 +73,7 @@ export function parseTemplate(text: string, name: string): Template {
     const [, form = 'line', reference = '', otherwise] = match
     const from = referenceOf(tag, reference)
     const instead = otherwise === undefined ? undefined : jsonOf(tag, otherwise)
-    // A version 1.10 is not 1.1, and a long number keeps all its digits.
+    // Print the default as typed, so that version 1.10 does not become 1.1 and a long number keeps all its digits.
     const isAsTyped = form === 'json' || typeof instead === 'number'
     return (scope) => {
       const found = lookUp(scope, from)
@@ -132,7 +134,7 @@ export function parseTemplate(text: string, name: string): Template {
     const keys = inside.length === 0 ? [] : inside.join('#').split('.')
     if (keys.includes('')) throw fault(tag, `"${text}" needs a name after # or a dot`)
     if (from === 'name' || from === 'value') {
-      // With `or` and `if` it would pass for something that is not set.
+      // Fail while parsing. At render time, `or` and `if` would treat this as a value that is not set.
       if (loops === 0)
         throw missing(tag, { from, keys }, 'Use it only between {{ each ... }} and {{ end }}.')
     } else {
@@ -144,7 +146,7 @@ export function parseTemplate(text: string, name: string): Template {
     return { from, keys }
   }
 
-  /** A missing or extra trailing slash. Treated as "nothing is set", it would give the service an incomplete file. */
+  /** Refuses a missing or extra trailing slash. Treating it as "not set" would give the service an incomplete file. */
   function refuseSlip(tag: Tag, { from, keys }: Reference, scope: Scope): void {
     if (!from.startsWith('/') || keys.length > 0) return
     if (from.endsWith('/')) {
@@ -199,7 +201,7 @@ export function parseTemplate(text: string, name: string): Template {
 }
 
 const depthMax = 32
-/** Nested loops multiply: a few lines could keep the agent busy for ever. */
+/** Nested loops multiply, so without a limit a few lines could keep the agent busy indefinitely. */
 const turnsMax = 5_000_000
 
 const knownTags =
@@ -207,7 +209,9 @@ const knownTags =
 
 type Fault = (at: Pick<Tag, 'line'>, message: string, next?: string) => CountersignError
 
-/** A tag is on one line. A block tag alone on its line leaves no empty line. */
+/**
+ * Splits a template into text and tags. A tag cannot span lines. A block tag alone on its line leaves no empty line.
+ */
 function split(text: string, fault: Fault): readonly (string | Tag)[] {
   const parts: (string | Tag)[] = []
   for (const [index, whole] of text.split(/(?<=\n|\r(?!\n))/).entries()) {
@@ -224,7 +228,7 @@ function split(text: string, fault: Fault): readonly (string | Tag)[] {
   return parts
 }
 
-/** Text, tag, text, tag ... text. */
+/** Returns alternating text and tags, starting and ending with text. */
 function splitLine(text: string, line: number, fault: Fault): readonly (string | Tag)[] {
   const parts: (string | Tag)[] = []
   let from = 0
@@ -255,9 +259,9 @@ function splitLine(text: string, line: number, fault: Fault): readonly (string |
   }
 }
 
-/** A tag with one brace too few at its beginning, or with those of a Chinese or Japanese keyboard. */
+/** Matches a mistyped tag: one opening brace, or the full-width braces of a Chinese or Japanese keyboard. */
 const slipPattern = (() => {
-  // Other words in braces are usual: `{ matchLabels: { name: web }}`, `{ /srv/a: /a }}`.
+  // The pattern is narrow because other text in braces is common: `{ matchLabels: { name: web }}`, `{ /srv/a: /a }}`.
   const item = String.raw`(?:name|value)(?:#[^\s{}]*)?`
   const path = String.raw`\/[^\s{}]*`
   const reference = String.raw`[ \t]+(?:(?:text|json|each|if)[ \t]+)?(?:${path}|${item})`
@@ -267,7 +271,7 @@ const slipPattern = (() => {
   return new RegExp(String.raw`(?<!\{)\{(?:${tag})|｛｛[^｛｝]*｝｝`)
 })()
 
-/** The position of its `}}`; null when there is none. JSON in it may have braces and texts of its own. */
+/** Returns the position of the tag's `}}`, or null. JSON inside the tag may have its own braces and strings. */
 function endOfTag(line: string, from: number): number | null {
   let depth = 0
   for (let at = from; at < line.length; at += 1) {
@@ -293,7 +297,7 @@ function isSet(value: Json | undefined): boolean {
   return value !== undefined && value !== null && value !== false
 }
 
-/** Undefined: it does not fit. A value with a line break could add lines of its own to the file. */
+/** Formats a value, or returns undefined if it does not fit the form. A line break could inject lines into the file. */
 function inForm(value: Json, form: Form): string | undefined {
   if (form === 'json') return JSON.stringify(value)
   if (typeof value === 'string') {
@@ -302,24 +306,24 @@ function inForm(value: Json, form: Form): string | undefined {
   return typeof value === 'object' ? undefined : String(value)
 }
 
-/** What a template may name: a path, everything under a prefix, the item of a loop, and what is inside of them. */
+/** A reference in a template: a path, a prefix or the item of a loop, optionally followed by keys into its value. */
 interface Reference {
   /** A path, a prefix that ends in "/", or `name` or `value` of the innermost loop. */
   readonly from: string
-  /** Of objects and lists, from the outside in. */
+  /** Object keys and list indexes, outermost first. */
   readonly keys: readonly string[]
 }
 
 interface Scope {
   readonly values: ReadonlyMap<string, Json>
-  /** Cache by prefix: a loop asks for the same one again and again. */
+  /** Cached results by prefix, because a loop looks up the same prefix many times. */
   readonly prefixes: Map<string, Json | undefined>
-  /** Of all loops together. */
+  /** The number of iterations of all loops together. */
   readonly turns: { count: number }
   readonly item?: { readonly name: string; readonly value: Json }
 }
 
-/** Undefined: nothing is there. */
+/** Returns undefined if the reference has no value. */
 function lookUp(scope: Scope, { from, keys }: Reference): Json | undefined {
   let found: Json | undefined
   if (from === 'name' || from === 'value') found = scope.item?.[from]
@@ -332,7 +336,9 @@ function lookUp(scope: Scope, { from, keys }: Reference): Json | undefined {
   return found
 }
 
-/** By what is left of each path, numbers first; undefined when there is none. */
+/**
+ * Returns the values under a prefix, keyed by the rest of their path (numbers first), or undefined if there are none.
+ */
 function below({ values, prefixes }: Scope, prefix: string): Json | undefined {
   if (!prefixes.has(prefix)) {
     const found = [...values].filter(([path]) => path.startsWith(prefix))
@@ -343,7 +349,7 @@ function below({ values, prefixes }: Scope, prefix: string): Json | undefined {
   return prefixes.get(prefix)
 }
 
-/** As `follow` hands out what is sealed. */
+/** Recognises a sealed value in the form that `follow` yields. */
 export function sealedIn(value: Json): SealedContent | null {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return null
   const { ciphertext, keyReference } = value as Readonly<Record<string, Json>>

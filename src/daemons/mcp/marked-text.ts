@@ -1,11 +1,13 @@
-/** A model reads JSON, where an invisible character or a look-alike letter is as easy to miss as on a screen. */
+/**
+ * Flags invisible characters and look-alike letters, which a model misses in JSON as easily as a person on a screen.
+ */
 import { escapeJson, revealingJson } from '../../client/review/index.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 
 const textsMax = 20
 const lengthMax = 200
 
-/** The result of a tool, with a list of its texts and member names that hold such characters. Values stay exact. */
+/** Adds to a tool's result a list of the strings and member names that have such characters. Values stay unchanged. */
 export function withMarks(result: JsonObject): JsonObject {
   const texts = [...new Set(textsIn(result))].flatMap((text) => {
     const json = JSON.stringify(text)
@@ -21,7 +23,7 @@ export function withMarks(result: JsonObject): JsonObject {
   }
 }
 
-/** It parses to the same value. */
+/** Serializes a value with such characters escaped. The text parses to the same value. */
 export function jsonText(value: Json): string {
   return revealingJson(JSON.stringify(value))
 }

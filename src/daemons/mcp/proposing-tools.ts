@@ -1,6 +1,6 @@
 /**
- * Tools that sign, always as an agent. None approves or rejects: the nodes would refuse that, and a model does not
- * try a tool that is not there.
+ * The tools that sign, always as an agent. There is no tool to approve or reject: the nodes would refuse it, and a
+ * model does not try a tool that is not offered.
  */
 import type { Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -51,7 +51,7 @@ const wanted = {
   },
   set: {
     type: 'object',
-    // Some models' services want both said of an object whose names are free.
+    // Some model providers require both keywords on an object with arbitrary keys.
     properties: {},
     additionalProperties: true,
     description: 'Values by path: {"/prod/payments/timeout_ms": 2500}. Any JSON is a value.',
@@ -191,7 +191,7 @@ export function proposingTools(
     const { message, reviewed } = await compose(given, caller)
     shown.refuseMoved(message.body, reviewed.diff)
     refuseUnchanged(reviewed.diff)
-    // Nothing is signed after the user has pressed "stop".
+    // Sign nothing after the user has pressed "stop".
     caller.signal.throwIfAborted()
     const { changeId = message.body.changeId } = await client.propose(
       await signAsync(message, signer),
@@ -225,25 +225,25 @@ function requestOf(given: Accounted, caller: string, model: string | undefined):
   }
 }
 
-/** `tool` of a provenance has room for 200 bytes. */
+/** The `tool` field of a provenance has room for 200 bytes. */
 const callerMax = 40
 
-/** The agent person in whose name a model proposes. */
+/** The person of kind `agent` in whose name a model proposes. */
 export interface Agent {
   readonly person: string
   readonly signer: AsyncSigner
-  /** What its operator says that the model is; else each call says it. */
+  /** The model's name as the operator gave it. If absent, each call must state it. */
   readonly model?: string
 }
 
 /**
- * As the cluster has it now. Refuses anyone who is not an agent: a model must not have a key that can
- * approve, or that counts as a human author.
+ * Reads the agent's current record. Refuses any other kind of person, because a model must not hold a key that can
+ * approve or that counts as a human author.
  */
 export async function readAgent(client: CountersignClient, id: string): Promise<Person> {
   const path = `/sys/people/${id}`
   const { content } = (await client.get(path).catch(unknownAs(id))).value
-  // Approved documents have the form of their kind.
+  // The nodes have validated the document, so the cast is safe.
   const person = content.kind === 'value' ? (content.value as unknown as Person) : undefined
   if (person?.kind === 'agent') return person
   throw usage(
@@ -262,7 +262,7 @@ function unknownAs(id: string): (thrown: unknown) => never {
   }
 }
 
-/** Refusals of a proposal that an agent can do something about, with what that is. */
+/** Adds a next step to the refusals that an agent can act on. */
 async function advise(
   client: CountersignClient,
   agent: Person,

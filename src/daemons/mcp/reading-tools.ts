@@ -1,4 +1,4 @@
-/** Tools that read: the configuration, changes, and who wrote what. */
+/** The tools that read the configuration, changes and history. */
 import { isSystemPath, type ChangeState } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
@@ -136,7 +136,7 @@ export function readingTools(
   ]
 }
 
-/** Models leave out the last "/" of a prefix: the values under it are better than "nothing there". */
+/** Models often omit the trailing "/" of a prefix, so a path without a value is also tried as a prefix. */
 async function readAt(client: CountersignClient, path: string) {
   if (path.endsWith('/')) return client.list(path)
   try {
@@ -150,7 +150,7 @@ async function readAt(client: CountersignClient, path: string) {
   }
 }
 
-/** Tools about what happened: incidents, and the proof that a change took effect. */
+/** The tools for incidents and receipts. */
 export function evidenceTools(session: Session, client: CountersignClient): readonly Tool[] {
   return [
     defineTool<{ readonly limit: number }>({

@@ -1,4 +1,4 @@
-/** The configuration as resources: `countersign:///prod/payments/timeout_ms`, or all below a prefix. */
+/** Offers the configuration as MCP resources, such as `countersign:///prod/payments/timeout_ms` or a whole prefix. */
 import { isPath, isSystemPath } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -17,12 +17,12 @@ export interface Resources {
     readonly title: string
     readonly description: string
   })[]
-  /** A page of paths, and where the next one begins. Without those below /sys/, which can be read too. */
+  /** Lists a page of paths, with the cursor of the next page. Paths under /sys/ are not listed but can be read. */
   list(after: string | undefined): Promise<{
     readonly resources: (Named & { readonly uri: string })[]
     readonly nextCursor?: string
   }>
-  /** Null if nothing is set there. */
+  /** Returns null if nothing is set at the URI. */
   read(uri: string): Promise<readonly { readonly uri: string; readonly text: string }[] | null>
 }
 

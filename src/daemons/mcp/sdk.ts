@@ -1,7 +1,4 @@
-/**
- * The official SDK of the Model Context Protocol, as far as it is needed. Only
- * `countersign mcp` loads it.
- */
+/** The parts of the official MCP SDK that the server uses. Only `countersign mcp` loads them. */
 export {
   CLIENT_INFO_META_KEY,
   McpServer,

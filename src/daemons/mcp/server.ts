@@ -1,8 +1,8 @@
 /**
- * Connects our tools and resources to the official SDK. It speaks revision 2026-07-28 of the protocol, in which each
- * request is self-contained, and the earlier ones, which begin with `initialize`. By hand, every new revision and every
- * client's checks would be our work. It is version 2 of the SDK: version 1 ends at revision 2025-11-25 and brings a web
- * server. The build bundles the part that is used, so users cannot update the SDK separately.
+ * Connects the tools and resources to the official MCP SDK, which saves us tracking protocol revisions and client
+ * quirks. It speaks revision 2026-07-28, in which each request is self-contained, and the earlier ones, which begin
+ * with `initialize`. We use version 2 of the SDK, because version 1 ends at revision 2025-11-25 and includes a web
+ * server. The build bundles the SDK, so users cannot update it separately.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
@@ -32,13 +32,13 @@ import type { Tool } from './tool.js'
 
 interface Offer {
   readonly version: string
-  /** For the model: what this server is good for. */
+  /** Tells the model what this server is for. */
   readonly instructions: string
   readonly tools: readonly Tool[]
   readonly resources: Resources
 }
 
-/** Ends when the input has ended and every request is answered. */
+/** Serves until the input has ended and every request is answered. */
 export async function serve(streams: Streams, offer: Offer): Promise<void> {
   const pipe = new Pipe(streams)
   const connection = serveStdio(() => serverOf(offer), { transport: pipe })
@@ -46,10 +46,13 @@ export async function serve(streams: Streams, offer: Offer): Promise<void> {
   await connection.close()
 }
 
-/** A client may ask for them once, and keep them as long as this process runs. */
+/** The lists do not change while the process runs, so clients may cache them. */
 const lasting = { ttlMs: 3_600_000, cacheScope: 'private' } as const
 
-/** By its handlers and not `registerTool`: our tools check their arguments, and answer with a sentence that a model can follow. */
+/**
+ * Uses request handlers instead of `registerTool`, because our tools check their own arguments and word errors for a
+ * model.
+ */
 function serverOf({ version, instructions, tools, resources }: Offer): McpServer {
   const identity = { name: 'countersign', title: 'Countersign', version }
   const whole = new McpServer(identity, {
@@ -92,7 +95,7 @@ function serverOf({ version, instructions, tools, resources }: Offer): McpServer
   return whole
 }
 
-/** A client shows no more of a failure than its message. */
+/** Puts the error code into the message, because clients show nothing else of an error. */
 async function explained<T>(act: () => Promise<T>): Promise<T> {
   try {
     return await act()
@@ -102,7 +105,7 @@ async function explained<T>(act: () => Promise<T>): Promise<T> {
   }
 }
 
-/** What the client calls itself; only ever shown. */
+/** Returns the name that the client gives itself. It is only displayed, never trusted. */
 function clientName(server: McpServer['server'], { mcpReq }: ServerContext): string {
   const said = (mcpReq.envelope ?? {}) as { readonly [CLIENT_INFO_META_KEY]?: Implementation }
   const info =
@@ -120,14 +123,14 @@ interface Streams {
 }
 
 /**
- * Messages of the Model Context Protocol on two streams, one a line. The SDK's own transport drops what is under
- * way when the input ends; this one answers first, so that `printf ... | countersign mcp` works.
+ * A transport for newline-delimited MCP messages. The SDK's own transport drops pending requests when the input ends.
+ * This one answers them first, so that `printf ... | countersign mcp` works.
  */
 class Pipe implements Transport {
   onmessage?: (message: JSONRPCMessage) => void
   onclose?: () => void
   onerror?: (error: Error) => void
-  /** Settled when the input has ended and every request is answered; rejects when it cannot be read. */
+  /** Resolves when the input has ended and every request is answered. Rejects if the input cannot be read. */
   readonly finished: Promise<void>
   readonly #streams: Streams
   readonly #unanswered = new Set<RequestId>()
@@ -183,7 +186,7 @@ class Pipe implements Transport {
       this.#refuse(ProtocolErrorCode.InvalidRequest, 'This line is not a JSON-RPC 2.0 message.')
       return
     }
-    // A subscription lasts as long as the connection: nothing waits for its answer.
+    // A subscription lasts as long as the connection, so its answer is not waited for.
     if (isJSONRPCRequest(message) && message.method !== 'subscriptions/listen') {
       this.#unanswered.add(message.id)
     } else if (isJSONRPCNotification(message) && message.method === 'notifications/cancelled') {
@@ -207,7 +210,7 @@ class Pipe implements Transport {
   }
 }
 
-/** Clients written by hand leave out what the protocol asks for and nobody needs. */
+/** Fills in fields that the protocol requires but that hand-written clients omit. */
 function completed(value: Partial<JSONRPCRequest>): object {
   const message = { jsonrpc: '2.0', ...value }
   if (value.method !== 'initialize') return message
@@ -219,7 +222,7 @@ function completed(value: Partial<JSONRPCRequest>): object {
   }
 }
 
-/** Lines that end with a line feed and nothing else: a JSON text may hold other separators as they are. */
+/** Splits only at line feeds, because a JSON string may contain other line separators unescaped. */
 async function* linesOf(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder()
   let rest = ''

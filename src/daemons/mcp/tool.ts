@@ -1,11 +1,11 @@
-/** What a model may call: a description for it, and what happens. */
+/** Defines a tool: its description for the model, the check of its arguments, and its action. */
 import { Ajv, type ErrorObject } from 'ajv'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { explain } from '../../cli/failure-text.js'
 
-/** One for all tools: each would compile the schema of schemas again. */
+/** All tools share one validator, because each instance compiles the meta-schema again. */
 const ajv = new Ajv({ useDefaults: true })
 
 export interface ToolDescription {
@@ -22,37 +22,37 @@ export interface ToolResult {
 }
 
 export interface Caller {
-  /** What the client calls itself. */
+  /** The name that the client gives itself. */
   readonly name: string
-  /** Aborted when the client wants no answer any more. */
+  /** Aborted when the client cancels the request. */
   readonly signal: AbortSignal
 }
 
 export interface Tool {
   readonly description: ToolDescription
-  /** Never rejects: a model can correct an error that it gets as a result. */
+  /** Never rejects. An error is returned as a result, so that the model can correct its call. */
   readonly call: (given: Json, caller: Caller) => Promise<ToolResult>
 }
 
 interface Definition<Arguments> extends Pick<ToolDescription, 'name' | 'title' | 'description'> {
   /**
-   * `properties` of the schema, and which of them are required. Use one `type` at each place, and no `anyOf` or the
-   * like: some clients drop a tool, or the whole list, if their model's service does not know a keyword.
+   * The `properties` of the input schema. Use a single `type` everywhere and no `anyOf` or similar keyword: some
+   * clients drop a tool, or all tools, if their model provider does not know a keyword.
    */
   readonly takes: JsonObject
   readonly needs?: readonly string[]
-  /** It puts something into the log. */
+  /** Set if the tool writes to the log. */
   readonly signs?: true
   readonly run: (given: Arguments, caller: Caller) => Promise<JsonObject>
 }
 
-/** `Arguments` is what the schema lets pass. */
+/** `Arguments` is the type of the input that passes the schema. */
 export function defineTool<Arguments>(definition: Definition<Arguments>): Tool {
   const { name, title, description, takes, needs = [], signs = false, run } = definition
   const inputSchema = {
     type: 'object',
     properties: takes,
-    // Validators of older drafts want one name at least.
+    // Validators for older drafts reject an empty `required` list.
     ...(needs.length > 0 && { required: needs }),
     additionalProperties: false,
   }

@@ -1,6 +1,6 @@
 /**
- * What a model gets to read of the cluster: few fields, whole sentences, times in words. Whatever needs raw
- * bytes (digests, the difference) is taken from what was opened here, as for people.
+ * Shapes data for a model: few fields, whole sentences, readable times. Digests and diffs are computed locally from the
+ * signed bytes, as they are for people.
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
@@ -51,7 +51,7 @@ export function summaryOf(change: ChangeSummary): JsonObject {
   return { change: changeId, state, title, author, approvals, paths, opened }
 }
 
-/** An old value that is not verified is left out: a model would take it for a fact. */
+/** Leaves out an unverified old value, because a model would take it as a fact. */
 export function diffOf(diff: readonly ShownDiff[]): readonly Json[] {
   return diff.map(({ path, before, after, unverified, missing }) => ({
     path,
@@ -70,7 +70,7 @@ function withoutBefore({ before: _now, ...written }: DiffView): DiffView {
   return written
 }
 
-/** Whose signatures are missing, and who could give them. */
+/** Lists the missing approvals and who can give them. */
 export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>): JsonObject {
   return {
     seats: groupSeats(seats).map(({ first, filledBy, empty, candidates }) => ({
@@ -156,7 +156,7 @@ function riskOf(view: RiskReportView | undefined): Json {
   return view === undefined ? null : previewedRisk(openReport(view).report ?? null)
 }
 
-/** Of a report; null when there is none. */
+/** Summarises a risk report, or returns null if there is none. */
 export function previewedRisk(json: Json): Json {
   const report = readReport(json)
   if (report === null) return null
@@ -174,7 +174,7 @@ export function previewedRisk(json: Json): Json {
   }
 }
 
-/** One sentence that a model can hand on to the person it works for. */
+/** Returns one sentence that a model can pass on to the person it works for. */
 function nextStepOf(change: ChangeView): string {
   const id = shortId(change.changeId)
   const { seats, floor } = change.explanation
@@ -212,8 +212,8 @@ function nextStepOf(change: ChangeView): string {
 type Signed = Pick<ProposeBody, 'changeId' | 'revision' | 'base' | 'asserts'>
 
 /**
- * What a model was last shown: of each path that it read or previewed, and of a change of its own that it is about
- * to replace. It proposes minutes later, and signs nothing that has moved since.
+ * Remembers the revisions that the model has seen: of each path that it read or previewed, and of a change that it is
+ * about to revise. The model may propose minutes later, and nothing is signed if one of them has changed since.
  */
 export class Shown {
   readonly #revisions = new Map<string, number>()
@@ -226,12 +226,12 @@ export class Shown {
     this.read(positionsOf(body))
   }
 
-  /** What was proposed has been answered with what it says, so the next change starts fresh. */
+  /** Forgets the paths of a proposal that was sent, so that the next change starts fresh. */
   forget(body: Signed): void {
     for (const { path } of positionsOf(body)) this.#revisions.delete(path)
   }
 
-  /** Throws STALE_BASE when something has moved since it was shown. */
+  /** Throws STALE_BASE if a path or change has a different revision than the model saw. */
   refuseMoved(body: Signed, diff: readonly DiffView[]): void {
     const moved = positionsOf(body).find(({ path, modRevision }) => {
       const shown = this.#revisions.get(path)
@@ -247,7 +247,10 @@ export class Shown {
   }
 }
 
-/** A change that gets a new revision is one more thing that can move: its id is no path. */
+/**
+ * Lists the revisions that a proposal depends on. A revised change is listed under its id, which cannot clash with a
+ * path.
+ */
 function positionsOf({
   changeId,
   revision,

@@ -1,11 +1,11 @@
-/** The log of a cluster as a witness knows it: by the keys that its nodes sign checkpoints with. */
+/** Reads from genesis the keys with which a cluster's nodes sign checkpoints. */
 import { decodeGenesis } from '../../approval/index.js'
 import { createMachine } from '../../state-machine/index.js'
 import { encodeVerifierKey, noteKeyTypes, verifierKey } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { readJsonBytes } from '../../formats/documents/read-text.js'
 
-/** Verifier keys, one a node, each with the origin of the log for its name. Throws INPUT_INVALID. */
+/** Returns one verifier key per node, each named after the log's origin. Throws INPUT_INVALID. */
 export async function readLogKeys(genesisFile: string): Promise<readonly string[]> {
   const decoded = decodeGenesis(await readJsonBytes(genesisFile))
   if (decoded.kind === 'refused') throw badInput(`${genesisFile}: ${decoded.refusal.message}`)

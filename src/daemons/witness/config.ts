@@ -1,4 +1,4 @@
-/** The file that says what a witness is called, where it listens, and which logs it knows. */
+/** The configuration file of a witness: its name, its address, and the logs that it cosigns. */
 import path from 'node:path'
 import { isOrigin, type WitnessedLog } from '../../audit/index.js'
 import {
@@ -13,19 +13,19 @@ import { readDocument } from '../../formats/documents/read-document.js'
 import { logsMax } from './limits.js'
 
 export interface WitnessConfig {
-  /** Name of the cosigner's key. */
+  /** The name of the witness's cosigning key. */
   readonly name: string
-  /** Absolute paths. */
+  /** An absolute path, like `data`. */
   readonly keyFile: string
   readonly data: string
-  /** host:port; port 0 takes a free one. */
+  /** `host:port`. Port 0 picks a free port. */
   readonly listen: string
-  /** Before every address: '' or '/...' without a slash at the end. */
+  /** The prefix of every URL path: empty, or `/...` without a trailing slash. */
   readonly prefix: string
   readonly logs: ReadonlyMap<string, WitnessedLog>
 }
 
-/** Throws INPUT_INVALID; paths in the file are relative to it. */
+/** Reads the file, resolving paths relative to it. Throws INPUT_INVALID. */
 export async function readWitnessConfig(file: string): Promise<WitnessConfig> {
   const fields = new Fields(await readDocument(file), '')
   const resolve = (name: string): string => path.resolve(path.dirname(file), name)
@@ -41,7 +41,7 @@ export async function readWitnessConfig(file: string): Promise<WitnessConfig> {
   return config
 }
 
-/** Several keys of one log are several lines of `keys`; without `origin` it is the name of the first. */
+/** A log may have several `keys`. Its `origin` defaults to the name of the first key. */
 function logsOf(list: readonly Json[]): ReadonlyMap<string, WitnessedLog> {
   if (list.length > logsMax) throw badInput(`A witness can have at most ${logsMax} logs.`)
   const logs = new Map<string, WitnessedLog>()

@@ -1,6 +1,6 @@
 /**
- * The two addresses of a witness over plain HTTP, C2SP tlog-witness: add-checkpoint for logs, and the
- * latest checkpoint of each log for everybody. TLS is the business of a proxy in front.
+ * Serves the two endpoints of C2SP tlog-witness over plain HTTP: add-checkpoint, and the latest checkpoint of each log.
+ * TLS is left to a proxy.
  */
 import Fastify, { type FastifyInstance } from 'fastify'
 import {
@@ -30,7 +30,7 @@ import {
 interface WitnessServerOptions {
   readonly service: WitnessService
   readonly prefix: string
-  /** The state could not be written: the witness must not go on. */
+  /** Called when the state could not be written. The witness must stop. */
   readonly onFailure: (error: unknown) => void
 }
 
@@ -47,7 +47,7 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
     http: { maxHeaderSize: headerBytesMax, headersTimeout: requestTimeoutMs },
   })
   server.server.maxConnections = connectionsMax
-  // The body is what it is, whatever a client calls it.
+  // Read the body as bytes, whatever its content type.
   server.removeAllContentTypeParsers()
   server.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => {
     done(null, body)
@@ -56,7 +56,7 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
     const body = request.body instanceof Uint8Array ? request.body : new Uint8Array()
     const answer = await service.submit(body)
     const type = answer.status === 409 ? treeSizeType : textType
-    // As bytes: to a text fastify would add a charset of its own.
+    // Send bytes, because fastify would add a charset to a string.
     return reply.code(answer.status).type(type).send(Buffer.from(answer.body))
   })
   server.get<{ Params: { readonly hash: string } }>(
@@ -81,7 +81,7 @@ export function createWitnessServer(options: WitnessServerOptions): FastifyInsta
   return server
 }
 
-/** What fastify itself refuses has a status of its own; everything else is ours. */
+/** Keeps the 4xx status of a request that fastify refused. Any other error is a 500. */
 function statusOf(thrown: unknown): number {
   const status =
     typeof thrown === 'object' && thrown !== null && 'statusCode' in thrown
@@ -95,23 +95,24 @@ interface WitnessOptions {
   readonly logs: ReadonlyMap<string, WitnessedLog>
   readonly state: WitnessState
   readonly wallMs: () => number
-  /** Called for every submission that was of a known log and signed by it. */
+  /** Called for every submission that a known log has signed. */
   readonly onAnswer: (submission: Submission, answer: WitnessAnswer) => void
 }
 
 /**
- * A witness at work: one submission at a time goes from the stored state through the decision to the disk, and
- * only then is its cosignature let out. So whatever happens in between, no second root and no smaller tree is ever
- * signed: every signature that left is in the state.
+ * Handles submissions one at a time, and returns a cosignature only after the new state is on disk. So even after a
+ * crash, the witness never signs a second root for the same size or a smaller tree.
  */
 export class WitnessService {
   readonly #options: WitnessOptions
   readonly #latest = new Map<string, Witnessed>()
-  /** Hex SHA-256 of an origin -> origin. */
+  /** Origins, keyed by their SHA-256 in hex. */
   readonly #originByHash: ReadonlyMap<string, string>
   #last: Promise<unknown> = Promise.resolve()
 
-  /** Throws WITNESS_STATE_LOST when a record is not by this cosigner, INPUT_INVALID for a shared key. */
+  /**
+   * Throws WITNESS_STATE_LOST if a stored record is not by this cosigner, and INPUT_INVALID if its key is also a log's.
+   */
   constructor(options: WitnessOptions) {
     const { cosigner, logs, state } = options
     this.#options = options
@@ -122,7 +123,7 @@ export class WitnessService {
     this.#originByHash = new Map([...logs.keys()].map((origin) => [originHash(origin), origin]))
   }
 
-  /** `body` of an add-checkpoint request. Rejects when the state could not be written. */
+  /** Handles the body of an add-checkpoint request. Rejects if the state could not be written. */
   async submit(body: Uint8Array): Promise<WitnessAnswer> {
     const submission = parseSubmission(body)
     if (submission.kind === 'refused') {
@@ -131,7 +132,7 @@ export class WitnessService {
     return this.#alone(() => this.#answer(submission.value))
   }
 
-  /** The latest cosigned checkpoint of the log with this origin hash; null without one. */
+  /** Returns the latest cosigned checkpoint of the log with this origin hash, or null. */
   checkpoint(hash: string): string | null {
     const origin = this.#originByHash.get(hash)
     const witnessed = origin === undefined ? undefined : this.#latest.get(origin)
@@ -162,7 +163,7 @@ export class WitnessService {
   }
 }
 
-/** The `<origin hash>` of a monitoring address. */
+/** Returns the `<origin hash>` of a monitoring URL. */
 export function originHash(origin: string): string {
   return sha256Hex(new TextEncoder().encode(origin))
 }
@@ -178,7 +179,7 @@ function recordOf(origin: string, note: string, cosigner: Cosigner): Witnessed {
   )
 }
 
-/** A cosigner's key has no other use (C2SP tlog-cosignature). */
+/** A cosigner's key must have no other use (C2SP tlog-cosignature). */
 function refuseSharedKey({ name, signer }: Cosigner, logs: WitnessOptions['logs']): void {
   const own = cosignerKeyOf(name, signer)
   for (const { origin, keys } of logs.values()) {

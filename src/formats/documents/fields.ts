@@ -1,8 +1,8 @@
-/** Reading documents that people wrote: each refusal names the place and what is wanted there. */
+/** Reads the fields of hand-written documents. Each error names the field and what is expected there. */
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 
-/** One object, with a name for messages. Every field must be asked for; `end` refuses the rest. */
+/** Wraps one object. `where` names it in messages. Read every field, then call `end` to refuse unknown ones. */
 export class Fields {
   readonly #where: string
   readonly #object: JsonObject
@@ -13,7 +13,7 @@ export class Fields {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) {
       throw badInput(`${where === '' ? 'The file' : where} must be a mapping of names to values.`)
     }
-    // Array.isArray does not narrow a readonly array away.
+    // Array.isArray does not narrow a readonly array out of the type.
     this.#object = value as JsonObject
   }
 
@@ -26,7 +26,7 @@ export class Fields {
     return Object.hasOwn(this.#object, name)
   }
 
-  /** Any value; undefined when absent. */
+  /** Returns the value of any type, or undefined if it is absent. */
   any(name: string): Json | undefined {
     return this.has(name) ? this.#object[name] : undefined
   }
@@ -43,7 +43,7 @@ export class Fields {
     throw badInput(`${this.place(name)} must be a string${quoteHint(value)}.`)
   }
 
-  /** Those of the texts that are given. */
+  /** Returns those of the named string fields that are present. */
   givenTexts<Name extends string>(names: readonly Name[]): Partial<Record<Name, string>> {
     const found: Partial<Record<Name, string>> = {}
     for (const name of names) {
@@ -81,7 +81,7 @@ export class Fields {
     })
   }
 
-  /** Refuses names that nobody asked for: most often a spelling mistake. */
+  /** Refuses the fields that were never read, which are usually misspellings. */
   end(): void {
     const unknown = this.names().filter((name) => !this.#asked.has(name))
     if (unknown.length === 0) return

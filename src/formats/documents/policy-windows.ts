@@ -4,8 +4,8 @@ import { badInput } from '../../base/failures.js'
 import { offsetOfZone } from '../parse-moment.js'
 
 /**
- * The windows of a policy are times of the week in UTC, the same on every node and for ever. People may write
- * them by their own clock, with its `zone`: what is proposed, shown and signed is the same in UTC.
+ * Converts a policy's time windows to UTC. Authors may write a window in local time with a `zone`, but the policy that
+ * is proposed, shown and signed is in UTC, so that it always means the same on every node.
  */
 export function windowsInUtc(document: Json): Json {
   const rules = isObject(document) ? document['rules'] : undefined
@@ -28,9 +28,9 @@ function windowInUtc(window: Json): readonly Json[] {
   const { days: named, from, to } = rest
   const offset = offsetOfZone(zone)
   const [begin, end] = [timeOfDay(from), timeOfDay(to)]
-  // Its form is refused elsewhere, with the place.
+  // Leave a malformed window to the policy decoder, which reports its position.
   if (!Array.isArray(named) || begin === null || end === null || begin >= end) return [rest]
-  // What falls on the day before or after in UTC is a window of its own.
+  // A part that falls on the previous or next day in UTC becomes a separate window.
   return [-1, 0, 1].flatMap((day): readonly Json[] => {
     const first = Math.max(begin - offset - day * dayMs, 0)
     const last = Math.min(end - offset - day * dayMs, dayMs)
@@ -43,7 +43,7 @@ function windowInUtc(window: Json): readonly Json[] {
   })
 }
 
-/** `8h`, and with a zone also what a clock shows: `08:00`. */
+/** Parses `8h` or `08:00` into milliseconds since midnight. */
 function timeOfDay(value: Json | undefined): number | null {
   if (typeof value !== 'string') return null
   const clock = /^(\d\d?):(\d\d)$/.exec(value.trim())

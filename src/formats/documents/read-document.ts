@@ -24,9 +24,8 @@ type YamlResult =
   | { readonly kind: 'error'; readonly message: string; readonly line?: number }
 
 /**
- * The strict YAML profile for documents that people write: YAML 1.2 core schema, one document, unique keys, no
- * aliases, no merge keys, no unknown tags. Whatever a parser would only warn of is an error here. JSON is a
- * subset, so `.json` files pass as well.
+ * Parses a hand-written document under a strict YAML profile: YAML 1.2 core schema, one document, unique keys, no
+ * aliases, no merge keys, no unknown tags. Parser warnings count as errors. JSON is a subset, so it passes too.
  */
 export function parseYaml(text: string): YamlResult {
   return looksLikeJson(text) ? parseJson(text) : parseStrict(text)
@@ -34,7 +33,7 @@ export function parseYaml(text: string): YamlResult {
 
 export const looksLikeJson = (text: string): boolean => /^\s*([{[]|\/[/*])/.test(text)
 
-/** Braces may be YAML, too. What neither of them reads is told in the words of JSON. */
+/** Text in braces may be YAML too. If neither parser accepts it, the JSON error is reported. */
 function parseJson(text: string): YamlResult {
   try {
     const value = inFormat(readJson(text))
@@ -54,11 +53,11 @@ function parseStrict(text: string): YamlResult {
     version: '1.2',
     schema: 'core',
     strict: true,
-    // The parser compares every key with every other.
+    // The parser's own check is quadratic. `findForbidden` checks instead.
     uniqueKeys: false,
     merge: false,
     prettyErrors: false,
-    // Not 'silent': that hides the error about a second document.
+    // 'silent' would hide the error about a second document.
     logLevel: 'error',
   })
   const problem =
@@ -86,9 +85,12 @@ interface Problem {
   readonly pos: readonly [number, number]
 }
 
-/** What the parser accepts without a word: another YAML version, tags, aliases, odd and repeated keys. */
+/**
+ * Finds what the parser accepts but the profile forbids: other YAML versions, tags, aliases, non-string or repeated
+ * keys.
+ */
 function findForbidden(document: Document.Parsed): Problem | undefined {
-  // A `%YAML` directive changes it, whatever the declared type says.
+  // A `%YAML` directive can change the version, despite its declared type.
   const version: string = document.directives.yaml.version
   if (version !== '1.2') {
     return { code: 'VERSION', message: 'only YAML 1.2 is supported', pos: [0, 0] }
@@ -138,7 +140,7 @@ const plainTags: ReadonlySet<string> = new Set(
   ['str', 'int', 'float', 'bool', 'null', 'map', 'seq'].map((name) => `tag:yaml.org,2002:${name}`),
 )
 
-/** What YAML can say and I-JSON cannot: odd numbers, binary, maps with keys that are no strings. */
+/** Finds values that YAML allows but I-JSON does not, such as unsafe numbers, binary data and non-string keys. */
 function findFault(value: unknown, at: string, depth = 0): string | undefined {
   const where = at === '' ? 'the document' : at
   if (depth > depthMax) return `${where} is nested deeper than ${depthMax}`

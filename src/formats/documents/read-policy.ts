@@ -7,13 +7,13 @@ import { badInput, usage } from '../../base/failures.js'
 import { windowsInUtc } from './policy-windows.js'
 import { readDocument } from './read-document.js'
 
-/** A policy out of a file that somebody wrote; `file` is what messages call it. */
+/** Reads a hand-written policy from the path `at`. `file` names it in messages. */
 export async function readPolicy(
   at: string,
   file: string,
 ): Promise<{ readonly document: Json; readonly policy: PolicyDocument }> {
   const document = windowsInUtc(await readDocument(at))
-  // The schema names every fault of form at once; the decoder is the one that counts.
+  // The schema reports all format errors at once, but the decoder decides whether the policy is valid.
   const faults = schemaFaults(document)
   const decoded = decodePolicy(document)
   if (decoded.kind === 'refused') throw refusedPolicy(file, decoded.refusal, faults)
@@ -22,14 +22,14 @@ export async function readPolicy(
 }
 
 /**
- * A policy is called as its file, unless somebody says otherwise (`instead`: how). A download that is called
- * `prod (1).yaml` would be one more policy beside `prod`.
+ * Derives a policy's name from its file name. A name such as `prod (1).yaml` is refused, because it would create a
+ * second policy beside `prod`. `instead` tells the user how to give a name.
  */
 export function policyNameOf(file: string, instead: string): string {
   return policyName(path.basename(file).replace(/\.(ya?ml|json)$/i, ''), instead)
 }
 
-/** `prod`, also where it is written with its path. */
+/** Accepts `prod` or `/sys/policies/prod`. */
 export function policyName(text: string, instead: string): string {
   const name = text.replace(/^\/sys\/policies\//, '')
   if (isId(name)) return name

@@ -1,28 +1,28 @@
-/** Files as bytes and as text, within the limits of what a change can hold. */
+/** Reads files as bytes or text, with a size limit. */
 import { readFile, stat } from 'node:fs/promises'
 import { decodeText, jsonBytes } from '../../base/text.js'
 import { readFailure } from '../../client/index.js'
 import { badInput } from '../../base/failures.js'
 
-/** A change has at most 1 MiB with its detached parts; nothing that is read here may be larger. */
+/** A change has at most 1 MiB including its detached parts, so no larger file is useful. */
 export const documentBytesMax = 1024 * 1024
 
-/** The depth that a signed value may have (canonical JSON). */
+/** The deepest nesting of a signed value (canonical JSON). */
 export const depthMax = 32
 
-/** As an editor shows it. */
+/** Reads a file as text, detecting its encoding as an editor does. */
 export async function readTextFile(file: string): Promise<string> {
   const decoded = decodeText(await readBytes(file))
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)
   return decoded.text
 }
 
-/** A document in JSON as bytes, which are those that its author hashed and signed, whatever saved the file since. */
+/** Reads a JSON document as the bytes that its author hashed and signed, even if an editor has re-encoded the file. */
 export async function readJsonBytes(file: string, most?: number): Promise<Uint8Array> {
   return jsonBytes(await readBytes(file, most))
 }
 
-/** The bytes as they are, at most so many. */
+/** Reads the raw bytes of a file of at most `most` bytes. */
 export async function readBytes(file: string, most = documentBytesMax): Promise<Uint8Array> {
   try {
     const { size } = await stat(file)

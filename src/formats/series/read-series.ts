@@ -1,4 +1,6 @@
-/** Measurements out of files of monitoring systems and spreadsheets: which column has the times, which the values. */
+/**
+ * Reads time series from the exports of monitoring systems and spreadsheets, and detects the time and value columns.
+ */
 import type { Sample } from '../../incidents/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { decodeText } from '../../base/text.js'
@@ -8,17 +10,17 @@ import { looksLikeValue, readNumbers, isMissing } from './sample-numbers.js'
 import { readTables, refuseSparse, type Table } from './sample-table.js'
 import { isDay, isNumber, looksLikeTime, noTime, readTimes, type Column } from './sample-times.js'
 
-/** A month of samples every five seconds. */
+/** Room for a month of samples taken every five seconds. */
 const samplesBytesMax = 32 * 1024 * 1024
 
 export interface MeasuredSeries {
-  /** As the file calls it: a column, or labels. */
+  /** The name in the file: a column header or labels. */
   readonly name: string
-  /** The oldest first. NaN is a missing one. */
+  /** Samples, oldest first. A missing value is NaN. */
   readonly samples: readonly Sample[]
 }
 
-/** The one series of a file, or the one that is asked for by its name. */
+/** Returns the file's only series, or the one named `wanted`. */
 export async function readSamples(file: string, wanted?: string): Promise<readonly Sample[]> {
   const all = await readSeries(file)
   const names = all.map(({ name }) => `"${name}"`).join(', ')
@@ -40,7 +42,7 @@ export async function readSeries(file: string, text?: string): Promise<readonly 
   return withOwnNames(series)
 }
 
-/** Each can be asked for, also where the file calls several the same. */
+/** Numbers duplicate names, so that every series can be selected. */
 function withOwnNames(series: readonly MeasuredSeries[]): readonly MeasuredSeries[] {
   const times = new Map<string, number>()
   return series.map(({ name, samples }) => {
@@ -60,7 +62,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
   const { first, names } = beginOf(table)
   const header = names.join('\n')
   const kept = table.rows.flatMap((cells, row) =>
-    // Files that were joined have their header again.
+    // Concatenated files repeat their header.
     row < first || (names.length > 0 && cells.join('\n') === header) ? [] : [row],
   )
   if (kept.length === 0) return []
@@ -94,7 +96,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
   )
   if (values.length === 0) {
     const odd = others.find(({ cells }) => cells.some((cell) => !isMissing(cell)))
-    // Says which cell is none.
+    // This throws an error that names the cell that is not a number.
     if (odd !== undefined) readNumbers(odd, decimal)
     throw badInput(`${placeOf(0)}: there is a time, but no value.`, 'Write time,value.')
   }
@@ -123,7 +125,7 @@ function seriesOf(table: Table): readonly MeasuredSeries[] {
   })
 }
 
-/** Several sources in one series would look like one signal that jumps. */
+/** Refuses a series that mixes several sources, which would look like one erratic signal. */
 function refuseMixed(
   rows: readonly number[],
   times: readonly number[],
@@ -140,7 +142,7 @@ function refuseMixed(
     else if (numbers[row] !== numbers[before]) mixed.push([row, before])
   }
   const [first] = mixed
-  // Monitoring systems write a moment twice now and then.
+  // Monitoring systems occasionally write a timestamp twice.
   if (first === undefined || mixed.length * mixedShare <= rows.length) return
   const [row, before] = first
   const lineBefore = placeOf(before).replace(/^.*, (?=\w+ \d+$)/, '')
@@ -150,7 +152,7 @@ function refuseMixed(
   )
 }
 
-/** Most files are in order, and tell without a set of all their times. */
+/** Most files are sorted, which answers the question without building a set of all times. */
 function hasRepeated(times: readonly number[]): boolean {
   const isOrdered = [1, -1].some((way) =>
     times.every((at, row) => row === 0 || way * (at - (times[row - 1] ?? at)) > 0),
@@ -158,7 +160,7 @@ function hasRepeated(times: readonly number[]): boolean {
   return !isOrdered && new Set(times).size < times.length
 }
 
-/** One moment of so many. */
+/** Up to one row in this many may repeat a time with a different value. */
 const mixedShare = 20
 
 function oldestFirst(samples: readonly Sample[]): readonly Sample[] {
@@ -170,7 +172,7 @@ function oldestFirst(samples: readonly Sample[]): readonly Sample[] {
 const timeName =
   /^[_@]?(time|times|timestamp|timestamps|ts|date|date[ _-]?time|day|zeit|datum|zeitpunkt|zeitstempel|uhrzeit|tag|fecha|hora|heure|date et heure|horodatage|data|tijd|datum[ /]+(uhr)?zeit)( ?[([].*[)\]])?$/i
 
-/** Where the samples begin, and how the columns are called; titles above the header say nothing of them. */
+/** Finds the first sample row and the column names. Title rows above the header are skipped. */
 function beginOf({ columns, rows, placeOf }: Table): {
   readonly first: number
   readonly names: readonly string[]
@@ -189,11 +191,11 @@ function beginOf({ columns, rows, placeOf }: Table): {
   const hasNumber = (cells: readonly string[]) =>
     cells.length > 1 &&
     cells.some((cell) => cell !== '' && !isMissing(cell) && looksLikeValue(cell))
-  // A row between the header and the first time, or with a number and no time, is a broken sample.
+  // A row between the header and the first sample, or one with a number but no time, is a broken sample.
   const odd =
     named >= 0 ? named + 1 : rows.slice(0, first < 0 ? rows.length : first).findIndex(hasNumber)
   if (odd >= 0 && odd < rows.length && odd !== first) {
-    // Its time is good, so its value is at fault, and is named when the column is read.
+    // The row has a valid time, so its value is wrong. Reading the column reports that.
     if (named >= 0 && rows[odd]?.some(looksLikeTime) === true) {
       return { first: odd, names: trimmed(rows[named] ?? []) }
     }
@@ -201,11 +203,11 @@ function beginOf({ columns, rows, placeOf }: Table): {
   }
   if (first < 0) return { first: rows.length, names: [] }
   const names = trimmed(rows[first - 1] ?? [])
-  // A single cell is a title.
+  // A single cell is a title, not a header.
   return { first, names: names.length > 1 ? names : [] }
 }
 
-/** A sign at the end of every line makes an empty column. */
+/** Drops the empty columns that a trailing delimiter creates. */
 function trimmed(cells: readonly string[]): readonly string[] {
   return cells.slice(0, cells.findLastIndex((cell) => cell !== '') + 1)
 }
@@ -213,7 +215,7 @@ function trimmed(cells: readonly string[]): readonly string[] {
 interface TimeColumn {
   readonly time: Column
   readonly at: number
-  /** A column of its own for the time of day. */
+  /** The column with the time of day, if that is separate from the date. */
   readonly clockAt?: number
 }
 
@@ -229,7 +231,7 @@ function timeColumn(columns: readonly Column[], names: readonly string[]): TimeC
       numbers.every((number, row) => way * (number - (numbers[row - 1] ?? number)) >= 0),
     )
   }
-  // Bytes may be as large as seconds since 1970, but seldom only grow.
+  // Byte counts can be as large as Unix timestamps, but they are rarely sorted.
   const [at = 0, other] =
     candidates === fitting && fitting.length > 1
       ? [...fitting.filter(isOrdered), ...fitting]
@@ -254,29 +256,29 @@ interface NamedColumn extends Column {
   readonly name: string
 }
 
-/** Those with numbers, or the one that is called so. */
+/** Returns the column named "value", or else all mostly numeric columns. */
 function valueColumns(columns: readonly NamedColumn[]): readonly NamedColumn[] {
   const numeric = columns.filter(({ cells }) => {
     const given = cells.filter((cell) => !isMissing(cell))
-    // The others are refused by their lines.
+    // A majority is enough. The other cells are reported later, with their line.
     return given.length > 0 && given.filter(looksLikeValue).length * 2 > given.length
   })
   const called = numeric.filter(({ name }) => /^_?(value|wert)s?$/i.test(name))
   if (called.length === 1) return called
   if (numeric.length > 0) return numeric
-  // Nothing was measured at all.
+  // All values are missing.
   return columns.filter(({ cells }) => cells.every(isMissing)).slice(0, 1)
 }
 
-/** Spreadsheets and pandas write the number of the row before it. */
+/** Detects the row numbers that spreadsheets and pandas write before each row. */
 const countsRows = ({ cells, name }: Omit<NamedColumn, 'at'>): boolean =>
   /^(|#|index|id|nr\.?|no\.?|row|unnamed: 0)$/i.test(name) &&
   /^[01]$/.test(cells[0] ?? '') &&
   cells.every((cell, row) => cell === String(Number(cells[0]) + row))
 
 /**
- * What tells several series apart: the names of what was measured, and any text where one moment has several
- * samples. Numbers do so only there, and by the name of their column: `status` may also be what was measured.
+ * Returns the columns that distinguish several series: text columns named like a source, and any text column if times
+ * repeat. A numeric column counts only if times repeat and its name fits, because `status` can also be the measurement.
  */
 function labelsOf(
   columns: readonly NamedColumn[],
@@ -288,7 +290,7 @@ function labelsOf(
     const isText = !cells.every(looksLikeValue)
     return isText ? isRepeated || sourceName.test(name) : isRepeated && numberedName.test(name)
   })
-  // Something has to be left that was measured.
+  // At least one value column must remain.
   const taken = new Set(labels)
   const isLeft = columns.some((column) => !taken.has(column) && column.cells.some(isNumeric))
   return isLeft ? labels : labels.filter(({ cells }) => !cells.every(looksLikeValue))

@@ -1,9 +1,9 @@
-/** The values of a column as people and their programs write them: `63.5`, `1.234,5 ms`, `12 %`, `n/a`. */
+/** Parses the numbers of a column as people and programs write them: `63.5`, `1.234,5 ms`, `12 %`, `n/a`. */
 import { badInput } from '../../base/failures.js'
 import type { Column } from './sample-times.js'
 
 interface Written {
-  /** Digits with the signs between them. */
+  /** The digits with their sign and separators. */
   readonly digits: string
   readonly exponent: string
   readonly unit: string
@@ -19,19 +19,19 @@ function writtenAs(cell: string): Written | undefined {
   return isNumber ? { digits, exponent, unit: unit.trim() } : undefined
 }
 
-/** Placeholders for a missing sample. An infinite quantile is no measurement either. */
+/** Recognises placeholders for a missing sample. An infinite quantile counts as missing too. */
 export const isMissing = (cell: string): boolean =>
   /^(|-+|nan|null|nil|none|n\/?a|#n\/a|undefined|missing|no data|[+-]?inf(inity)?)$/i.test(cell)
 
 export const looksLikeValue = (cell: string): boolean =>
   isMissing(cell) || writtenAs(cell) !== undefined
 
-/** NaN is a missing sample. `usual`: the sign that such files have before a fraction, if they tell. */
+/** Parses a column, with NaN for a missing sample. `usual` is the decimal separator that the file's format suggests. */
 export function readNumbers(
   { cells, placeOf }: Column,
   usual: '.' | ',' | undefined,
 ): readonly number[] {
-  // Most files; a large one is read several times as fast.
+  // A fast path for the common case. It reads a large file several times faster.
   if (usual === '.' && cells.every((cell) => /^-?\d{1,99}(\.\d+)?$/.test(cell)))
     return cells.map(Number)
   const written = cells.map((cell, row) => {
@@ -75,7 +75,7 @@ function plainNumber(digits: string, decimal: string): string | undefined {
   return `${whole.replace(/[.,' ]/g, '')}.${fraction ?? '0'}`
 }
 
-/** The sign before the fraction. `1.234` alone does not tell; its neighbours may. */
+/** Detects the decimal separator. `1.234` alone is ambiguous, but other cells may settle it. */
 function decimalOf(
   { cells, placeOf }: Column,
   written: readonly (Written | undefined)[],
@@ -100,7 +100,8 @@ function decimalOf(
   if (open === undefined) return usual ?? '.'
   const { sign, row } = open
   if (sign === usual) return sign
-  // Fractions of a fixed length stand behind every number, and shortened ones do not end with a zero.
+  // A fixed number of decimals would appear in every cell, and trimmed ones never end in zero. So this separates
+  // thousands.
   if (hasPlain && endsWithZero) return sign === ',' ? '.' : ','
   const cell = cells[row] ?? ''
   throw badInput(
@@ -109,7 +110,7 @@ function decimalOf(
   )
 }
 
-/** Units that a dashboard changes with the size of the value, as Grafana does: 950 ms, 1.2 s. */
+/** Families of units between which a dashboard such as Grafana switches within one column: 950 ms, 1.2 s. */
 const families: readonly Readonly<Record<string, number>>[] = [
   {
     ns: 1e-9,
