@@ -1,6 +1,6 @@
 /**
- * The folder of a node that joins a cluster which is there already. It appears whole, with the
- * document to be proposed beside it (member.json), so that an interrupted `node add` goes on from it.
+ * Creates the folder of a node that joins an existing cluster. The folder appears atomically and includes the document
+ * to propose (member.json), so an interrupted `node add` can resume from it.
  */
 import { readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -39,14 +39,14 @@ export interface AddedNodeRequest {
   readonly owner: string
   readonly role: 'voter' | 'learner'
   readonly folder: string
-  /** PEM file of the private key of the cluster's CA. */
+  /** The PEM file with the private key of the cluster's CA. */
   readonly authorityKeyFile: string
   readonly listen?: string
   readonly alsoNames: readonly string[]
   /** The current members. The new node dials them until it learns the membership from the log. */
   readonly members: readonly GenesisNode[]
   readonly nowMs: number
-  /** As a NodeFolder has it (material.ts). */
+  /** See `NodeFolder.dataLater`. */
   readonly dataLater?: true
 }
 
@@ -88,7 +88,7 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
   return document
 }
 
-/** For a node that made its own keys: writes its enrolment. */
+/** Writes the enrolment for a node that made its own keys, and returns the node's document. */
 export async function enrolledNode(
   request: Omit<AddedNodeRequest, 'place' | 'folder' | 'listen' | 'nowMs'>,
   handed: NodeRequest,
@@ -108,9 +108,9 @@ export async function enrolledNode(
 }
 
 const memberFile = 'member.json'
-/** Asks for the registration of the key with which the node signs its risk reports. */
+/** The request to register the key with which the node signs risk reports. */
 const analyserRequestFile = 'analyser.key-request.json'
-/** The same for the key with which it blames changes. */
+/** The request to register the key with which the node blames changes. */
 const detectorRequestFile = 'detector.key-request.json'
 
 /** The service that signs the risk reports of an added node. */
@@ -118,7 +118,7 @@ function analyserOf(nodeId: string): string {
   return `analyser-${nodeId}`
 }
 
-/** Name and text of the files that ask to register the node's analyser and detector. */
+/** Returns the names and contents of the key requests for the node's analyser and detector. */
 export async function serviceRequests(
   { id, ...holder }: { readonly id: string; readonly clusterId: string; readonly nowMs: number },
   keys: { readonly analyser: Signer; readonly detector: Signer },
@@ -135,7 +135,7 @@ export async function serviceRequests(
   ]
 }
 
-/** How `person` registers them, with the files in `folder`. */
+/** Returns the instructions for `person` to register both keys from the requests in `folder`. */
 export function serviceSteps(id: string, person: string, folder: string): string[] {
   return [
     'Register its analyser key, so that it can sign risk reports as the leader:',
@@ -149,7 +149,7 @@ export function joiningNodeFile(
   request: Pick<AddedNodeRequest, 'place' | 'listen'> & { readonly members: readonly Member[] },
   self: GenesisNode,
 ): object {
-  // Itself too: so the node can tell that its key file is its own.
+  // The list includes the node itself, so that it can check that its key file is its own.
   const members = [...request.members.filter(({ id }) => id !== self.id), self].map(memberOf)
   return {
     ...nodeFile(request.place, request.listen),

@@ -1,9 +1,9 @@
 /**
- * The cluster's own certificate authority and the certificates of its nodes, made without openssl.
- * P-256, because TLS stacks agree on it. Leaves carry the DNS name `<nodeId>.node`, by which peers
- * know each other, and the names and addresses that clients dial.
+ * Creates the cluster's certificate authority and its nodes' certificates, without openssl. Keys are P-256, which all
+ * TLS stacks support. A node's certificate has the DNS name `<nodeId>.node`, by which peers identify it, and the names
+ * and addresses that clients dial.
  */
-// Must come first: the certificate library reads metadata of its own classes when it is loaded.
+// This import must come first: the certificate library needs it when it is loaded.
 import 'reflect-metadata'
 import { createPrivateKey, randomBytes, webcrypto } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -30,7 +30,7 @@ import { badInput } from '../base/failures.js'
 
 export interface Authority {
   readonly certificate: X509Certificate
-  /** PEM of all CAs that the cluster trusts, while one takes the place of another. Absent: this one alone. */
+  /** All trusted CAs in PEM, during a CA rotation. If absent, only this CA is trusted. */
   readonly trusted?: string
   readonly keys: webcrypto.CryptoKeyPair
   readonly validity: Validity
@@ -43,7 +43,7 @@ export interface Validity {
 
 export interface PemPair {
   readonly certificate: string
-  /** PKCS#8. */
+  /** The private key in PKCS#8. */
   readonly privateKey: string
 }
 
@@ -53,7 +53,7 @@ export async function makeAuthority(
 ): Promise<Authority> {
   const keys = await makeKeys()
   const validity = {
-    // Clocks of a new cluster's machines may be apart.
+    // Backdated, because the clocks of the cluster's machines may differ.
     notBefore: new Date(wallMs - hourMs),
     notAfter: new Date(wallMs + validForMs),
   }
@@ -72,12 +72,12 @@ export async function makeAuthority(
   return { certificate, keys, validity }
 }
 
-/** `names`: DNS names and IP addresses beside `<nodeId>.node`. Without `validity` it ends with the CA. */
+/** Issues a key and a certificate for `<nodeId>.node` and `names`. Without `validity`, it expires with the CA. */
 export function issueNodeCertificate(authority: Authority, node: IssuedNode): Promise<PemPair> {
   return issue(authority, subjectOf(node))
 }
 
-/** The same for a key that the node keeps. `spki` is DER, and the result PEM. */
+/** Issues a certificate (PEM) for a key that the node keeps. `spki` is DER. */
 export async function certifyNodeKey(
   authority: Authority,
   node: IssuedNode,
@@ -106,7 +106,7 @@ interface Issued {
   readonly validity?: Validity
 }
 
-/** For a port that clients dial. No node takes its holder for a node. */
+/** Issues a server-only certificate, as for an edge. Nodes do not accept its holder as a peer. */
 export function issueServerCertificate(
   authority: Authority,
   names: readonly string[],
@@ -158,10 +158,7 @@ export async function authorityPem(authority: Authority): Promise<PemPair> {
   }
 }
 
-/**
- * The authority that `init` or `certificate new-ca` made: of several in `pem.certificate`, that of the key.
- * `validity` is that of its certificate. Null when the key is of none of them.
- */
+/** Loads the CA among those in `pem.certificate` that matches the private key. Returns null if none does. */
 export async function readAuthority(pem: PemPair): Promise<Authority | null> {
   const key = createPrivateKey(pem.privateKey)
   const own = certificatesIn(pem.certificate).find((each) => each.checkPrivateKey(key))
@@ -185,7 +182,7 @@ async function makeKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(curve, true, ['sign', 'verify'])
 }
 
-/** 16 random bytes; a set top bit would make the number negative (RFC 5280, 4.1.2.2). */
+/** Returns 16 random bytes with the top bit clear, because a serial number must be positive (RFC 5280, 4.1.2.2). */
 function serialNumber(): string {
   const bytes = randomBytes(16)
   bytes[0] = ((bytes[0] ?? 0) & 0x3f) | 0x40
@@ -201,7 +198,7 @@ async function privateKeyPem(keys: webcrypto.CryptoKeyPair): Promise<string> {
   return `${PemConverter.encode(der, PemConverter.PrivateKeyTag)}\n`
 }
 
-/** Where the private key of the CA is when nobody says so: while a new CA takes over, it is that one's. */
+/** Returns the default path of the CA's private key. During a CA rotation, that is the new CA's key. */
 export function usualKeyFile(directory: string): string {
   const coming = path.join(directory, comingKeyName)
   return existsSync(coming) ? coming : path.join(directory, 'ca.key.pem')
@@ -209,10 +206,7 @@ export function usualKeyFile(directory: string): string {
 
 export const comingKeyName = 'ca.new.key.pem'
 
-/**
- * The CA of a cluster, out of its material and the key that is kept apart from it. `keyFile`: PEM. Throws
- * INPUT_INVALID.
- */
+/** Loads a cluster's CA from its folder and the separately stored key (PEM). Throws INPUT_INVALID. */
 export async function authorityOf(cluster: ClusterDirectory, keyFile: string): Promise<Authority> {
   const privateKey = await readFile(keyFile)
     .then(textIn)

@@ -1,13 +1,13 @@
 /**
- * Everything that a new cluster starts from, in one directory:
+ * Creates the folder from which a new cluster starts:
  *
- *   cluster.json genesis.json ca.pem ca.key.pem   what a client needs, and the CA
- *   people/<person>.key.pem                       keys of people (the example only)
- *   nodes/<id>/                                   one folder a node: configuration, keys, data
- *   enrolments/<id>.enrolment.json                in its place, for a node that made its own keys
+ * - cluster.json, genesis.json, ca.pem: the files that a client needs.
+ * - ca.key.pem: the CA's private key.
+ * - people/<person>.key.pem: people's keys, only in the example cluster.
+ * - nodes/<id>/: each node's configuration, keys and data. These may be placed elsewhere, such as on volumes.
+ * - enrolments/<id>.enrolment.json: replaces the folder of a node that made its own keys.
  *
- * It is written beside, synced, and renamed into place: an interrupted founding leaves nothing that
- * could be taken for a cluster. Folders of nodes may be placed elsewhere (volumes of containers).
+ * The folder is written as a draft, synced and renamed, so an interrupted run leaves nothing that looks like a cluster.
  */
 import { randomBytes } from 'node:crypto'
 import { mkdir, rename, rm } from 'node:fs/promises'
@@ -50,14 +50,14 @@ import { hostPort, nodeFile, type NodePlace } from './node-addresses.js'
 export interface FoundingRequest {
   readonly directory: string
   readonly places: readonly PlannedNode[]
-  /** Bind here instead of at the node's own host: `0.0.0.0` in containers. */
+  /** The address to bind instead of the node's own host, such as `0.0.0.0` in containers. */
   readonly listen?: string
-  /** More names or addresses that clients may dial; they go into every node's certificate. */
+  /** Additional names or addresses that clients may dial. They go into every node's certificate. */
   readonly alsoNames: readonly string[]
-  /** Folder of a node, when it is not `<directory>/nodes/<id>`. */
+  /** Node folders that are not at `<directory>/nodes/<id>`, keyed by node id. */
   readonly elsewhere: ReadonlyMap<string, string>
   readonly founding: Founding
-  /** Keys of people that are made here; only the example has any. */
+  /** People's private keys to write into the folder. Only the example cluster has any. */
   readonly peopleKeys: ReadonlyMap<string, Signer>
   readonly wallMs: number
   readonly progress: (what: string) => void
@@ -146,14 +146,14 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
     }
     await writeClusterFolder(main.at, { request, authority, genesisBytes: bytes, clusterId })
     request.progress('moving the files into place')
-    // The main folder comes last: what names the cluster appears when all of it is there.
+    // The main folder is renamed last, so that cluster.json appears only when everything is in place.
     for (const draft of drafts) {
       await rename(draft.at, draft.target)
       placed.push(draft.target)
     }
     for (const draft of drafts) await syncFolder(path.dirname(draft.target))
   } catch (thrown) {
-    // Nothing has run from these folders yet: taking them away again loses nothing.
+    // No node has run from these folders yet, so deleting them loses nothing.
     for (const folder of [...drafts.map(({ at }) => at), ...placed]) {
       await rm(folder, { recursive: true, force: true })
     }
@@ -176,7 +176,7 @@ type FoundingNode = { readonly place: NodePlace } & (
   | { readonly handed: NodeRequest; readonly keys: NodeRequest['keys'] }
 )
 
-/** The certificate for a node's request, as PEM. Further names are for the holder of the CA key to give. */
+/** Issues the certificate (PEM) for a node's request. Only the holder of the CA key can add further names. */
 export function certifyRequest(
   authority: Authority,
   request: NodeRequest,
@@ -197,9 +197,9 @@ export interface NodeKeys {
   readonly node: Signer
   readonly log: Signer
   readonly cosigner: Signer
-  /** Null: the cluster is not to know one, and the node makes no risk reports. */
+  /** Null if the node gets no analyser key and so makes no risk reports. */
   readonly analyser: Signer | null
-  /** Null: the same, and it blames no change. */
+  /** Null if the node gets no detector key and so blames no changes. */
   readonly detector: Signer | null
   readonly incarnation: string
 }
@@ -229,7 +229,7 @@ function genesisNode(place: NodePlace, keys: DocumentKeys): GenesisNode {
   return nodeDocument(place, keys, { owner: 'founder', role: 'voter' })
 }
 
-/** The document of a node with these keys at this place. */
+/** Builds the membership document of a node. */
 export function nodeDocument(
   place: Pick<NodePlace, 'id' | 'host' | 'peerPort'>,
   keys: DocumentKeys,
@@ -253,15 +253,15 @@ export interface NodeFolder {
   readonly clusterId: string
   readonly id: string
   readonly keys: NodeKeys
-  /** Names and addresses for the certificate, beside `<id>.node`. */
+  /** Names and addresses for the certificate, in addition to `<id>.node`. */
   readonly names: readonly string[]
-  /** Content of node.json. */
+  /** The content of node.json. */
   readonly configuration: object
-  /** The data directory comes later: nobody knows yet what the node begins with. */
+  /** Set to skip the data directory, which a restore creates later. */
   readonly dataLater?: true
 }
 
-/** Everything that one node starts from. */
+/** Writes all files from which one node starts. */
 export async function writeNodeFolder(folder: string, material: NodeFolder): Promise<void> {
   const { authority, genesisBytes, clusterId, id, keys, names, configuration } = material
   await mkdir(folder, { recursive: true, mode: 0o700 })
@@ -317,7 +317,7 @@ async function writeClusterFolder(folder: string, material: Material): Promise<v
   for (const inner of ['people', 'nodes', '.']) await syncFolder(path.join(folder, inner))
 }
 
-/** Names that clients may dial. Behind 0.0.0.0 a node also answers on the loopback of its host. */
+/** Returns the names that clients may dial. A node that binds 0.0.0.0 also answers on its host's loopback. */
 export function namesOf(
   place: Pick<NodePlace, 'host'>,
   request: Pick<FoundingRequest, 'listen' | 'alsoNames'>,
@@ -332,7 +332,7 @@ export function namesOf(
   ]
 }
 
-/** A founded cluster's public key entry for a person, as genesis has it. */
+/** Builds the genesis entry for a person's public key. */
 export function genesisKey(person: string, signer: PublicHalf, uses: PersonKey['uses']): PersonKey {
   return {
     keyId: signer.keyId,

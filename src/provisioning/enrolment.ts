@@ -1,6 +1,6 @@
 /**
- * The answer to a node's request: its certificate and the public files of the cluster. It is one document and not an
- * archive, so that its sender can replace neither a key nor the configuration of the node.
+ * An enrolment is the answer to a node's request: its certificate and the cluster's public files. It is a single
+ * document, not an archive, so that its sender cannot overwrite the node's keys or configuration.
  */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -20,12 +20,12 @@ export interface Enrolment {
   readonly place: NodePlace
   /** The text of genesis.json. */
   readonly genesis: string
-  /** Both are PEM. */
+  /** The CA in PEM, like `certificate`. */
   readonly ca: string
   readonly certificate: string
-  /** Whom a node that is not in genesis dials, until it learns the members from the log. */
+  /** The members that a node not in genesis dials until it learns the membership from the log. */
   readonly members: readonly Member[]
-  /** The node begins with the data directory that `restore finish` writes. */
+  /** Set if the node starts from the data directory that `restore finish` writes. */
   readonly restored?: true
 }
 
@@ -37,7 +37,7 @@ export function memberOf({ id, address, incarnation, nodeKey }: Member): Member 
   return { id, address, incarnation, nodeKey }
 }
 
-/** `directory`: the cluster folder. */
+/** Writes the enrolment into the cluster folder `directory`. */
 export async function writeEnrolment(
   directory: string,
   { place, ...rest }: Enrolment,
@@ -78,7 +78,7 @@ export async function readEnrolment(file: string): Promise<Enrolment> {
   return enrolment
 }
 
-/** Its entry for cluster.json. Null: this cluster folder has no enrolment of it. */
+/** Returns an enrolled node's entry for cluster.json, or null if the cluster folder has no enrolment for it. */
 export async function enrolledPlace(directory: string, id: string): Promise<ClusterNode | null> {
   const file = enrolmentFileOf(directory, id)
   if (!(await exists(file))) return null
@@ -87,12 +87,12 @@ export async function enrolledPlace(directory: string, id: string): Promise<Clus
 }
 
 export interface Certified {
-  /** SPKI DER. */
+  /** The public key as SPKI DER. */
   readonly tlsKey: Uint8Array
   readonly subjectAltName: string | undefined
 }
 
-/** What was certified for a node that keeps its own keys. Null: this cluster folder has no enrolment of it. */
+/** Returns the key and names certified for a node that keeps its own keys, or null if it has no enrolment. */
 export async function certifiedFor(directory: string, id: string): Promise<Certified | null> {
   const file = enrolmentFileOf(directory, id)
   if (!(await exists(file))) return null

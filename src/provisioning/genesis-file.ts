@@ -1,4 +1,4 @@
-/** Reads the file of `init --genesis-file`: what the founders decided, in YAML. */
+/** Reads the YAML file of `init --genesis-file`, which describes a new cluster's people, keys and policies. */
 import { createPublicKey } from 'node:crypto'
 import path from 'node:path'
 import type { Genesis, KeyUse, Person, PersonKey } from '../approval/index.js'
@@ -24,7 +24,7 @@ export async function readFounding(file: string): Promise<Founding> {
   return foundingIn(await readDocument(file), path.dirname(file))
 }
 
-/** `folder`: where the files are that the document names. */
+/** Files that the document names are resolved relative to `folder`. */
 export async function foundingIn(document: Json, folder: string): Promise<Founding> {
   const fields = new Fields(document, '')
   let people = fields.list('people').map(person)
@@ -95,7 +95,7 @@ function person(item: Json, index: number): Person {
   return withAccounts(found, accounts)
 }
 
-/** With the accounts that its request names. */
+/** Reads a key, with the accounts that its key request names. */
 async function key(
   item: Json,
   where: string,
@@ -123,7 +123,7 @@ async function key(
     person: owner,
     algorithm: 'ed25519',
     ...descriptionOf(described),
-    // decodeGenesis refuses a use that does not exist.
+    // decodeGenesis refuses an unknown use.
     uses: [...uses].sort() as KeyUse[],
     status: 'active',
     accounts: handed?.request?.accounts ?? [],
@@ -141,10 +141,7 @@ function group(item: Json, index: number): Founding['groups'][number] {
   return found
 }
 
-/**
- * A mapping of names to documents, or to the names of files that hold them. decodeGenesis decodes and checks
- * each; a wrong shape is refused there by name.
- */
+/** Reads a mapping of names to documents or their file names. decodeGenesis validates each document later. */
 async function documents(
   founding: Fields,
   what: string,
@@ -169,10 +166,10 @@ function oneOf<Word extends string>(fields: Fields, name: string, words: readonl
   return word
 }
 
-/** The public half of a key, as its owner hands it over: a request of `key new`, a PEM file, or bare base64. */
+/** A public key as its owner supplies it: a request from `key new`, a PEM file, or bare base64. */
 interface HandedKey extends KeyDescription {
   readonly keyId: string
-  /** Only a request says whose key it is, and proves that its owner has the private half. */
+  /** Only a request names the key's owner and proves possession of the private key. */
   readonly request?: Pick<KeyRequest, 'person' | 'uses' | 'accounts'>
 }
 

@@ -1,4 +1,4 @@
-/** The founding document: the example's, or one made from a file that people wrote. */
+/** Builds the genesis document, for the example cluster or from a hand-written file. */
 import {
   featureLevelMax,
   hasFeature,
@@ -13,7 +13,7 @@ import {
 import { compareCodeUnits } from '../signing/index.js'
 import { parseTime } from '../base/time-text.js'
 
-/** What people decide about a founding; init adds nodes, time and what has a default. */
+/** The choices that people make for a new cluster. `init` adds the nodes, the time and the defaults. */
 export interface Founding {
   readonly name: string
   readonly people: readonly Person[]
@@ -32,7 +32,7 @@ export interface Founding {
   readonly defaults?: { readonly open: string; readonly use: string }
   readonly lifeMax?: string
   readonly limits?: Genesis['limits']
-  /** Below the highest one, nodes of an older build can take part. */
+  /** A level below the highest lets nodes of an older build take part. */
   readonly featureLevel?: number
 }
 
@@ -67,8 +67,8 @@ export function makeGenesis(
 }
 
 /**
- * The example: three people who approve for each other and an agent that alice sponsors. No cool-off,
- * so that a fourth person can be added and approve a minute later.
+ * The example cluster: three people who approve for each other, and an agent that alice sponsors. It has no cool-off,
+ * so a fourth person can be added and approve a minute later.
  */
 export function exampleFounding(keys: readonly PersonKey[]): Founding {
   return {
@@ -126,10 +126,10 @@ export function exampleFounding(keys: readonly PersonKey[]): Founding {
   }
 }
 
-/** Proposes the deployments of the example. */
+/** The agent that proposes deployments in the example cluster. */
 export const pipelineId = 'pipeline'
 
-/** What `countersign gate` and `countersign admission` need: the rules of docs/deployments.md, and a pipeline. */
+/** Adds what `countersign gate` and `countersign admission` need: a pipeline, and the rules of docs/deployments.md. */
 export function withDeployments(founding: Founding, key: PersonKey): Founding {
   const need = [{ count: 2, group: 'operators' }]
   const one = [{ count: 1, group: 'operators' }]
@@ -164,7 +164,7 @@ export function withDeployments(founding: Founding, key: PersonKey): Founding {
   }
 }
 
-/** Each human of the example has a GitHub account of the same name, at the feature levels that have accounts. */
+/** Gives each human of the example a GitHub account of the same name, if the feature level supports accounts. */
 export function withExampleAccounts(founding: Founding, level = featureLevelMax): Founding {
   if (!hasFeature(level, 'safeguards')) return founding
   const people = founding.people.map((person) =>
@@ -173,7 +173,7 @@ export function withExampleAccounts(founding: Founding, level = featureLevelMax)
   return { ...founding, people }
 }
 
-/** Signs the risk reports: one service with a key on each node (docs/decisions/034). */
+/** The service that signs risk reports, with one key on each node (docs/decisions/034). */
 export const analyserId = 'analyser'
 
 export function withAnalyser(founding: Founding, keys: readonly PersonKey[]): Founding {
@@ -194,7 +194,7 @@ export function withAnalyser(founding: Founding, keys: readonly PersonKey[]): Fo
 /** The group of all detectors, so that a rule can require several to agree. */
 export const detectorsGroup = 'detectors'
 
-/** The service that says what one node has noticed: how many agree is counted by these. */
+/** Returns the id of a node's detector service. Each node has its own, so that agreeing detectors can be counted. */
 export function detectorOf(nodeId: string): string {
   return `detector-${nodeId}`.slice(0, limits.idLengthMax)
 }
@@ -234,7 +234,7 @@ function sortedBy<T>(items: readonly T[], name: (item: T) => string): T[] {
   return [...items].sort((a, b) => compareCodeUnits(name(a), name(b)))
 }
 
-/** What founders should know before they rely on it; nothing of this can be changed later. */
+/** Returns warnings about weak settings, for the people who create the cluster. */
 export function warningsOf(genesis: Genesis, example: boolean): string[] {
   const warnings: string[] = []
   if (example) {
@@ -257,7 +257,7 @@ export function warningsOf(genesis: Genesis, example: boolean): string[] {
   return warnings
 }
 
-/** Humans with an approving key who hold a group that a rule on /sys/** asks for. */
+/** Counts the humans who have an approving key and are in a group that a rule for /sys/** requires. */
 function approversOf(genesis: Genesis): number {
   const groups = new Set(
     genesis.policies

@@ -1,10 +1,10 @@
-/** Where the nodes of a new cluster live: `ID=HOST[:PEER:CLIENT:STATUS]`. */
+/** The addresses of a new cluster's nodes, written as `ID=HOST[:PEER:CLIENT:STATUS]`. */
 import { isIP } from 'node:net'
 import { usage } from '../base/failures.js'
 
 export interface NodePlace {
   readonly id: string
-  /** DNS name or IP address that peers and clients dial. */
+  /** The DNS name or IP address that peers and clients dial. */
   readonly host: string
   readonly peerPort: number
   readonly clientPort: number
@@ -14,8 +14,7 @@ export interface NodePlace {
 const ports = { peer: 7100, client: 7200, status: 7300 } as const
 
 /**
- * Three nodes on loopback. The ports of node n are base+n, base+100+n and base+200+n: 7101, 7201
- * and 7301 for the first one.
+ * Returns three nodes on loopback. Node n has the ports base+n, base+100+n and base+200+n, such as 7101, 7201 and 7301.
  */
 export function loopbackPlaces(basePort: number = ports.peer): NodePlace[] {
   return [1, 2, 3].map((number) => ({
@@ -55,12 +54,12 @@ export function parsePlace(text: string): NodePlace {
   return { id, host, peerPort, clientPort, statusPort }
 }
 
-/** What {@link parsePlace} reads. */
+/** The inverse of {@link parsePlace}. */
 export function placeText({ id, host, peerPort, clientPort, statusPort }: NodePlace): string {
   return `${id}=${hostPort(host, peerPort)}:${clientPort}:${statusPort}`
 }
 
-/** Refuses what cannot be one cluster: an id twice, or two nodes that want the same port. */
+/** Refuses a repeated id, and two nodes with the same address. */
 export function checkPlaces(places: readonly NodePlace[]): void {
   const ids = new Set<string>()
   const taken = new Set<string>()
@@ -75,7 +74,7 @@ export function checkPlaces(places: readonly NodePlace[]): void {
   }
 }
 
-/** `host:port`, with brackets around an IPv6 address. */
+/** Formats `host:port`, with brackets around an IPv6 address. */
 export function hostPort(host: string, port: number): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 }
@@ -94,10 +93,7 @@ function badPlace(text: string, why: string): Error {
   )
 }
 
-/**
- * A node's own configuration, as config/ reads it. Paths are relative to the file, so that the
- * folder may be moved as a whole. What has a good default is left out.
- */
+/** Builds a node's node.json, leaving out what has a good default. Paths are relative, so the folder can be moved. */
 export function nodeFile(place: NodePlace, listen: string | undefined): object {
   const bind = listen ?? place.host
   return {

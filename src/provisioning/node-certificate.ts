@@ -1,16 +1,16 @@
-/** Who answers at an address: the certificate that it shows, if it is that of a node of this cluster. */
+/** Checks whether a given node of this cluster answers at an address, by its TLS certificate. */
 import tls, { type PeerCertificate } from 'node:tls'
 import { splitAddress } from '../base/address.js'
 
 export interface NodeAt {
   readonly id: string
-  /** host:port of its port for peers or for clients: it shows the same certificate at both. */
+  /** The `host:port` of the node's peer or client port. Both present the same certificate. */
   readonly address: string
 }
 
 /**
- * Null: nobody answers in time, or another than this node. Another cluster has another CA. An expired
- * certificate is still that of the node.
+ * Returns the node's certificate, or 'expired'. Returns null if there is no answer in time, or if the certificate is
+ * that of a different node or cluster.
  */
 export function certificateAt(
   { id, address }: NodeAt,
@@ -26,7 +26,7 @@ export function certificateAt(
       resolve(shown)
     }
     const timer = setTimeout(end, waitMs, null)
-    // A node asks for our certificate only after it has shown its own.
+    // No client certificate is needed, because a node presents its own first.
     socket.once('secureConnect', () => {
       end(socket.getPeerCertificate())
     })

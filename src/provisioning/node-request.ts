@@ -1,6 +1,6 @@
 /**
- * What a node hands in when it has made its keys on its own machine: its place and its public keys. Every key signs
- * all of it, which proves that one holder has them all. It contains no secret.
+ * The request of a node that made its keys on its own machine: its addresses and public keys, and no secret. Every key
+ * signs the whole request, which proves that one holder has them all.
  */
 import { createPublicKey, sign, verify, type KeyObject } from 'node:crypto'
 import { nodeCode } from '../client/review/index.js'
@@ -32,17 +32,17 @@ export type PublicHalf = Pick<Signer, 'keyId' | 'publicKeySpki'>
 
 export interface NodeRequest {
   readonly place: NodePlace
-  /** Where it binds, if not at its host. */
+  /** The address that the node binds, if it differs from its host. */
   readonly listen?: string
   readonly keys: EachNodeKey<PublicHalf> & { readonly incarnation: string }
-  /** SPKI DER of a P-256 key. */
+  /** The P-256 public key as SPKI DER. */
   readonly tlsKey: Uint8Array
 }
 
 /** A node of a new cluster. Without a request, its keys are made where the command runs. */
 export interface PlannedNode extends NodePlace {
   readonly request?: NodeRequest
-  /** The name of the request's file, as it was typed. */
+  /** The name of the request file, as the user typed it. */
   readonly file?: string
 }
 
@@ -52,7 +52,7 @@ export function eachNodeKey<Key>(
   return Object.fromEntries(nodeKeyNames.map((name) => [name, make(name)])) as EachNodeKey<Key>
 }
 
-/** The content of the request file. */
+/** Returns the content of the request file. */
 export function signNodeRequest(
   request: NodeRequest,
   signers: EachNodeKey<Signer>,
@@ -77,12 +77,12 @@ function bodyOf({ place, listen, keys, tlsKey }: NodeRequest): JsonObject {
   }
 }
 
-/** The type keeps a proof from passing for anything else that these keys sign. */
+/** The payload type prevents a proof from being used as any other signature of these keys. */
 function signedBytes(body: JsonObject): Uint8Array {
   return pae('application/vnd.countersign.node-request', encodeCanonical(body))
 }
 
-/** Throws INPUT_INVALID unless every key in it has signed it. */
+/** Throws INPUT_INVALID unless every key in the request has signed it. */
 export async function readNodeRequest(file: string): Promise<NodeRequest> {
   return decodeNodeRequest(await readDocument(file), file)
 }
@@ -115,7 +115,7 @@ function decodeNodeRequest(document: Json, file: string): NodeRequest {
     keys: { ...halves, incarnation },
     tlsKey: bytesIn(keys, 'tls'),
   }
-  // The host goes into the certificate, and peers take `<id>.node` there for the node <id>.
+  // The host goes into the certificate, where `<id>.node` would let the holder impersonate node <id>.
   if (/\.node$/i.test(request.place.host)) throw bad('has a host that ends in .node')
   const signed = signedBytes(bodyOf(request))
   for (const name of nodeKeyNames) {
@@ -151,7 +151,7 @@ export function requestCode({ place, keys }: NodeRequest): string {
   })
 }
 
-/** Everything that the CA is asked to certify, and the code to compare. */
+/** Shows everything that the CA is asked to certify, with a short code to compare. */
 export function requestLine(request: NodeRequest): string {
   const { place, listen } = request
   const binds = listen === undefined ? '' : `, listens on ${listen}`
@@ -162,7 +162,7 @@ export function isRequestFile(text: string): boolean {
   return text.endsWith('.json')
 }
 
-/** Each text is `ID=HOST[:PEER:CLIENT:STATUS]` or the file of a request. */
+/** Each text is `ID=HOST[:PEER:CLIENT:STATUS]` or the name of a request file. */
 export async function planNodes(
   texts: readonly string[],
   resolve: (file: string) => string,

@@ -1,4 +1,4 @@
-/** Puts the CAs that are trusted from now on into the folders that are here, and sees who has taken them up. */
+/** Replaces CAs and certificates in the local node folders, and checks which nodes have loaded them. */
 import type { X509Certificate } from 'node:crypto'
 import { chown, copyFile, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -24,7 +24,7 @@ interface Spread {
     readonly id: string
     readonly state: 'done' | 'behind' | 'no answer'
   }[]
-  /** A line for each node that somebody has to see to. */
+  /** One line for each node that needs the operator's attention. */
   readonly lines: readonly string[]
 }
 
@@ -32,7 +32,7 @@ export async function spreadCa(
   session: Session,
   { nodes, directory }: ClusterDirectory,
   trusted: string,
-  /** Has this node taken them up? Null: it cannot say. */
+  /** Returns whether a node has loaded the new CAs, or null if the node cannot report that. */
   isDone: (answer: Answer) => boolean | null,
 ): Promise<Spread> {
   const file = path.join(directory, 'ca.pem')
@@ -40,10 +40,10 @@ export async function spreadCa(
   for (const { ca } of places.values()) {
     if (ca !== null) await replaceFile(ca, trusted)
   }
-  // Last: what names the CAs of the cluster to everybody changes when its nodes can know them.
+  // Write the cluster folder's ca.pem last, so that clients change only after the nodes can.
   await replaceFile(file, trusted)
   session.output.progress('waiting for the nodes to load ca.pem ...')
-  // Nodes on other machines wait for somebody to copy it.
+  // Do not wait if all nodes are on other machines, where the operator has to copy the file first.
   const endAtMs = performance.now() + (places.size === 0 ? 0 : loadedWithinMs)
   for (;;) {
     const answers = await askNodes(session)
@@ -69,26 +69,26 @@ function lineFor({ id, state }: Spread['nodes'][number], file: string): readonly
   ]
 }
 
-/** A node looks at its files every few seconds. */
+/** A node checks its certificate files every few seconds. */
 const loadedWithinMs = 10_000
 const askEveryMs = 500
 
 type Answer = Pick<StatusView, 'nodeId' | 'certificates'>
 
-/** What the running nodes use and trust, by id; a node that does not answer is missing. */
+/** Returns the certificates that each running node uses and trusts. Nodes that do not answer are left out. */
 export async function askNodes(session: Session): Promise<ReadonlyMap<string, Answer>> {
   const client = await session.client({ proven: false, asNobody: true })
   const statuses = await askEveryNode(client, session.eachNodeMs)
   return new Map(statuses.map((status) => [status.nodeId, status]))
 }
 
-/** Null: an older build, which does not say it. */
+/** Returns null for a node of an older build, which does not report its CAs. */
 export function trusts({ certificates }: Answer, authority: string): boolean | null {
   const known = certificates.filter(({ kind }) => kind === 'ca')
   return known.length === 0 ? null : known.some(({ fingerprint }) => fingerprint === authority)
 }
 
-/** Of the CA that issued what the node uses itself. */
+/** Returns the fingerprint of the CA that issued the node's own certificate. */
 export function issuerUsedBy({ nodeId, certificates }: Answer): string | null {
   return certificates.find(({ kind, name }) => kind === 'node' && name === nodeId)?.issuer ?? null
 }
@@ -98,8 +98,8 @@ export function hostOf({ client }: Pick<ClusterNode, 'client'>): string {
 }
 
 /**
- * Whatever it shows, also one that has ended: nothing is said to it. Null: it does not answer. `nobody`: and will
- * not, for nothing listens there.
+ * Returns the certificate that a node presents, even an expired one. It is not verified, because no data is sent.
+ * Returns 'refused' if nothing listens at the address, and null for any other failure.
  */
 export function shownBy(
   { client }: ClusterNode,
@@ -126,7 +126,7 @@ export function shownBy(
 
 export type Use = 'in use' | 'not yet' | 'no answer'
 
-/** Waits a moment for the node to take up the certificate with this fingerprint. */
+/** Waits briefly for the node to load the certificate with this fingerprint. */
 export async function useOf(node: ClusterNode, fingerprint: string, eachMs: number): Promise<Use> {
   const endAtMs = performance.now() + loadedWithinMs
   for (;;) {
@@ -138,20 +138,20 @@ export async function useOf(node: ClusterNode, fingerprint: string, eachMs: numb
   }
 }
 
-/** Where the certificates of nodes and edges lie, and how new ones take their place. */
+/** The certificate files of a node or an edge. */
 export interface CertificatePlace {
-  /** Id of the node; null: a port that only serves, like that of an edge. */
+  /** The node's id, or null for a server-only certificate such as an edge's. */
   readonly node: string | null
   readonly ca: string | null
   readonly certificate: string
   readonly key: string
-  /** The folder of the node is on this machine: the files are made here to be copied there. */
+  /** Set if the node's folder is on another machine. The files are created here and must be copied there. */
   readonly copyTo?: string
-  /** The node made its own key, and keeps it. */
+  /** Set if the node made its own key and keeps it. */
   readonly kept?: Certified
 }
 
-/** Of the nodes whose folders are in this directory, by id. */
+/** Returns the certificate files of the nodes in this cluster folder, keyed by node id. */
 export async function nodePlaces(
   directory: string,
 ): Promise<ReadonlyMap<string, CertificatePlace>> {
@@ -164,7 +164,7 @@ export async function nodePlaces(
   return places
 }
 
-/** As node.json there says; null when the folder is of no node. */
+/** Reads the certificate paths from the folder's node.json. Returns null if there is no node.json. */
 export async function placeIn(folder: string): Promise<CertificatePlace | null> {
   const file = path.join(folder, 'node.json')
   const text = await readFile(file)
@@ -188,7 +188,7 @@ export async function placeIn(folder: string): Promise<CertificatePlace | null> 
   }
 }
 
-/** Names and addresses that the certificate in this file carries; null when there is none. */
+/** Returns the names and addresses in a certificate file, or null if it has no readable certificate. */
 export async function namesIn(file: string): Promise<readonly string[] | null> {
   const text = await readFile(file)
     .then(textIn)
@@ -201,15 +201,15 @@ export async function namesIn(file: string): Promise<readonly string[] | null> {
   }
 }
 
-/** `DNS:a, IP Address:b`: names of ours have no unusual characters, which Node would quote. */
+/** Parses `DNS:a, IP Address:b`. Our names have no special characters, which Node would quote. */
 export function namesOf(subjectAltName: string | undefined): readonly string[] | null {
   if (subjectAltName === undefined) return null
   return subjectAltName.split(', ').map((name) => name.replace(/^(DNS|IP Address):/, ''))
 }
 
 /**
- * Whole or not at all, with the owner of what was there: the node may run as another user. What was there is
- * kept beside as `<file>.old`, until the next time.
+ * Replaces a file atomically and keeps its owner, because the node may run as another user. The previous content stays
+ * in `<file>.old` until the next replacement.
  */
 export async function replaceFile(file: string, content: string, mode = 0o644): Promise<void> {
   const before = await stat(file).catch(() => null)

@@ -1,15 +1,15 @@
-/** Rows of cells out of a file of measurements: CSV by whatever sign divides it, or the JSON of an export. */
+/** Reads a file of measurements into rows of cells. The file is CSV with any common delimiter, or a JSON export. */
 import { definedFields } from '../../base/defined-fields.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { badInput } from '../../base/failures.js'
 import { looksLikeTime } from './sample-times.js'
 
 export interface Table {
-  /** What the file calls the series; '' where only its columns have names. */
+  /** The name of the series in the file, or empty if only its columns have names. */
   readonly name: string
-  /** What tells it from others of the same name. */
+  /** Labels that distinguish series of the same name. */
   readonly tags?: string
-  /** Undefined: the rows say it. */
+  /** Column names. If undefined, they are detected in the rows. */
   readonly columns?: readonly string[]
   readonly rows: readonly (readonly string[])[]
   readonly placeOf: (row: number) => string
@@ -21,7 +21,10 @@ export async function readTables(text: string, file: string): Promise<readonly T
   return /^\s*[[{]/.test(text) ? readJson(text, file) : [await readCsv(text, file)]
 }
 
-/** Readers fill short rows up. Thousands of columns over thousands of short rows would take gigabytes. */
+/**
+ * Refuses a very sparse table. Short rows are padded, so thousands of columns over thousands of rows would take
+ * gigabytes.
+ */
 export function refuseSparse(place: () => string, cells: number, given: number): void {
   if (cells <= 1_000_000 + 16 * given) return
   throw badInput(
@@ -31,16 +34,16 @@ export function refuseSparse(place: () => string, cells: number, given: number):
 }
 
 async function readCsv(text: string, file: string): Promise<Table> {
-  // Excel says so in the first line.
+  // Excel can name the delimiter in the first line.
   const [hint = '', said] = /^sep=(.)\n/i.exec(text) ?? []
   const delimiter = said ?? delimiterOf(text)
   const { parse, CsvError } = await import('csv-parse/sync')
   const bare = text.slice(hint.length)
-  // `="63.5"` is how some keep spreadsheets from changing a value.
+  // Quotes are relaxed because some programs write `="63.5"` to stop a spreadsheet from changing a value.
   const options = { delimiter, relax_column_count: true, relax_quotes: true }
   let records: Iterable<readonly string[]>
   try {
-    // Without quotes each line is a record. A large file is read so in a fraction of the time and memory.
+    // Without quotes, each line is a record. Splitting takes a fraction of the parser's time and memory.
     records = bare.includes('"') ? parse(bare, options) : recordsOf(bare, delimiter)
   } catch (error) {
     if (!(error instanceof CsvError)) throw error
@@ -56,7 +59,7 @@ async function readCsv(text: string, file: string): Promise<Table> {
     rows.push(cells)
     places.push(place)
   }
-  // Counting the lines takes longer than reading them, and only a fault asks for one.
+  // Line numbers are computed only for an error, because counting them takes longer than reading the file.
   const placeOf = (row: number): string => {
     const to = (places[row] ?? 0) + 1
     const before = parse(bare, { ...options, to, info: true }) as unknown as readonly Counted[]
@@ -76,7 +79,10 @@ function* recordsOf(text: string, delimiter: string): Generator<readonly string[
   }
 }
 
-/** Spreadsheets write `#REF!` where a cell is at fault, and `####` where a column is too narrow for its dates. */
+/**
+ * A leading `#` starts a comment, except in spreadsheet errors such as `#REF!` and `####` (a column that is too
+ * narrow).
+ */
 function isComment([first = '', ...others]: readonly string[]): boolean {
   if (!first.startsWith('#')) return false
   const isFault = /^#(#+|N\/?[AV]|[\p{Lu}\d/_]+[!?])$/u.test(first)
@@ -87,7 +93,7 @@ interface Counted {
   readonly info: { readonly lines: number }
 }
 
-/** Without the blanks of any kind that stand around it, and one between words. */
+/** Trims a cell and reduces any white space inside it to single spaces. */
 const plainCell = (cell: string): string =>
   /[^\w.:+-]/.test(cell)
     ? cell
@@ -97,7 +103,9 @@ const plainCell = (cell: string): string =>
         .trim()
     : cell
 
-/** The first of these that most lines have outside of quotes; commas also stand in numbers. */
+/**
+ * Picks the delimiter that most lines have outside quotes. The comma comes last, because numbers contain commas too.
+ */
 function delimiterOf(text: string): string {
   const lines = text
     .slice(0, 20_000)
@@ -112,19 +120,19 @@ function delimiterOf(text: string): string {
 type Scalar = string | number | boolean | null
 
 /**
- * The answers of Prometheus, Grafana, Graphite, CloudWatch and their kin: somewhere inside are lists of times
- * and values, as pairs, as objects, or as one list each.
+ * Reads the JSON of Prometheus, Grafana, Graphite, CloudWatch and similar systems. It searches the document for times
+ * and values, which may be pairs, objects, or two parallel lists.
  */
 function readJson(text: string, file: string): readonly Table[] {
   const tables: Table[] = []
   try {
     for (const document of parseJson(text, file)) collect(document, '', tables, file)
   } catch (error) {
-    // `collect` calls itself for each level.
+    // `collect` is recursive, so deep nesting overflows the stack.
     if (!(error instanceof RangeError)) throw error
     throw badInput(`${file} is nested too deep.`, 'Export it again, or save it as CSV.')
   }
-  // Exports also list their labels and fields.
+  // Drop tables without times, such as an export's lists of labels and fields.
   const found = tables.filter(({ rows }) => rows.some((cells) => cells.some(looksLikeTime)))
   const byName = groupedBy(found, ({ name }) => name)
   return found.map((table) => {
@@ -141,11 +149,11 @@ function parseJson(text: string, file: string): readonly unknown[] {
   } catch (error) {
     const lines = text.split('\n').filter((line) => line.trim() !== '')
     try {
-      // One object a line, as VictoriaMetrics and jq write them.
+      // Try one object per line, as VictoriaMetrics and jq write.
       const objects = lines.map((line): unknown => JSON.parse(line))
       if (lines.length > 1) return objects.every(isFlat) ? [objects] : objects
     } catch {
-      // The first fault says more.
+      // The first parse error is the more useful one.
     }
     const why = error instanceof Error ? error.message : ''
     throw badInput(`${file} is not JSON: ${why}.`, 'Export it again, or save it as CSV.')
@@ -189,7 +197,7 @@ function collect(
   }
   if (!isObject(node)) return
   const { datapoints } = node
-  // Graphite's: a value that grows, such as a count of bytes, may look like a time, too.
+  // Graphite puts the value first. Name the columns, because a growing value such as a byte count can look like a time.
   if (isRows(datapoints) && datapoints.every(([, at = null]) => looksLikeTime(cellOf(at)))) {
     add(datapoints, ['value', 'time'])
     return
@@ -219,7 +227,7 @@ const isFlat = (node: unknown): node is Readonly<Record<string, Scalar>> =>
 
 const cellOf = (value: Scalar): string => (value === null ? '' : plainCell(String(value)))
 
-/** By its labels, as Prometheus writes them, or by what else an export calls a series. */
+/** Names a series by its Prometheus labels, or by the name field of another export format. */
 function nameOf(node: Readonly<Record<string, unknown>>): string | undefined {
   const { metric } = node
   if (isObject(metric)) {
@@ -232,7 +240,7 @@ function nameOf(node: Readonly<Record<string, unknown>>): string | undefined {
   )
 }
 
-/** InfluxDB says beside the name what a series is of, and Datadog, too. */
+/** Returns the tags that InfluxDB (`tags`) and Datadog (`scope`) give beside the name. */
 function tagsOf({ tags, scope }: Readonly<Record<string, unknown>>): string | undefined {
   if (isObject(tags)) return labelsText(tags)
   return typeof scope === 'string' ? scope : undefined
@@ -243,7 +251,7 @@ const labelsText = (labels: Readonly<Record<string, unknown>>): string =>
     .map(([label, value]) => `${label}="${labelText(value)}"`)
     .join(', ')
 
-/** `String` throws on an object that has a member `toString`. */
+/** `String` would throw on an object that has a member named `toString`. */
 const labelText = (value: unknown): string =>
   isScalar(value) ? String(value) : JSON.stringify(value)
 
@@ -252,7 +260,7 @@ interface List {
   readonly values: readonly Scalar[]
 }
 
-/** One list for the times and one for each kind of value: a frame of Grafana, `Timestamps` and `Values`. */
+/** Finds parallel lists of times and values, such as a Grafana frame or CloudWatch's `Timestamps` and `Values`. */
 function listsOf(node: Readonly<Record<string, unknown>>): readonly List[] | undefined {
   const { schema, data } = node
   const named =

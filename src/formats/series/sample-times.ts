@@ -1,17 +1,17 @@
 /**
- * The times of a column as monitoring systems and spreadsheets write them. A column is read as one: what a
- * single cell leaves open (`04/03/2026`) others may tell, and where none does it is refused.
+ * Parses a column of times as monitoring systems and spreadsheets write them. The column is read as a whole, because
+ * other cells may settle an ambiguous one such as `04/03/2026`. If none does, the column is refused.
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { badInput } from '../../base/failures.js'
 
 export interface Column {
   readonly cells: readonly string[]
-  /** Where a person finds the cell of a row: "latency.csv, line 5". */
+  /** Returns a row's position for error messages: "latency.csv, line 5". */
   readonly placeOf: (row: number) => string
 }
 
-/** Whether a cell can be the time of a sample: a date, or a number that counts since 1970. */
+/** Returns true if a cell is a date or a Unix timestamp. */
 export function looksLikeTime(text: string): boolean {
   return /^\d+([.,]\d+)?$/.test(text) ? scaleOf(text) !== undefined : partsOf(text) !== undefined
 }
@@ -19,9 +19,9 @@ export function looksLikeTime(text: string): boolean {
 export const isDay = (text: string): boolean => partsOf(text)?.clock === undefined
 export const isNumber = (text: string): boolean => /^\d+([.,]\d+)?$/.test(text)
 
-/** In milliseconds since 1970, in the order of the cells. */
+/** Returns the times in milliseconds since 1970, in the order of the cells. */
 export function readTimes({ cells, placeOf }: Column): readonly number[] {
-  // Most files; a large one is read several times as fast.
+  // A fast path for the common case. It reads a large file several times faster.
   if (cells.every(isPlainIso)) return cells.map((cell) => Date.parse(cell))
   const first = cells[0] ?? ''
   const form = compact.find((each) => cells.every((cell) => isCompact(cell, each)))
@@ -31,7 +31,7 @@ export function readTimes({ cells, placeOf }: Column): readonly number[] {
   const perMs = isNumber(first) ? scaleOf(first) : undefined
   if (perMs !== undefined) {
     return cells.map((cell, row) => {
-      // A cell of another scale is in another unit, or has lost digits.
+      // A cell of a different magnitude has a different unit or has lost digits.
       if (isNumber(cell) && scaleOf(cell) === perMs) {
         return Math.round(Number(cell.replace(',', '.')) / perMs)
       }
@@ -56,7 +56,7 @@ export function readTimes({ cells, placeOf }: Column): readonly number[] {
     : times
 }
 
-/** R and some spreadsheets leave the time of day out where it is 00:00. */
+/** R and some spreadsheets omit the time of day when it is 00:00. */
 function withMidnights(parts: readonly Parts[]): readonly Parts[] {
   let near = parts.find(({ clock }) => clock !== undefined)
   if (near === undefined) return parts
@@ -70,7 +70,7 @@ function withMidnights(parts: readonly Parts[]): readonly Parts[] {
 const plainIso =
   /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?Z$/
 
-/** Date.parse takes the 30th of February for the 2nd of March. */
+/** Also checks the day, because Date.parse would turn 30 February into 2 March. */
 const isPlainIso = (cell: string): boolean =>
   plainIso.test(cell) &&
   (cell.slice(8, 10) <= '28' || new Date(cell).getUTCDate() === Number(cell.slice(8, 10)))
@@ -93,7 +93,7 @@ export function noTime(place: string, cell: string): Error {
   )
 }
 
-/** How many of its units are a millisecond. Each scale begins in 1973, where the one before has reached the year 5138. */
+/** The unit of a timestamp by its magnitude, as units per millisecond. Each range covers the years 1973 to 5138. */
 const scales: readonly (readonly [from: number, perMs: number])[] = [
   [1e17, 1e6],
   [1e14, 1e3],
@@ -108,7 +108,7 @@ function scaleOf(text: string): number | undefined {
   return found ?? (isCompact(text, /^(\d{4})(\d\d)(\d\d)$/) ? 0 : undefined)
 }
 
-/** Days and times without signs between them: numbers that are all such dates are no count since 1970. */
+/** Dates and times without separators. A column in which every number is such a date is not read as Unix timestamps. */
 const compact: readonly RegExp[] = [
   /^(\d{4})(\d\d)(\d\d)$/,
   /^(\d{4})(\d\d)(\d\d)(\d\d)$/,
@@ -129,14 +129,14 @@ function compactParts(text: string, form: RegExp): Parts {
   return { ...date, clock: [Number(hour), Number(minute), Number(second), 0] }
 }
 
-/** A date with its two numbers as they stand there, when it is not clear which is the month. */
+/** A parsed date. If `isOpen` is true, it is not known yet whether `first` or `second` is the month. */
 interface Parts {
   readonly year: number
   /** The day, unless the month is written first. */
   readonly first: number
   readonly second: number
   readonly isOpen: boolean
-  /** Written with dots, which nobody does who writes the month first. */
+  /** True if the date is written with dots, which implies that the day comes first. */
   readonly isDotted?: boolean
   readonly clock?: readonly [hour: number, minute: number, second: number, ms: number]
   /** Minutes ahead of UTC. */
@@ -199,7 +199,7 @@ const swapped = (found: RegExpExecArray | null) =>
 
 type Order = 'day first' | 'month first'
 
-/** Undefined: there is no such day or time. */
+/** Returns undefined if the day or the time does not exist. */
 function momentOf(parts: Parts, order: Order): number | undefined {
   const isTurned = parts.isOpen && order === 'month first'
   const [day, month] = isTurned ? [parts.second, parts.first] : [parts.first, parts.second]
@@ -237,7 +237,7 @@ function orderOf({ cells, placeOf }: Column, parts: readonly Parts[]): Order {
 
 const day = 86_400_000
 
-/** Where samples come several times a day, the next day follows at midnight, and not the next month. */
+/** Detects the order from the steps between samples: at midnight the date advances by a day, not by a month. */
 function orderByMidnight(parts: readonly Parts[]): Order | undefined {
   const longest = (order: Order): number => {
     const times = parts.map((each) => momentOf(each, order) ?? 0)
@@ -253,7 +253,7 @@ function orderByMidnight(parts: readonly Parts[]): Order | undefined {
 
 const hour = 3_600_000
 
-/** The hour that comes twice when clocks are set back: the row before tells which of the two is meant. */
+/** Resolves the repeated hour at the end of daylight saving time, using the previous row. */
 function inOrder(times: readonly number[]): readonly number[] {
   const isNewestFirst = (times[0] ?? 0) > (times.at(-1) ?? 0)
   const read = isNewestFirst ? times.toReversed() : [...times]

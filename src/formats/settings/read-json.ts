@@ -1,4 +1,4 @@
-/** JSON as people keep it: with comments and trailing commas. */
+/** Reads JSON, allowing comments and trailing commas. */
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from '../documents/read-text.js'
 import { numberIn } from '../../base/numbers.js'
@@ -43,9 +43,9 @@ export function readJson(text: string): Written {
   }
 }
 
-/** What the parser of JSON found wrong, in words for people. */
+/** Rewords an error of the JSON parser for people. */
 export function misreadOf(error: unknown): Misread {
-  // The parser calls itself for each level.
+  // The parser is recursive, so deep nesting overflows the stack.
   if (error instanceof RangeError) return tooDeep()
   if (error instanceof Misread) return error
   if (!(error instanceof Error)) throw error
@@ -53,7 +53,7 @@ export function misreadOf(error: unknown): Misread {
   const said = error.message
     .replace(/ \(\d+:\d+\)$/, '')
     .replace(/\.$/, '')
-    // It may be a password.
+    // Do not quote the word, because it may be a password.
     .replace(/^Unexpected identifier .*$/s, 'a word without quotes')
   const isInText = /^a word|^Unexpected character/.test(said)
   return new Misread(isInText ? `${said}. ${quotesOfJson}` : said, line)
@@ -61,7 +61,7 @@ export function misreadOf(error: unknown): Misread {
 
 const quotesOfJson = 'In JSON, keys and strings need double quotes, and a backslash is written \\\\'
 
-/** Programs write 1.0 and 1e-05 for numbers. Nobody but a person writes 1.10, and means a text. */
+/** Programs write numbers such as 1.0 and 1e-05. Only a person writes 1.10, and means a string. */
 function jsonNumber(text: string): Plain {
   const isOfProgram = /^-?\d+\.0$|[eE]/.test(text) || !/\.\d*0$/.test(text)
   return new Plain(text, isOfProgram ? (numberIn(text) ?? text) : plainNumber(text), Number(text))

@@ -1,16 +1,19 @@
-/** Formats of one setting a line: `.env`, `.properties` and INI. Each says which lines it cannot tell. */
+/**
+ * Readers for the formats with one setting per line: `.env`, `.properties` and INI. Each lists the lines that it cannot
+ * read.
+ */
 import { parseLines, Pair, type Node } from 'dot-properties'
 import { isWellFormed } from '../../signing/index.js'
 import { halfCharacter } from './scalars.js'
 
 export interface LineSetting {
-  /** Of INI; '' before the first one. */
+  /** The INI section, or empty before the first one. */
   readonly section: string
   readonly name: string
   readonly text: string
-  /** What is quoted is a text. */
+  /** A quoted value is always a string. */
   readonly isQuoted: boolean
-  /** The first is 1. */
+  /** The line number, from 1. */
   readonly line: number
 }
 
@@ -25,8 +28,8 @@ export interface ReadLines {
 }
 
 /**
- * `.env` as a shell and compose files have it. Packages for it and Node itself cut a value at any `#`, drop
- * what they cannot read, and differ from version to version.
+ * Reads `.env` as shells and Compose do. The npm packages and Node's own parser are not used: they cut a value at any
+ * `#`, drop lines that they cannot read, and differ between versions.
  */
 export function readEnv(text: string): ReadLines {
   const settings: LineSetting[] = []
@@ -85,7 +88,7 @@ function envValue(text: string, start: number, end: number, blanks: number): Env
   return { text: value, isQuoted: true, end: lineEnd }
 }
 
-/** From a place on, so that each character is read once. */
+/** The patterns are sticky, so that each character is read once. */
 const quotedForms: Readonly<Record<string, RegExp>> = {
   '"': /"([^"\\]*(?:\\[\s\S][^"\\]*)*)"/y,
   "'": /'([^']*)'/y,
@@ -107,11 +110,11 @@ const escapes: Readonly<Record<string, string>> = {
   '`': '`',
 }
 
-/** Up to a `#` behind a blank. */
+/** An unquoted value ends at a `#` that follows white space. */
 function unquoted(rest: string, end: number): EnvValue {
   const comment = rest.search(/\s#/)
   const text = (comment === -1 ? rest : rest.slice(0, comment)).trim()
-  // A shell keeps it, others end the value there.
+  // A shell keeps a `#` inside such quotes, but other readers end the value there.
   const isInQuotes = [...rest.matchAll(innerQuotes)].some(
     ({ index, 0: { length } }) => index < comment && comment < index + length,
   )
@@ -122,7 +125,7 @@ function unquoted(rest: string, end: number): EnvValue {
     : { text, isQuoted: false, end }
 }
 
-/** A ' alone is an apostrophe. */
+/** A single ' is an apostrophe, not a quote. */
 const innerQuotes = /"[^"]*(?:"|$)|'[^']*'|`[^`]*`/g
 
 const wholeQuoted = (text: string): string =>
@@ -135,9 +138,9 @@ function endOfLine(text: string, from: number): number {
   return end === -1 ? text.length : end
 }
 
-/** As Java reads them. */
+/** Reads `.properties` as Java does. */
 export function readProperties(given: string): ReadLines {
-  // Blanks at the end belong to the value there, and nobody sees them.
+  // Java keeps trailing blanks in a value. They are invisible, so they are dropped.
   const text = given.replace(/(?<![\\ \t])[ \t]+$/gm, '')
   let line = 1
   let seen = 0
@@ -158,8 +161,8 @@ export function readProperties(given: string): ReadLines {
 }
 
 /**
- * INI has no standard, and the packages for it give no lines. What its readers take differently (a comment
- * behind a value, a value that goes on) is odd here.
+ * Reads INI, which has no standard. The npm packages give no line numbers. A line on which INI parsers disagree (a
+ * trailing comment, a continued value) is reported instead of guessed.
  */
 export function readIni(text: string): ReadLines {
   const settings: LineSetting[] = []
@@ -178,7 +181,7 @@ export function readIni(text: string): ReadLines {
     }
     const name = content.slice(0, separator).trim()
     const rest = content.slice(separator + 1).trim()
-    // Three quotes are Grafana's way to keep a # or ; in a value.
+    // Grafana uses triple quotes to keep a # or ; in a value.
     const quoted = /^("{3}|["'])((?:(?!\1).)*)\1$/.exec(rest)?.[2]
     if (quoted === undefined && /\s[#;]|\\$|^["']/.test(rest)) {
       odd.push({

@@ -1,4 +1,7 @@
-/** One reader for each format of values: for imports, drift, `--set-file` and change files. */
+/**
+ * Picks the reader for a file of values. `import`, `drift`, `check`, `--set-file` and change files all use these
+ * readers.
+ */
 import path from 'node:path'
 import { compareCodeUnits } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
@@ -21,13 +24,13 @@ const formats: ReadonlyMap<string, Format> = new Map([
   ['.ini', 'ini'],
 ])
 
-/** By the name of a file: `.env.production` is of its family. Undefined: of none that is read. */
+/** Returns the format for a file name, or undefined if it is not supported. `.env.production` counts as `.env`. */
 export function formatOf(file: string): Format | undefined {
   const name = path.basename(file).toLowerCase()
   return /^\.env(\.|$)/.test(name) ? 'env' : formats.get(path.extname(name))
 }
 
-/** A file without an ending is read as `.env`, where every line has to be one. */
+/** Reads a file of values. A file without an extension is read as `.env`. */
 export async function readValues(file: string, given = formatOf(file)): Promise<Written> {
   const ending = path.extname(file)
   const format = given ?? (ending === '' ? 'env' : undefined)
@@ -59,14 +62,14 @@ export function parseValues(text: string, format: Format): Written {
     case 'ini':
       return namesOf(readIni(text))
     case 'json':
-      // An empty file says as little as one of YAML.
+      // An empty file has no values, as in YAML.
       return text.trim() === '' ? null : readJson(text)
     case 'yaml':
       return looksLikeJson(text) ? readBraces(text) : readYaml(text)
   }
 }
 
-/** Braces in a file of YAML may be JSON. What neither of them reads is told in the words of JSON. */
+/** A YAML file that starts with a brace may be JSON. If neither parser accepts it, the JSON error is reported. */
 function readBraces(text: string): Written {
   try {
     return readJson(text)
@@ -101,11 +104,13 @@ function namesOf({ settings, odd: [odd] }: ReadLines): Written {
     }
     branch.set(name, isQuoted ? text : plainWord(text))
   }
-  // As paths are listed everywhere, not as the lines stand.
+  // Sort by name, as paths are listed everywhere else.
   return new Map([...names].sort(([a], [b]) => compareCodeUnits(a, b)))
 }
 
-/** A value that is typed: JSON where it is a list, a mapping or quoted, else by the rule for texts. */
+/**
+ * Parses a value from the command line: as JSON if it is a list, an object or quoted, and otherwise as unquoted text.
+ */
 export function parseTyped(text: string): Written {
   const trimmed = text.trim()
   if (trimmed === 'null') return new Plain(text, null)

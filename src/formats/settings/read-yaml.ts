@@ -1,4 +1,4 @@
-/** YAML as people keep it: with anchors, aliases and merge keys, each unquoted text as it was typed. */
+/** Reads YAML with anchors, aliases and merge keys, and keeps each unquoted scalar as it was typed. */
 import {
   isAlias,
   isMap,
@@ -23,7 +23,7 @@ import {
 } from './scalars.js'
 
 export function readYaml(text: string): Written {
-  // The parser would take its time for it, and then end at the stack.
+  // The parser would take a long time on such nesting and then overflow the stack.
   if (/(?:[-?:][ \t]+|[[{][ \t]*){100}/.test(text)) {
     throw new Misread(`it is nested deeper than ${depthMax}`)
   }
@@ -44,7 +44,7 @@ export function readYaml(text: string): Written {
   return written
 }
 
-/** `uniqueKeys` compares every key with every other: whoever reads the documents looks for names given twice. */
+/** The parser's `uniqueKeys` check is quadratic, so it is off. The caller checks for repeated keys. */
 export function parseYamlDocuments(
   text: string,
   lineCounter: LineCounter,
@@ -69,7 +69,7 @@ interface Problem {
   readonly message: string
 }
 
-/** What to do, where the parser names a rule of YAML that few know. */
+/** Replaces a parser message about an obscure YAML rule with advice. */
 export function inPlainWords({ code, message }: Problem): string {
   if (message.startsWith('Implicit')) return advice['MULTILINE_IMPLICIT_KEY'] ?? message
   return (
@@ -91,17 +91,17 @@ const tagPrefix = 'tag:yaml.org,2002:'
 interface Anchored {
   readonly written: Written
   readonly size: number
-  /** Levels of lists and mappings in it. */
+  /** The nesting depth of the anchored value. */
   readonly height: number
 }
 
 class Reader {
   readonly #lineOf: (offset: number) => number
   readonly #anchors = new Map<string, Anchored>()
-  /** Values and characters, with those that aliases repeat. */
+  /** The number of values and characters read, including those that aliases repeat. */
   #size = 0
   #repeated = 0
-  /** The greatest depth in the value being read, with what aliases bring along. */
+  /** The greatest depth within the current value, with aliases expanded. */
   #deepest = 0
 
   constructor(lineOf: (offset: number) => number) {
@@ -109,7 +109,7 @@ class Reader {
   }
 
   read(document: Document.Parsed): Written {
-    // A `%YAML` directive changes it, whatever the declared type says.
+    // A `%YAML` directive can change the version, despite its declared type.
     const version: string = document.directives.yaml.version
     if (version !== '1.2') throw new Misread('only YAML 1.2 is supported', 1)
     const written = this.#written(document.contents, 0)
@@ -181,7 +181,7 @@ class Reader {
     let hasMerge = false
     for (const { key, value } of node.items as { key: Node | null; value: Node | null }[]) {
       const name = this.#name(key, node)
-      // `{hosts: a,b}` has a second name to YAML, and one text to who wrote it.
+      // YAML reads `{hosts: a,b}` as two keys, but the author meant one string.
       if (value === null) {
         const advice = 'Put a string with a comma in quotes'
         throw this.#misread(key ?? node, `a key without ": " and a value. ${advice}`)
@@ -198,7 +198,7 @@ class Reader {
       this.#refuseTextOfNames(key ?? node, value)
       names.set(name, this.#written(value, depth + 1))
     }
-    // What stands in the mapping itself wins, then the first that is merged.
+    // The mapping's own keys win, then those of the first merged mapping.
     for (const [name, written] of merged.flatMap((each) => [...each])) {
       if (!names.has(name)) names.set(name, written)
     }
@@ -219,7 +219,7 @@ class Reader {
   }
 
   #merged(value: Node, depth: number): readonly WrittenNames[] {
-    // The names of an alias join those of the mapping, so a chain of merges gets no deeper.
+    // Merged keys join the mapping itself, so a chain of merges adds no depth.
     const levels = isAlias(value) ? 0 : isSeq(value) && value.items.every(isAlias) ? -1 : 1
     const written = this.#written(value, depth + levels)
     const all = Array.isArray(written) ? (written as readonly Written[]) : [written]
@@ -243,7 +243,7 @@ class Reader {
     return anchored
   }
 
-  /** `limits:` and below it `rate:5` is one text to YAML, and two names to who wrote it. */
+  /** YAML reads `rate:5` on the line below `limits:` as one string, but the author meant a nested key. */
   #refuseTextOfNames(key: Node, value: Node | null): void {
     if (!isScalar(value) || value.type !== Scalar.PLAIN || typeof value.value !== 'string') return
     const isBelow = this.#lineOfNode(value) > this.#lineOfNode(key)

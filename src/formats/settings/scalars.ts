@@ -1,6 +1,6 @@
 /**
- * What a file says, before it is decided what an unquoted text is. One rule for options, imports and change
- * files (docs/cli.md#files-and-values): it is a number only where the number is written in just these characters.
+ * A value as written in a file, before the type of its unquoted scalars is decided. Options, imports and change files
+ * share one rule (docs/cli.md#files-and-values): text is a number only if that number prints as exactly this text.
  */
 import { numberIn } from '../../base/numbers.js'
 import { isWellFormed, type Json } from '../../signing/index.js'
@@ -11,12 +11,14 @@ export type WrittenNames = ReadonlyMap<string, Written>
 
 type Scalar = string | number | boolean | null
 
-/** A text without quotes. */
+/** An unquoted scalar. */
 export class Plain {
   readonly text: string
-  /** By the rule, when nothing else is known. */
+  /** The value by that rule, used when nothing else is known. */
   readonly value: Scalar
-  /** What the format itself takes it for: fields of documents ask for numbers, however written. */
+  /**
+   * The value by the file format's own rules. Documents use it, because their fields expect numbers however written.
+   */
   readonly inFormat: Scalar
 
   constructor(text: string, value: Scalar, inFormat = value) {
@@ -26,7 +28,7 @@ export class Plain {
   }
 }
 
-/** Why a file cannot be read, and where. The first line is 1. */
+/** The reason why a file cannot be read, with the line number (from 1). */
 export class Misread extends Error {
   readonly line: number | undefined
 
@@ -36,7 +38,7 @@ export class Misread extends Error {
   }
 }
 
-/** Only an escape such as `\ud83d` can write half of a character. No signed value can hold it. */
+/** Only an escape such as `\ud83d` can produce a lone surrogate, which no signed value can hold. */
 export const halfCharacter =
   'a \\u escape gives half of a character (a lone surrogate). Write the character itself, or both halves'
 
@@ -49,13 +51,13 @@ export function plainWord(text: string): Plain {
   return new Plain(text, text === 'true' || text === 'false' ? text === 'true' : plainNumber(text))
 }
 
-/** 2500 and 0.25 are numbers. 1.10, 007, 7423e12 and 1_000 would lose characters, so they stay texts. */
+/** 2500 and 0.25 become numbers. 1.10, 007, 7423e12 and 1_000 would lose characters, so they stay strings. */
 export function plainNumber(text: string): string | number {
   const value = numberIn(text)
   return value !== undefined && String(value) === text ? value : text
 }
 
-/** For documents whose fields ask for numbers: those of people, policies, schemas, clusters. */
+/** Converts by the file format's own rules, for documents such as people, policies, schemas and clusters. */
 export function inFormat(written: Written): Json {
   if (written instanceof Plain) return written.inFormat
   if (isNames(written)) {
@@ -64,14 +66,14 @@ export function inFormat(written: Written): Json {
   return isList(written) ? written.map(inFormat) : written
 }
 
-/** The value at a path, beside what is in effect there. */
+/** Converts a written value to JSON for a path whose active value is `inEffect`. */
 export function valueAt(path: string, written: Written, inEffect?: Json): Json {
   return path.startsWith('/sys/') ? inFormat(written) : valueFor(written, inEffect)
 }
 
 /**
- * The value for a place that holds `inEffect` now: a text there stays a text when the next version looks like
- * a number. A number there says nothing of the next text: 1.10 behind 1.9 is a version.
+ * An active string stays a string even if the new text looks like a number. An active number implies nothing: 1.10
+ * after 1.9 is a version.
  */
 function valueFor(written: Written, inEffect?: Json): Json {
   if (written instanceof Plain) {
@@ -95,7 +97,7 @@ function valueFor(written: Written, inEffect?: Json): Json {
   return written
 }
 
-/** What an item of a list is compared with. Never what stands at its place: items are put in between. */
+/** Matches list items with their active counterparts. It never matches by position, because items get inserted. */
 function itemsBefore(before: readonly Json[]): (item: Written) => Json | undefined {
   const isText = (item: Json): boolean => typeof item === 'string'
   if (before.every(isText)) return () => before[0]
@@ -114,7 +116,7 @@ function itemsBefore(before: readonly Json[]): (item: Written) => Json | undefin
   return (item) => (isNames(item) ? named.get(nameOfItem(item) ?? '') : undefined)
 }
 
-/** What people tell the items of a list apart by. */
+/** Identifies a list item by its `id` or `name`. */
 function nameOfItem(item: ReadonlyMap<string, Written | Json>): string | undefined {
   for (const field of ['id', 'name']) {
     const given = item.get(field)
@@ -128,7 +130,7 @@ export const isNames = (written: Written): written is WrittenNames => written in
 
 const isList = (written: Written): written is readonly Written[] => Array.isArray(written)
 
-/** Texts that may have been meant as something else, each with what to write then. */
+/** Returns warnings about strings that look like numbers or booleans, each with what to write instead. */
 export function remarksOn(written: Written, value: Json, at: string): readonly string[] {
   if (written instanceof Plain) {
     const remark = typeof value === 'string' ? remarkOn(value) : undefined
@@ -160,7 +162,7 @@ function remarkOn(text: string): string | undefined {
     : `${text} is kept as a string. For a number, write ${value}.`
 }
 
-/** A file of many such values needs no line for each. */
+/** Keeps the first few warnings and counts the rest. */
 export function shortened(remarks: readonly string[]): readonly string[] {
   const more = remarks.length - remarksMax
   const shown = remarks.slice(0, remarksMax).map(escapeLine)

@@ -1,6 +1,6 @@
 import { isNode, isPair, isScalar, visit, type Document } from 'yaml'
 
-/** As the parser has its own errors. */
+/** The same shape as the YAML parser's errors. */
 interface UnseenSign {
   readonly code: 'UNSEEN_SIGN'
   readonly message: string
@@ -8,9 +8,9 @@ interface UnseenSign {
 }
 
 /**
- * Signs that look like others and mean nothing to YAML: they come with text that was copied from a page, a chat
- * or a word processor. Whoever reads the file sees what was meant, the parser another value or another name.
- * In quotes each of them is a part of the text.
+ * Finds look-alike characters, such as no-break spaces and typographic quotes, that come with text copied from a page,
+ * a chat or a word processor. The author sees the intended YAML, but the parser reads a different key or value. In a
+ * quoted string they are allowed.
  */
 export function findUnseenSign(document: Document.Parsed): UnseenSign | undefined {
   let found: UnseenSign | undefined
@@ -31,7 +31,7 @@ export function findUnseenSign(document: Document.Parsed): UnseenSign | undefine
   return found
 }
 
-/** Names are shown and values never: one may be a password, and errors end up in logs. */
+/** Shows keys but never values, because a value may be a password and errors end up in logs. */
 function placeOf(text: string, parent: unknown): string {
   if (isPair(parent)) {
     return isScalar(parent.key) ? `the value of ${JSON.stringify(parent.key.value)}` : 'a value'
@@ -39,7 +39,7 @@ function placeOf(text: string, parent: unknown): string {
   return lineColon.test(visible(text)) ? nameIn(text) : 'a value'
 }
 
-/** Up to the colon where a whole line was taken for a name. */
+/** If a whole line was read as a key, shows it only up to its colon. */
 function nameIn(text: string): string {
   const shown = visible(text)
   const colon = lineColon.exec(shown)
@@ -48,7 +48,7 @@ function nameIn(text: string): string {
 
 const lineColon = /:␣|：/u
 
-/** `mayBeLine`: where a colon that is none leaves a whole line as one name. */
+/** `mayBeLine` is true where a look-alike colon would turn a whole line into one scalar. */
 function faultIn(text: string, mayBeLine: boolean): string | undefined {
   const shown = visible(text)
   const place = /^␣/u.test(shown)
@@ -70,7 +70,7 @@ function faultIn(text: string, mayBeLine: boolean): string | undefined {
 
 const visible = (text: string): string => text.replace(blanks, '␣')
 
-/** No-break and other wide, thin or empty blanks; a byte order mark within a text. */
+/** No-break, wide, thin and zero-width spaces, and a byte order mark inside the text. */
 const blank = '[\\u00a0\\u1680\\u2000-\\u200b\\u202f\\u205f\\u2060\\u3000\\ufeff]'
 const blanks = new RegExp(blank, 'gu')
 const edges = new RegExp(`^${blank}|${blank}$`, 'u')

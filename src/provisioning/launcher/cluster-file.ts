@@ -1,16 +1,16 @@
-/** What `countersign init` left in a cluster directory, as far as driving its nodes needs it. */
+/** Reads the parts of a cluster folder that the launcher needs. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
 export interface ClusterNode {
   readonly id: string
-  /** `host:port` that clients dial. */
+  /** The `host:port` that clients dial. */
   readonly client: string
-  /** `host:port` of the status endpoint. */
+  /** The `host:port` of the status endpoint. */
   readonly status: string
   /** The node's configuration file. */
   readonly config: string
-  /** Added after the founding: it may still wait to be taken in. */
+  /** True if the node was added after genesis. Its membership may still be waiting for approval. */
   readonly joined: boolean
 }
 
@@ -18,7 +18,7 @@ export interface ClusterFile {
   readonly directory: string
   readonly clusterId: string
   readonly name: string
-  /** PEM of the cluster's CA. */
+  /** The cluster's CA in PEM. */
   readonly ca: string
   readonly nodes: readonly ClusterNode[]
 }
@@ -36,7 +36,7 @@ interface Stored {
   }[]
 }
 
-/** Undefined when no cluster has been made there. */
+/** Returns undefined if the directory holds no cluster. */
 export async function readClusterFile(directory: string): Promise<ClusterFile | undefined> {
   const text = await readFile(path.join(directory, 'cluster.json'), 'utf8').catch(
     (error: unknown) => {

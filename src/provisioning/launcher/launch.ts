@@ -1,6 +1,5 @@
 /**
- * Several nodes of one cluster directory as processes on this machine. `npm start`,
- * `countersign up`, the demo and tests start clusters with it.
+ * Runs the nodes of one cluster folder as local processes, for `countersign up`, `npm start`, the demos and the tests.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
@@ -16,44 +15,43 @@ import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-f
 import { NodeProcess } from './node-process.js'
 
 export interface LaunchOptions {
-  /** Where `countersign init` put the cluster. */
+  /** The cluster folder that `countersign init` created. */
   readonly directory: string
-  /** Ids of the nodes to start; absent: all. */
+  /** The ids of the nodes to start. The default is all. */
   readonly nodes?: readonly string[]
-  /** Joined with the environment of every node. */
+  /** Variables to add to every node's environment. */
   readonly environment?: Readonly<Record<string, string>>
-  /** Time for each node to become ready; as NodeProcess has it when absent. */
+  /** The time for each node to become ready. The default is that of {@link NodeProcess.ready}. */
   readonly readyWithinMs?: number
   /** Another build's `src/cli/main.js`. */
   readonly program?: string
-  /** Aborting while the nodes start stops them and rejects with the signal's reason. */
+  /** Aborting during the start stops the nodes and rejects with CANCELLED. */
   readonly signal?: AbortSignal
 }
 
 export interface RunningCluster {
   readonly file: ClusterFile
   readonly nodes: readonly NodeProcess[]
-  /** The process of this node. */
   node(id: string): NodeProcess
-  /** Asks the nodes who leads; undefined while nobody does. */
+  /** Returns the leader's id, or undefined while there is none. */
   leader(): Promise<string | undefined>
-  /** Stops every node that runs and waits for their ends. */
+  /** Stops every running node and waits for it to exit. */
   stop(): Promise<void>
 }
 
 const logFileOf = (directory: string, id: string) => path.join(directory, 'logs', `${id}.log`)
 
-/** Keeps the log of the run before beside the new one. */
+/** Keeps the previous run's log as `<file>.1`. */
 async function setAsideLog(file: string): Promise<void> {
   await rename(file, `${file}.1`).catch((error: unknown) => {
     if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error
   })
 }
 
-/** Nodes whose launcher was killed stop by themselves, and take a moment for it. */
+/** The time to wait for a taken address. Nodes whose launcher was killed need a moment to stop by themselves. */
 const leaveWithinMs = 5_000
 
-/** Another program at one of our addresses would otherwise be taken for the node that we start. */
+/** Fails if the address is in use, because the other program would be mistaken for the node. */
 async function refuseTaken({ id, config }: ClusterNode, address: string): Promise<void> {
   const deadline = performance.now() + leaveWithinMs
   while (await isAnswered(address)) {
@@ -92,16 +90,16 @@ async function isAnswered(address: string): Promise<boolean> {
   })
 }
 
-/** The process that has the data of this node open; null when nobody has, or nobody can tell. */
+/** Returns the pid of the process that has this node's data open, or null if there is none or it is unknown. */
 async function holderOf(file: string): Promise<number | null> {
-  // A configuration that cannot be read is the business of the node.
+  // The node itself reports an unreadable configuration.
   const config = await loadNodeConfig({ file, environment: process.env }).catch(() => null)
   return config && lockHolder(path.join(config.dataDirectory, 'raft'))
 }
 
 /**
- * Starts the nodes and waits until each is ready, which means that a leader serves. If one fails,
- * all are stopped and the error carries the end of its log.
+ * Starts the nodes and waits until each is ready, which requires a leader. If one fails, all are stopped and the error
+ * includes the end of its log.
  */
 export async function launch(options: LaunchOptions): Promise<RunningCluster> {
   const directory = path.resolve(options.directory)
@@ -115,7 +113,7 @@ export async function launch(options: LaunchOptions): Promise<RunningCluster> {
   await mkdir(path.join(directory, 'logs'), { recursive: true })
   const wanted = file.nodes.filter(
     ({ id, joined, config }) =>
-      // The folder of an added node may lie on another machine.
+      // An added node's folder may be on another machine.
       (options.nodes?.includes(id) ?? true) && (!joined || existsSync(config)),
   )
   const nodes = wanted.map(
@@ -140,7 +138,7 @@ export async function launch(options: LaunchOptions): Promise<RunningCluster> {
   for (const { id } of nodes) await setAsideLog(logFileOf(directory, id))
   for (const node of nodes) node.start()
   try {
-    // An added node is ready when an approved change takes it in: nobody waits for that.
+    // Do not wait for added nodes: they become ready only after their membership is approved.
     const founders = nodes.filter((_, i) => wanted[i]?.joined !== true)
     await orAborted(
       Promise.all(founders.map((node) => node.ready(options.readyWithinMs))),
@@ -180,7 +178,7 @@ async function orAborted(work: Promise<unknown>, signal: AbortSignal | undefined
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop, { once: true })
   })
-  // Stopped nodes end before they are ready; after an abort nobody waits for that report.
+  // After an abort, `work` rejects because the nodes were stopped. That error is not needed.
   work.catch(() => undefined)
   await Promise.race([work, aborted])
 }
@@ -193,7 +191,7 @@ async function askForLeader(
   try {
     for (const { id, client: address } of file.nodes) {
       if (!nodes.some((node) => node.id === id && node.isRunning)) continue
-      // A node that is just stopping has no answer; the next one has.
+      // Skip a node that does not answer, for example because it is stopping.
       const status = await client.status(address, { deadlineMs: 5000 }).catch(() => undefined)
       if (status?.role === 'leader') return id
     }
@@ -204,23 +202,22 @@ async function askForLeader(
 }
 
 export interface RunOptions extends LaunchOptions {
-  /** Printed when the cluster serves. */
+  /** Lines to print once the cluster is ready. */
   readonly next: readonly string[]
   readonly print: (line: string) => void
-  /** For programs: told once, when the cluster serves. */
+  /** Called once when the cluster is ready. */
   readonly serving?: (file: ClusterFile, leader: string | undefined) => void
 }
 
 /**
- * Runs the cluster in the foreground until SIGINT, SIGTERM or SIGHUP, or until its last node has
- * ended by itself. A node that ends alone is reported, and the others go on: a cluster is made for
- * that. Returns the exit code.
+ * Runs the cluster in the foreground until SIGINT, SIGTERM or SIGHUP, or until its last node has exited. If a single
+ * node exits, that is reported and the others keep running. Returns the exit code.
  */
 export async function runCluster(options: RunOptions): Promise<number> {
   const { print } = options
   const controller = new AbortController()
   const stopAsked = new Promise<'asked'>((resolve) => {
-    // Stays registered: a second Ctrl-C must not cut the nodes' own clean stop short.
+    // The handlers stay registered, so that a second Ctrl-C does not interrupt the nodes' clean shutdown.
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       process.on(signal, () => {
         controller.abort(signal)

@@ -1,7 +1,4 @@
-/**
- * One real node as a process: start it, wait until it serves, stop it, kill it, freeze it, start
- * it again on the same data. The launcher, the demo and test/system/process/ use it.
- */
+/** Controls one node as a child process: start, wait until ready, stop, kill, freeze, and restart on the same data. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
@@ -21,20 +18,20 @@ const programPath = fileURLToPath(
 
 export interface NodeProcessOptions {
   readonly id: string
-  /** Path of the node's configuration file. */
+  /** The path of the node's configuration file. */
   readonly config: string
-  /** `host:port` of its status endpoint. */
+  /** The `host:port` of the node's status endpoint. */
   readonly status: string
-  /** Its log is appended here, one JSON object a line. */
+  /** The file to which the node's JSON log lines are appended. */
   readonly logFile: string
-  /** Joined with this process's environment. */
+  /** Variables to add to the node's environment. */
   readonly environment?: Readonly<Record<string, string>>
-  /** `src/cli/main.js` of its build; absent: of this one. */
+  /** The `src/cli/main.js` to run. The default is this build's. */
   readonly program?: string
 }
 
 export interface OtherBuild {
-  /** Its `src/cli/main.js`. */
+  /** The other build's `src/cli/main.js`. */
   readonly program: string
   readonly config: string
 }
@@ -44,26 +41,26 @@ export interface NodeExit {
   readonly signal: NodeJS.Signals | null
 }
 
-/** Long enough for a machine that is busy with other work; what is ready earlier returns earlier. */
+/** A generous limit, to allow for a busy machine. */
 const readyWithinMs = 120_000
 const pollMs = 25
-/** A starting node says when it is ready. It is asked all the same: an older build says nothing. */
+/** A starting node reports its readiness over IPC. It is still polled slowly, because an older build does not. */
 const startingPollMs = 250
 
 const running = new Set<ChildProcess>()
 
-// Whatever ends this program, it leaves no node behind that nobody knows of.
+// Leave no orphaned nodes when this process exits.
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
-// A signal ends a program without `exit`, unless somebody listens; whoever does ends it in order.
+// An unhandled signal would skip the `exit` event. If another listener exists, it is responsible for the shutdown.
 for (const [signal, number] of Object.entries({ SIGINT: 2, SIGTERM: 15, SIGHUP: 1 })) {
   process.on(signal, () => {
     if (process.listenerCount(signal) === 1) process.exit(128 + number)
   })
 }
 
-/** `starting`: ends the pause, also when it was aborted during the question before. */
+/** Waits before the next poll. `starting` ends the wait early, even if it was aborted during the previous poll. */
 function pause(starting: AbortSignal | undefined): Promise<void> {
   if (starting === undefined) return delay(pollMs)
   return delay(startingPollMs, undefined, { signal: starting }).catch(() => undefined)
@@ -74,7 +71,7 @@ export class NodeProcess {
   readonly #options: NodeProcessOptions
   #child: ChildProcess | undefined
   #exited: Promise<NodeExit> | undefined
-  /** Aborted when this run has said that it is ready, or has ended. */
+  /** Aborted when the current process has reported that it is ready, or has exited. */
   #starting = new AbortController()
 
   constructor(options: NodeProcessOptions) {
@@ -82,7 +79,7 @@ export class NodeProcess {
     this.#options = options
   }
 
-  /** Its configuration file, as seen from the working directory. */
+  /** The node's configuration file, relative to the working directory. */
   get config(): string {
     return path.relative(process.cwd(), this.#options.config)
   }
@@ -96,8 +93,8 @@ export class NodeProcess {
   }
 
   /**
-   * Starts the process; `environment`, and another build with a configuration that it knows, only
-   * for this run. With a closed pipe nobody hears what it says. Resolves at once, see {@link ready}.
+   * Starts the process and returns at once; see {@link ready}. `environment` and `other` apply only to this run. With a
+   * closed pipe as `output`, the node's writes to stdout and stderr fail.
    */
   start(
     environment: Readonly<Record<string, string>> = {},
@@ -107,10 +104,10 @@ export class NodeProcess {
     const { program = programPath, config } = other ?? this.#options
     if (this.#child !== undefined) throw new Error(`${this.id} is running already`)
     const log = openSync(this.#options.logFile, 'a')
-    // A process group of its own: Ctrl-C reaches the launcher, which stops its nodes in order.
+    // In its own process group, the node does not get Ctrl-C. The launcher gets it and stops the nodes cleanly.
     const child = spawn(process.execPath, [program, 'node', '--config', config], {
       detached: true,
-      // The channel tells the node when this program is gone, also when nothing could end the node any more.
+      // The IPC channel lets the node notice that this process has died, even after a SIGKILL.
       stdio:
         output === 'a closed pipe'
           ? ['ignore', 'pipe', 'pipe', 'ipc']
@@ -133,13 +130,13 @@ export class NodeProcess {
     })
   }
 
-  /** How the last run ended; pending while it lasts. */
+  /** Resolves when the latest run has exited. */
   exited(): Promise<NodeExit> {
     if (this.#exited === undefined) throw new Error(`${this.id} was never started`)
     return this.#exited
   }
 
-  /** Waits until the node knows a leader and has caught up with what it first heard of. */
+  /** Waits until the node knows a leader and has caught up with the first commit index that it learned. */
   async ready(withinMs = readyWithinMs): Promise<void> {
     const deadline = performance.now() + withinMs
     for (;;) {
@@ -166,7 +163,7 @@ export class NodeProcess {
     return (await this.readyAs()) !== undefined
   }
 
-  /** Its role; undefined while it is not ready. Not by `fetch`, which takes a fifth of a second to load. */
+  /** Returns the node's role, or undefined while it is not ready. It avoids `fetch`, which takes 0.2 s to load. */
   async readyAs(): Promise<string | undefined> {
     try {
       const how = { agent: false, signal: AbortSignal.timeout(5000) }
@@ -180,32 +177,31 @@ export class NodeProcess {
     }
   }
 
-  /** SIGTERM: the node hands leadership over, closes its stores and exits with 0. */
+  /** Sends SIGTERM. The node transfers leadership, closes its stores and exits with 0. */
   stop(): Promise<NodeExit> {
     return this.#end('SIGTERM')
   }
 
-  /** SIGKILL: what was not synced is lost with the process. */
+  /** Sends SIGKILL, so the node gets no clean shutdown. */
   kill(): Promise<NodeExit> {
     return this.#end('SIGKILL')
   }
 
-  /** SIGSTOP: the process keeps its connections and answers nobody. */
+  /** Sends SIGSTOP. The process keeps its connections but stops answering. */
   freeze(): void {
     this.#child?.kill('SIGSTOP')
   }
 
-  /** SIGCONT. */
+  /** Sends SIGCONT. */
   thaw(): void {
     this.#child?.kill('SIGCONT')
   }
 
-  /** What the node has logged so far, over all its runs. */
+  /** Returns the node's log of all runs so far. */
   log(): string {
     return readFileSync(this.#options.logFile, 'utf8')
   }
 
-  /** The last lines of the node's log. */
   logTail(lines = 15): string {
     return this.log().trimEnd().split('\n').slice(-lines).join('\n')
   }

@@ -1,14 +1,13 @@
 /**
- * A backup in a folder. The audit log holds every signed command that had an effect, so replaying it gives the
- * state. A snapshot would have to be taken on trust:
+ * The layout of a backup folder. The audit log holds every signed command that had an effect, so replaying it rebuilds
+ * the state, whereas a snapshot would have to be trusted.
  *
- *   genesis.json cluster.json ca.pem   what a client needs
- *   log/                               a mirror of the audit log (log-mirror.ts)
- *   log-1/                             that of epoch 1, once the cluster was restored
+ * - genesis.json, cluster.json, ca.pem: the files that a client needs.
+ * - log/: a mirror of the audit log (log-mirror.ts).
+ * - log-1/: the log of epoch 1, if the cluster was restored.
  *
- * A log whose first leaves the cluster had removed begins with a snapshot after all (backup-start.ts).
- *
- * Nothing in it is secret but what the configuration itself holds. Private keys are in none.
+ * Only a log whose first leaves the cluster had pruned starts with a snapshot (backup-start.ts). A backup has no
+ * private keys, and no secrets except those in the configuration itself.
  */
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -23,14 +22,14 @@ import { replaceFile } from '../../base/replace-file.js'
 export const logFolder = (backup: string, epoch: number): string =>
   path.join(backup, epoch === 0 ? 'log' : `log-${epoch}`)
 
-/** The log of the latest epoch: what is older ended there. */
+/** Returns the folder of the latest epoch's log. */
 export async function latestLog(backup: string): Promise<string> {
   let epoch = 0
   while (await exists(logFolder(backup, epoch + 1))) epoch += 1
   return logFolder(backup, epoch)
 }
 
-/** Creates or updates the folder. Throws INPUT_INVALID when it is of another cluster. */
+/** Copies the cluster's public files into the backup. Throws INPUT_INVALID if the backup belongs to another cluster. */
 export async function keepMaterial(backup: string, cluster: ClusterDirectory): Promise<void> {
   await mkdir(backup, { recursive: true })
   const before = await readClusterDirectory(backup).catch(() => null)

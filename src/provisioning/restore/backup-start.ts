@@ -1,13 +1,13 @@
 /**
- * The start of a backup that was begun after the cluster had removed its first leaves (/sys/cluster/auditFrom). In
- * their place the folder of the log holds:
+ * Starts a backup from a snapshot, if the cluster has already pruned its first leaves (/sys/cluster/auditFrom). Instead
+ * of those leaves, the log's folder holds:
  *
- *   start.json     the first leaf that is there
- *   snapshots/     a node's snapshot
- *   receipt.json   the receipt of the change that decided the removal
+ * - start.json: the index of the first retained leaf.
+ * - snapshots/: a node's snapshot.
+ * - receipt.json: the receipt of the change that approved the pruning.
  *
- * The receipt leads from genesis to a cosigned tree, whose leaves name the root of the snapshot's state. So no single
- * node is believed, but the state up to there is the word of a majority of the nodes, and only the rest is replayed.
+ * The receipt leads from genesis to a cosigned tree, whose leaves contain the root of the snapshot's state. So no
+ * single node is trusted. The state up to the snapshot rests on a majority of the nodes, and only the rest is replayed.
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -40,7 +40,7 @@ import { replaceFile } from '../../base/replace-file.js'
 
 const names = { start: 'start.json', snapshots: 'snapshots', receipt: 'receipt.json' } as const
 
-/** The first leaf that the backup holds; 0 for one that begins with the log. */
+/** Returns the index of the backup's first leaf, which is 0 for a complete log. */
 export async function entriesFromIn(folder: string): Promise<bigint> {
   const file = path.join(folder, names.start)
   if (!(await exists(file))) return 0n
@@ -51,14 +51,17 @@ export async function entriesFromIn(folder: string): Promise<bigint> {
 
 interface StartSource {
   readonly log: Pick<LogClient, 'snapshot'>
-  /** It verifies what it reads. */
+  /** A client that verifies what it reads. */
   readonly client: CountersignClient
   readonly clusterId: string
-  /** As the node says. */
+  /** The first retained leaf, as the node claims. */
   readonly entriesFrom: number
 }
 
-/** Into an empty folder. Nothing is verified yet but that people have decided the removal. Throws LOG_UNAVAILABLE. */
+/**
+ * Downloads the snapshot and receipt into an empty folder. It checks only that the pruning was approved; {@link
+ * verifyStart} does the rest. Throws LOG_UNAVAILABLE.
+ */
 export async function fetchStart(
   folder: string,
   { log, client, clusterId, entriesFrom }: StartSource,
@@ -85,19 +88,19 @@ export async function fetchStart(
   } finally {
     await snapshots.close()
   }
-  // After the snapshot, so that its tree covers it.
+  // Fetch the receipt after the snapshot, so that its tree covers the snapshot.
   const receipt = await client.receipt(decided.changeId)
   await replaceFile(path.join(folder, names.receipt), receipt, 0o600)
   await replaceFile(path.join(folder, names.start), jsonText({ entriesFrom }), 0o600)
 }
 
-/** The index becomes a file name. The receiver compares the rest with the bytes. */
+/** Validates the index, which becomes a file name. The receiver checks the other fields against the bytes. */
 function infoIn(bytes: Uint8Array): SnapshotInfo {
   try {
     const info = JSON.parse(new TextDecoder().decode(bytes)) as SnapshotInfo
     if ([info.index, info.size].every((each) => Number.isSafeInteger(each) && each > 0)) return info
   } catch {
-    // Refused below.
+    // Reported by the throw below.
   }
   throw new CountersignError('LOG_UNAVAILABLE', 'A node describes its snapshot wrongly.')
 }
@@ -109,13 +112,13 @@ function snapshotsIn(folder: string, clusterId: string): ReturnType<typeof openS
 
 export interface VerifiedStart {
   readonly machine: Machine
-  /** Null when the snapshot is as new as the log, and nothing is left to replay. */
+  /** Null if the snapshot is as new as the log, so that nothing is left to replay. */
   readonly tree: GrowingTree | null
   readonly epoch: LogReplay['epoch']
   readonly older: NonNullable<LogReplay['older']>
 }
 
-/** Requires tiles that were checked. Throws REPLAY_DIFFERS. */
+/** Verifies the snapshot against the cosigned log. The caller must have checked the tiles. Throws REPLAY_DIFFERS. */
 export async function verifyStart(
   mirror: Mirror,
   cluster: ClusterDirectory,
@@ -184,7 +187,7 @@ async function recordsIn(
     if (info === null) throw spoiled(folder, `its snapshot ${damages[0]?.problem ?? 'is missing'}`)
     const records: (readonly [string, Uint8Array])[] = []
     for await (const portion of snapshots.records(info.index)) {
-      // Nobody has cosigned the set of seen messages, and a replay does not need it.
+      // The set of seen messages is not cosigned, and a replay does not need it.
       for (const record of portion) if (!record[0].startsWith('seen/')) records.push(record)
     }
     return records

@@ -1,4 +1,4 @@
-/** Brings the log of a backup up to date, from the first source that can give it. */
+/** Updates a backup's log from the first source that can supply it. */
 import { mkdir, rename, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -19,9 +19,9 @@ export interface LogCopy {
   readonly folder: string
   readonly policy: TrustPolicy
   readonly urls: readonly string[]
-  /** What a majority has confirmed; absent if none has. */
+  /** The log size that a majority of the nodes has confirmed, if any. */
   readonly reached: bigint | undefined
-  /** The client address of the node that is furthest. */
+  /** The client address of the most up-to-date node. */
   readonly newestNode: string | undefined
   readonly signal: AbortSignal
 }
@@ -32,7 +32,7 @@ export interface CopiedLog extends Round {
   readonly entriesFrom: bigint
 }
 
-/** Only an alarm and a failure of the backup's own disk keep the next source from being asked. */
+/** After these errors, the next source is tried. An alarm or a failure of the backup's own disk ends the backup. */
 const failuresOfOneSource: readonly string[] = [
   ...['LOG_UNAVAILABLE', 'UNKNOWN_TILE', 'FETCHED_DAMAGED', 'REPLAY_DIFFERS', 'STORE_DAMAGED'],
   ...['CHECKPOINT_MALFORMED', 'CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'],
@@ -74,7 +74,7 @@ export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLo
       if (copied !== null) return copied
     }
   }
-  // The first source is the best one, and a failed start from a snapshot says more than the reason for trying it.
+  // Report the first, preferred source, unless a start from a snapshot failed: that error is more useful.
   const failure = removed.size > 0 ? failures.at(-1) : failures[0]
   throw failure ?? new CountersignError('LOG_UNAVAILABLE', 'The cluster has no node to ask.')
 }
@@ -82,7 +82,7 @@ export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLo
 const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal })
 
 function clientOf(session: Session, url: string, signal: AbortSignal): LogClient {
-  // Without --timeout, a bundle may take long on a slow line.
+  // Without --timeout, allow a bundle a long time on a slow link.
   const timeout = session.isTimeoutGiven ? session.options.timeout : undefined
   return new LogClient({
     url,
@@ -95,7 +95,7 @@ function clientOf(session: Session, url: string, signal: AbortSignal): LogClient
 async function follow(session: Session, copy: LogCopy, url: string): Promise<CopiedLog> {
   const { folder, policy, signal } = copy
   await mkdir(folder, { recursive: true, mode: 0o700 })
-  // A folder that its owner has opened to others stays readable for them.
+  // If the owner has shared the folder, new files stay readable for others.
   const isShared = ((await stat(folder)).mode & 0o077) !== 0
   const entriesFrom = await entriesFromIn(folder)
   const mirror = await LogMirror.open(folder, isShared ? undefined : systemDisk, entriesFrom)
@@ -118,7 +118,7 @@ async function follow(session: Session, copy: LogCopy, url: string): Promise<Cop
   }
 }
 
-/** Begins a log with a snapshot. It is made beside the folder, and takes its place only when it has been verified. */
+/** Starts a log from a snapshot. The log is built in a draft folder, which replaces the real one after verification. */
 async function startLater(
   session: Session,
   copy: LogCopy,
@@ -143,7 +143,7 @@ async function startLater(
     await syncFolder(path.dirname(folder))
     return copied
   } catch (thrown) {
-    // The evidence of an alarm stays.
+    // Keep the evidence of an alarm.
     if (CountersignError.from(thrown).code !== 'LOG_CONTRADICTED')
       await rm(folder, { recursive: true, force: true })
     throw thrown

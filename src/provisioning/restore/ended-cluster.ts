@@ -1,4 +1,4 @@
-/** What a cluster is restored from: a backup, or the newest of the nodes that survive. */
+/** Loads the state from which a cluster is restored: from a backup, or from the most up-to-date surviving node. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
@@ -41,15 +41,15 @@ export interface SourceOptions {
 }
 
 export interface EndedCluster extends EndedState {
-  /** For people. */
+  /** The name of the source, for people. */
   readonly from: string
-  /** The highest term that is known of the nodes that are gone. */
+  /** The highest known term of the old nodes. */
   readonly term: number
   /** Set if the cluster is older than its audit log, which then cannot show who approved the older records. */
   readonly older: LogReplay['older']
-  /** Log time after the replay of the audit log; null if a survivor's log was not replayed. */
+  /** The log time after replaying the audit log, or null if a survivor's log was not replayed. */
   readonly replayedMs: number | null
-  /** Nodes whose data must not run again. */
+  /** The surviving nodes. They must never run on their old data again. */
   readonly survivors: readonly Survivor[]
 }
 
@@ -88,7 +88,7 @@ export async function endedCluster(
       replayedMs: checked.replayedMs,
     }
   }
-  // Only this needs what a node is made of.
+  // Loaded on demand, because only this path needs the server's code.
   const { inspectSurvivor } = await import('../../server/index.js')
   const survivors: Survivor[] = []
   for (const file of files) survivors.push(await inspectSurvivor(session.resolve(file), wish))
@@ -119,20 +119,20 @@ function otherCluster(what: string): Error {
 interface BackupCheck {
   readonly cluster: ClusterDirectory
   readonly checkpoint: SignedCheckpoint['checkpoint']
-  /** The state after its last leaf, rebuilt from the leaves. */
+  /** The state after the last leaf, rebuilt from the leaves. */
   readonly machine: Machine
-  /** Of the entry that made the last leaf. */
+  /** The term of the entry that produced the last leaf. */
   readonly term: number
   /** The log time that the leaves prove. */
   readonly replayedMs: number
-  /** Who has restored the cluster before; null when it never was. */
+  /** The restore that began this log, or null if the cluster was never restored. */
   readonly epoch: LogReplay['epoch']
   readonly older: LogReplay['older']
 }
 
 /**
- * Verifies a backup from its genesis on, offline: every hash, every signature, every decision. Throws TILES_DAMAGED,
- * REPLAY_DIFFERS, and INPUT_INVALID, also when it cannot be verified to its end.
+ * Verifies a backup offline from genesis on: every hash, signature and decision. Throws TILES_DAMAGED, REPLAY_DIFFERS,
+ * or INPUT_INVALID, which includes a backup that cannot be verified to its end.
  */
 export async function checkBackup(
   backup: string,
@@ -141,7 +141,7 @@ export async function checkBackup(
   return checkLog(await latestLog(backup), await readClusterDirectory(backup), onVerified)
 }
 
-/** The same for the folder of one log. */
+/** Verifies the folder of one epoch's log, like {@link checkBackup}. */
 export async function checkLog(
   folder: string,
   cluster: ClusterDirectory,
@@ -173,18 +173,17 @@ export async function checkLog(
   invariant(machine !== null, 'A verified log has no state.')
   const last = decodeLeaf(await tiles.entry(checkpoint.size - 1n))
   invariant(last.kind === 'ok', 'A verified leaf cannot be decoded.')
-  // The time in a snapshot is one node's word.
+  // The time in a snapshot is only one node's claim, so the last leaf's time caps it.
   const replayedMs = Math.min(machine.status().logTime, last.value.ts)
   return { cluster, checkpoint, machine, term: last.value.rt, replayedMs, epoch, older }
 }
 
-/** All are asked at once, so this is the time for all of them. */
+/** The timeout for probing the old nodes, which are all probed at once. */
 const waitMs = 3000
 
 /**
- * Which nodes of the cluster that is to be restored still answer, at the addresses of the state that is gone on
- * from and at those of cluster.json. Their certificates tell it: another cluster has another CA, and a restored
- * one other ids.
+ * Returns the old nodes that still answer, at their addresses in the restored state or in cluster.json. Certificates
+ * identify them: another cluster has a different CA, and a restored one has different node ids.
  */
 export async function livingNodes(
   ended: EndedState,
@@ -194,7 +193,7 @@ export async function livingNodes(
   const members = machine.membership().nodes
   const places = [
     ...members.map(({ id, address }) => ({ id, address })),
-    // Those of a restore that was finished before are no old ones.
+    // Skip nodes that an earlier, finished restore has added to cluster.json.
     ...nodes
       .filter(({ id }) => members.some((member) => member.id === id))
       .map(({ id, client }) => ({ id, address: client })),
@@ -210,8 +209,8 @@ export function livingText(living: readonly NodeAt[]): string {
 }
 
 /**
- * Data directories of the new nodes, all with the same beginning, and the material that names them. What an
- * interrupted run has made is whole, and left as it is.
+ * Creates the new nodes' data directories from the same initial state, and updates cluster.json. Directories from an
+ * interrupted run are complete, so they are kept.
  */
 export async function foundNodes(
   directory: string,
@@ -219,7 +218,7 @@ export async function foundNodes(
   begun: BegunEpoch & { readonly name: string },
   onNode: (id: string) => void,
 ): Promise<void> {
-  // Only this needs what a node is made of.
+  // Loaded on demand, because only this path needs the server's code.
   const { restoredStart } = await import('../../server/index.js')
   const epoch = restoredStart(begun)
   const nodes: ClusterNode[] = []

@@ -1,4 +1,4 @@
-/** The document that begins the restored cluster, with the signatures that it has so far. */
+/** Reads, writes and presents the document that starts a restored cluster, with the signatures collected so far. */
 import path from 'node:path'
 import {
   decodeRecovery,
@@ -60,14 +60,14 @@ export async function readRestoreFile(file: string): Promise<RestoreFile> {
   return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
 }
 
-/** The times that the reader knows without the preparer, who chooses `at` and can edit a survivor's `logTime`. */
+/** Times that the signer knows independently of the preparer, who chooses `at` and can edit a survivor's `logTime`. */
 interface KnownTimes {
   readonly nowMs: number
-  /** Log time after the replay of the audit log; absent if the state was not verified. */
+  /** The log time after replaying the audit log. Absent if the state was not verified. */
   readonly replayedMs?: number
 }
 
-/** What people have to know before they sign a restore: every field of the document. */
+/** Returns the text that people review before they sign a restore. It covers every field of the document. */
 export function restoreLines(
   body: RecoverBody,
   signed: JointEnvelope,
@@ -125,7 +125,7 @@ function exactTime(ms: number): string {
   return timeText(ms).replace(/Z$/, `.${String(ms % 1000).padStart(3, '0')}Z`)
 }
 
-/** It is signed with the rest: an old node believes it (docs/operating.md#backup-and-restore). */
+/** This statement is signed with the document, and old nodes act on it (docs/operating.md#backup-and-restore). */
 const oldNodesText: Readonly<Record<OldCluster, string>> = {
   gone: 'declared GONE; any that still runs SHUTS DOWN when it learns of this restore',
   silent: 'none answered; any that comes back SHUTS DOWN when it learns of this restore',

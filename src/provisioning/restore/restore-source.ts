@@ -1,4 +1,6 @@
-/** Where `restore prepare` took the state from, so that `restore sign` on the same computer checks it unasked. */
+/**
+ * Records the source that `restore prepare` used, so that `restore sign` on the same computer can verify it unasked.
+ */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
@@ -18,7 +20,9 @@ export async function noteSource(
   await replaceFile(path.join(directory, sourceFile), jsonText(source))
 }
 
-/** The note beside the document; null if there is none, or its source is not on this computer. The source is verified, not trusted. */
+/**
+ * Reads the recorded source. Returns null if there is none or it is not on this computer. The caller still verifies it.
+ */
 export async function notedSource(document: string): Promise<SourceOptions | null> {
   let noted: { readonly backup?: unknown; readonly survivor?: unknown } | null
   try {

@@ -1,4 +1,4 @@
-/** Whether the state to restore leads back to genesis, or to a restore that the cluster folder names. */
+/** Checks that the state to restore leads back to genesis, or to a restore that the cluster folder names. */
 import { isDrillName } from '../../approval/index.js'
 import { whyNotBelieved } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -7,7 +7,7 @@ import type { Survivor } from '../../server/index.js'
 import { detachedDigest, toHex, verifyStrict } from '../../signing/index.js'
 import { LogReplay } from '../../state-machine/index.js'
 
-/** The log of a restored cluster begins with any state that its restore names. Throws REPLAY_UNDECIDED. */
+/** A restored log can start from any state, so its restore must be a trusted one. Throws REPLAY_UNDECIDED. */
 export function refuseUnnamed(
   source: string,
   epoch: LogReplay['epoch'],
@@ -27,8 +27,9 @@ export function refuseUnnamed(
 }
 
 /**
- * Whoever holds a node's disk can edit its state, but cannot sign the log that leads to the edit. Throws
- * REPLAY_DIFFERS, and REPLAY_UNDECIDED if the node does not hold its whole audit log.
+ * Replays a survivor's audit log and compares the result with its state. A person with access to the disk can edit the
+ * state but cannot sign a log that leads to it. Throws REPLAY_DIFFERS, or REPLAY_UNDECIDED if the node does not hold
+ * its whole audit log.
  */
 export function replaySurvivor(
   { nodeId, leaves, machine }: Pick<Survivor, 'nodeId' | 'leaves' | 'machine'>,
