@@ -1,7 +1,6 @@
 /**
- * The effect of a change, and everything that follows from it at the same index: overlapping
- * changes go STALE, after a policy or identity change all open ones are evaluated again, and what
- * waited for this becomes active in turn.
+ * Activates a change and applies the consequences at the same index: overlapping changes become STALE, all open changes
+ * are evaluated again after a policy or identity change, and dependent changes are activated in turn.
  */
 import {
   featureLevelPath,
@@ -43,8 +42,8 @@ import type { State } from './state/state.js'
 type Written = Pick<ChangeRow, 'kind' | 'paths'>
 
 /**
- * Activates what can be activated, in the order of (index at which APPROVED was reached, changeId),
- * each checked against the state that the one before left, until nothing more follows.
+ * Activates every candidate that is ready, and then the changes that waited for it. The order is (index at which
+ * APPROVED was reached, changeId), and each is checked against the state that the previous one left.
  */
 export function activateReady(
   context: ApplyContext,
@@ -55,10 +54,10 @@ export function activateReady(
   while (ids.length > 0) {
     const followers = new Set<Hex16>()
     for (const change of inApprovalOrder(context, ids)) {
-      // An earlier one of this pass may have moved it.
+      // An earlier activation in this pass may have changed its state.
       const now = context.state.changes.get(change.changeId)
       if (now?.state !== 'APPROVED') continue
-      // A Tick moves log time on, and nothing that follows from it sets it back.
+      // A Tick advances log time, so it must not activate a change that sets the time back.
       if (mode === 'tick' && setsClock(now)) continue
       if (firstObstacle(context, now) !== null) continue
       activate(context, now, mode)
@@ -68,7 +67,7 @@ export function activateReady(
   }
 }
 
-/** By hand, with all that follows by itself. */
+/** Activates a change on request, and then the changes that waited for it. */
 export function activateByHand(context: ApplyContext, change: ChangeRow): void {
   activate(context, change, 'manual')
   activateReady(context, waitingFor(context, change), 'auto')
@@ -116,7 +115,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   const id = keepActivation(context, activation)
   if (state.isAudited) keepRules(context, rules, digest)
   const { bakeMs } = terms
-  // With several stages the bake begins once everybody has it.
+  // With several stages, the bake starts only when the last stage is reached.
   const isForAll = stages === undefined || stages.length === 1
   const untilOf = (ms: number) => (context.isTick ? { until: later(logTime, ms) } : {})
   const withinMs = change.kind === 'emergency' ? ratifyWithinMs(rules) : undefined
@@ -135,9 +134,9 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   if (setsClock(change) && op !== undefined && 'value' in op) setBack(context, Number(op.value))
 }
 
-/** What was written in the name of a change that had been approved before. */
+/** Writes made on behalf of a change that was approved earlier. */
 interface LaterWrites {
-  /** Key of the activation row. */
+  /** The key of the activation row. */
   readonly id: string
   readonly activation: Activation
   readonly written: readonly WrittenPath[]
@@ -145,8 +144,8 @@ interface LaterWrites {
 }
 
 /**
- * Writes in the name of a change that is active already: its rollback, and what its rules let detectors do.
- * `counted` are those whose word it was. {@link announce} has to follow.
+ * Writes on behalf of a change that is already active: its rollback, or an action that its rules allow detectors.
+ * `counted` lists the messages that triggered it. The caller must then call {@link emitLaterWrites}.
  */
 export function writeFor(
   context: ApplyContext,
@@ -177,7 +176,7 @@ export function writeFor(
   return { id, activation, written, ops: writes.map(({ op }) => op) }
 }
 
-/** Tells of it, and sees to what follows for others. */
+/** Emits the activation event and applies the consequences of the writes. */
 export function announce(
   context: ApplyContext,
   kind: ChangeKind,
@@ -195,7 +194,7 @@ function revisionsOf({
   return { path, modRevision, previousModRevision }
 }
 
-/** Several of one entry are told apart by their order. */
+/** Stores the activation under its index and its position within the entry. */
 function keepActivation(context: ApplyContext, activation: Activation): string {
   const id = activationRowId(context.index, context.activated)
   context.activated++
@@ -203,24 +202,25 @@ function keepActivation(context: ApplyContext, activation: Activation): string {
   return id
 }
 
-/** What these writes mean for people, nodes and other changes, at the same index. */
+/** Applies the consequences of these writes to people, nodes and other changes, at the same index. */
 function settle(context: ApplyContext, written: Written, ops: readonly Op[]): void {
   applyGovernanceOps(context, ops)
   requireKnownLevel(context.state.governance.featureLevel)
   checkOthers(context, written)
 }
 
-/** A receipt shows the rules that a change was checked by; policies may change after it. */
+/** Stores the rules for receipts, because the policies may change later. */
 function keepRules({ state }: ApplyContext, rules: readonly EffectiveRule[], digest: Hex32): void {
   if (!state.rules.has(digest)) state.rules.put(digest, { text: rulesText(rules) })
 }
 
-/** Open changes that these writes touch, each by changeId: STALE, or checked again. */
+/** Marks overlapping open changes STALE. After a governance change, evaluates all other open changes again. */
 function checkOthers(context: ApplyContext, written: Written): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
   const again = changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
-  // Paced work is broken off while it reads. It reads first, so that no attempt repeats the checks.
+  // Paced work is interrupted while it reads from disk. Reading everything first keeps a retry from repeating the
+  // checks.
   for (const changeId of again) {
     const change = state.changes.get(changeId)
     if (change !== undefined) reader.body(change)
@@ -239,7 +239,7 @@ function checkOthers(context: ApplyContext, written: Written): void {
   }
 }
 
-/** Approved changes for which this activation may have been the last obstacle. */
+/** Returns the approved changes for which this activation may have removed the last obstacle. */
 export function waitingFor(context: ApplyContext, activated: ChangeRow): readonly Hex16[] {
   const { state, reader } = context
   const ids = [...state.changeIndex.approved]
@@ -268,9 +268,9 @@ const keysPrefix = '/sys/keys/'
 const nodesPrefix = '/sys/nodes/'
 
 /**
- * What apply itself records of people, keys and nodes when their documents are written. A new key is
- * pending until it acknowledges the log, and `registeredAt` is taken from the next Tick: log time
- * may be old now, and the cool-off must not become shorter for it.
+ * Updates the rows of the people, keys and nodes whose documents were written. A new key is pending until it
+ * acknowledges the log. Its `registeredAt` comes from the next Tick: log time may be stale, and that must not shorten
+ * the cool-off.
  */
 export function applyGovernanceOps(context: ApplyContext, ops: readonly Op[]): void {
   for (const { path } of ops) {
@@ -281,7 +281,7 @@ export function applyGovernanceOps(context: ApplyContext, ops: readonly Op[]): v
   }
 }
 
-/** From feature level 2 on every node id that is in use counts as used; at level 1 none is kept. */
+/** Records every current node id as used. Feature level 1 keeps no such rows. */
 export function admitNodes(state: State): void {
   if (!hasFeature(state.governance, 'nodeChanges')) return
   for (const node of state.governance.nodes()) {
@@ -322,7 +322,9 @@ function registerKey({ state }: ApplyContext, keyId: Hex32): void {
   state.keys.put(keyId, revoked ? { ...row, revokedAt: state.logTime } : row)
 }
 
-/** From now on nothing older comes to these paths from there, whatever proof it has. */
+/**
+ * Records the origin's index for each path, so that an older change from that cluster is refused whatever its proof.
+ */
 function noteTaken({ state }: ApplyContext, { kind, origin, paths }: ChangeRow): void {
   if (origin === undefined || kind === 'rollback') return
   const { from, index } = origin

@@ -1,7 +1,7 @@
 /**
- * Checks 1 to 6 of every signed message (docs/protocol.md#approval-model): what can be said without believing
- * the sender. A failure here is noise: it is counted, it changes nothing, and in the log it accuses
- * the leader.
+ * Checks 1 to 6 of every signed message (docs/protocol.md#approval-model), which authenticate the sender. A failure is
+ * "noise": it is counted and changes nothing else. Noise in the log means that the leader appended a message that it
+ * should have refused.
  */
 import {
   decodeBody,
@@ -36,13 +36,13 @@ import { decodePart } from './decode-part.js'
 import { refuse, type Refused } from './refused.js'
 import type { State } from './state/state.js'
 
-/** A message whose bytes, cluster, key and signature are in order. */
+/** A message whose encoding, cluster, key and signature are valid. */
 export interface Admitted {
   readonly message: Message
   readonly messageDigest: Hex32
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
-  /** Values of the detached parts by digest. */
+  /** The values of the detached parts, by digest. */
   readonly parts: ReadonlyMap<Hex32, Json>
   readonly person: Person
   readonly key: PersonKey
@@ -117,20 +117,18 @@ export type Message =
 type Read = { readonly kind: 'ok'; readonly reading: ParsedMessage } | Refused
 
 /**
- * What a signed message says, before anything is asked of the state: checks 1 to 3 of
- * docs/protocol.md#approval-model, its detached parts, its digest, and whether a key signed it. All of it
- * follows from the bytes and the feature level alone.
+ * A decoded message with its detached parts and digest. All of it follows from the bytes and the feature level, without
+ * the state (checks 1 to 3 of docs/protocol.md#approval-model).
  *
- * The leader keeps it from its check before the log until apply, so each node decodes and verifies a message once.
- * Signatures are verified on the main thread: handing one to a worker costs more than the check, and pays only where
- * cores are idle. Verifying on a follower before it acknowledges an append would delay the commit.
+ * Signatures are verified on the main thread: passing one to a worker costs more than the check, and pays off only with
+ * idle cores. A follower verifies at apply, because doing so before it acknowledges an append would delay the commit.
  */
 class ParsedMessage {
   readonly message: Message
   readonly messageDigest: Hex32
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
-  /** Values of the detached parts by digest. */
+  /** The values of the detached parts, by digest. */
   readonly parts: ReadonlyMap<Hex32, Json>
   private readonly signedBytes: Uint8Array
   private asked: {
@@ -149,7 +147,7 @@ class ParsedMessage {
     this.messageDigest = sha256Hex(this.signedBytes)
   }
 
-  /** Asks `verify` once for each key in a row. */
+  /** Verifies the signature, and caches the result for the last key. */
   isSignedBy(publicKey: PublicKey, verify: Verify): boolean {
     const { asked } = this
     if (asked !== null && asked.publicKey === publicKey && asked.verify === verify) {
@@ -162,21 +160,20 @@ class ParsedMessage {
 }
 
 /**
- * The readings of one machine. The leader needs each twice, before it appends a command and when it applies it. So
- * what the first check found out is kept with the command object until apply asks; a follower, which decodes the
- * command again, asks once. The answer is the same either way.
+ * Lets each node decode and verify a message once. The leader needs the result twice, before it appends a command and
+ * when it applies it, so the result is cached by command object. A follower needs it only at apply.
  */
 export class ParseCache {
   private readonly kept = new WeakMap<Submit, { readonly level: number; readonly read: Read }>()
 
-  /** Reads, and remembers it for {@link take}. */
+  /** Parses the command and caches the result for {@link take}. */
   keep(command: Submit, level: number): Read {
     const read = readMessage(command, level)
     this.kept.set(command, { level, read })
     return read
   }
 
-  /** What was kept for this very command object at this feature level, else read now. */
+  /** Returns the cached result for this command object and feature level, or parses the command. */
   take(command: Submit, level: number): Read {
     const kept = this.kept.get(command)
     if (kept?.level === level) return kept.read
@@ -195,7 +192,7 @@ function readMessage(command: Submit, level: number): Read {
 
 type DecodedMessage = { readonly kind: 'ok'; readonly message: Message } | Refused
 
-/** Checks 1 to 3. A stamp is signed by a node: it is not taken here. */
+/** Checks 1 to 3. A stamp is refused, because only nodes sign stamps. */
 function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
   const decoded = decodeBody(envelope, level)
   if (decoded.kind === 'refused') return decoded
@@ -223,8 +220,8 @@ function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
 type DecodedParts = { readonly kind: 'ok'; readonly values: ReadonlyMap<Hex32, Json> } | Refused
 
 /**
- * The parts beside the envelope are not signed themselves: they must be exactly the ones that the
- * body names. A failure is noise, so that nobody can spoil a signed message with other parts.
+ * Detached parts are not signed, so they must be exactly those that the body names by digest. A mismatch is noise, so
+ * that attaching other parts cannot use up a signed message.
  */
 function decodeParts(
   message: Message,
@@ -264,7 +261,7 @@ function decodeParts(
   return { kind: 'ok', values }
 }
 
-/** Undefined when one part is named with two sizes: one of them is not what will be read. */
+/** Returns the size of each part that the body names, or undefined if it gives one part two sizes. */
 function namedParts(message: Message): ReadonlyMap<Hex32, number | 'any'> | undefined {
   const named = new Map<Hex32, number | 'any'>()
   if (message.word === 'propose') {

@@ -1,7 +1,6 @@
 /**
- * Checks 14 and 15 (docs/protocol.md#approval-model): the documents of the system, what they follow, and the
- * state that they would lead to. Judged when a change is proposed and again when it would become
- * active.
+ * Checks 14 and 15 (docs/protocol.md#approval-model): the documents under /sys/, whether they may replace the current
+ * ones, and the state that would result. They run when a change is proposed and again before it is activated.
  */
 import {
   checkAfterState as checkReachable,
@@ -34,7 +33,7 @@ import { checkAcknowledgement } from './noise-alarm.js'
 import type { ChangeRow, NodeRow } from './state/records.js'
 import type { State } from './state/state.js'
 
-/** `verify` checks that somebody holds a new key; proved once, it need not be asked again. */
+/** `verify` checks the proof of possession of a new key. The default skips it, for a change that has passed before. */
 export function checkAfterState(
   { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   body: Pick<ProposeBody, 'kind' | 'ops'> & Partial<ProposeBody>,
@@ -79,14 +78,14 @@ export function checkAfterState(
   const tooFew = hasList ? null : checkIsolated(standing, after)
   if (tooFew !== null) return tooFew
   const raised = documents.find((document) => document.kind === 'featureLevel')
-  // A higher level may ask for more of the policies: they must satisfy it before it is in force.
+  // A higher level may demand more of the policies, and they must comply before it takes effect.
   if (raised === undefined || raised.value < 2) return null
   return checkReachable(after, floor, 'policy', raised.value)
 }
 
 /**
- * Check 13 for deletions (feature level 2): deleting what is not there is a mistake of the author,
- * who looked at another path. Judged after the base, so a path that has gone since is STALE_BASE.
+ * Check 13 for deletions: deleting a path that does not exist is an author's mistake. It runs after the base check, so
+ * a path that was deleted in the meantime gives STALE_BASE.
  */
 export function checkDeletions(
   { state }: Pick<ReadContext, 'state'>,
@@ -102,12 +101,12 @@ export function checkDeletions(
   })
 }
 
-/** Judged against the documents in force now; whether `weakeningDelay` binds the change. */
+/** Reports whether the change weakens the current documents, so that `weakeningDelay` applies. */
 export function isWeakening(context: ReadContext, change: ChangeRow): boolean {
   return weakens(context, context.reader.body(change))
 }
 
-/** The same of any ops. */
+/** Like {@link isWeakening}, for ops that need not belong to a stored change. */
 export function weakens(
   { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   { kind, ops }: Pick<ProposeBody, 'kind' | 'ops'>,
@@ -127,7 +126,7 @@ export function weakens(
   })
 }
 
-/** The level only rises: an entry is judged by it for ever. */
+/** The level can only rise, because every entry is evaluated at the level of its index for ever. */
 function checkFeatureLevel(
   committed: number,
   documents: readonly GovernedDocument[],
@@ -145,14 +144,14 @@ function checkFeatureLevel(
 const provedAlready: Verify = () => true
 
 /**
- * A change that sets log time back (feature level 9). It must be able to take effect while log time stands
- * still or says nonsense, so nothing that counts in log time holds it up; and it does nothing beside.
+ * Reports whether a change sets log time back. Such a change must take effect while log time is stopped or wrong, so
+ * nothing measured in log time may block it. It writes no other path.
  */
 export function setsClock({ paths }: { readonly paths: readonly Path[] }): boolean {
   return paths.includes(clockPath)
 }
 
-/** When it is proposed, and again when it would take effect. */
+/** Checks a change that sets log time back, both at proposal and before activation. */
 function checkClock(
   { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   body: Pick<ProposeBody, 'kind' | 'ops'> & Partial<Pick<ProposeBody, 'schedule' | 'dependsOn'>>,
@@ -177,8 +176,8 @@ function checkClock(
 }
 
 /**
- * Paths that services call one-way, such as the version of a schema that one migrates to: they never go back
- * with a change. Each activation meets all of these globs, so that the cluster has only so many.
+ * Returns the paths that a service declares one-way, such as a migrated schema version. A rollback never restores them.
+ * Every activation tests all of these globs, so their number is limited.
  */
 export function oneWayAmong(
   { governance }: Pick<State, 'governance'>,
@@ -195,7 +194,7 @@ export function oneWayAmong(
   return paths.filter(isOneWay).sort(compareCodeUnits)
 }
 
-/** Below that level nothing asks for them, and old logs may have more. */
+/** Limits the one-way globs of the cluster. They are unused before rollbacks exist, and older logs may have more. */
 function checkOneWay(
   { governance }: Pick<State, 'governance'>,
   documents: readonly GovernedDocument[],
@@ -219,7 +218,7 @@ function checkOneWay(
   return refusal('TOO_LARGE', message, { globs })
 }
 
-/** From feature level 11 on: whether the change does nothing but take rights away. */
+/** Reports whether the change only takes rights away. Always false below feature level 11. */
 export function isRemoval(
   { governance }: ReadContext['state'],
   { ops }: Pick<ProposeBody, 'ops'>,

@@ -1,4 +1,4 @@
-/** What every step of an entry is handed: the state, what genesis fixed, and the changes as they were signed. */
+/** The context of every step of an entry: the state, the constants from genesis, and the decoded changes. */
 import {
   boundBy,
   decodeBody,
@@ -35,7 +35,7 @@ import { revisionRowId, type ChangeRow, type RevisionRow } from './state/records
 import { checkValues, writesSchemas } from './check-values.js'
 import type { State } from './state/state.js'
 
-/** One log entry on its way through the machine. */
+/** The context in which one log entry is applied. */
 export interface ApplyContext {
   readonly constants: ClusterConstants
   readonly state: State
@@ -43,22 +43,22 @@ export interface ApplyContext {
   readonly verify: Verify
   readonly index: Revision
   readonly term: number
-  /** What is written at a Tick takes its start from this very Tick. */
+  /** True while a Tick is applied. Log time is current then, so new deadlines start at once. */
   readonly isTick: boolean
-  /** Who signed the command; undefined before it is admitted, and where nobody signed. */
+  /** The signer of the command. Undefined before admission and for unsigned commands. */
   signer?: { readonly person: Id; readonly messageDigest: Hex32 }
-  /** What log time was when people set it back by this entry (set-log-time.ts). */
+  /** The previous log time, if this entry set the time back (set-log-time.ts). */
   wentBackFrom?: Ms
-  /** In order; the caller hands them out only when the draft is committed. */
+  /** Events in order. The caller publishes them only after the entry's writes are committed. */
   readonly events: MachineEvent[]
-  /** Activations of this entry so far. */
+  /** The number of activations in this entry so far. */
   activated: number
 }
 
-/** What a check needs to see; only effects need the whole context. */
+/** The part of the context that checks need. Only effects need all of it. */
 export type ReadContext = Pick<ApplyContext, 'constants' | 'state' | 'reader'>
 
-/** What genesis fixes for ever, in the units that apply uses. */
+/** Values that genesis fixes for ever, with durations in milliseconds. */
 export interface ClusterConstants {
   readonly clusterId: Hex32
   readonly genesis: Genesis
@@ -67,7 +67,7 @@ export interface ClusterConstants {
   readonly lifeMaxMs: number
 }
 
-/** How far ahead of log time a `notAfter` may lie. */
+/** How far ahead of log time a `notAfter` may be. */
 export const notAfterAheadMs: Ms = limits.notAfterAheadMs
 
 export function constantsOf(genesis: Genesis, clusterId: Hex32): ClusterConstants {
@@ -80,14 +80,14 @@ export function constantsOf(genesis: Genesis, clusterId: Hex32): ClusterConstant
   }
 }
 
-/** The rules that bind a change, with what they say together. */
+/** The rules that apply to a change, and their combined terms. */
 export interface BindingRules {
   readonly rules: readonly EffectiveRule[]
   readonly digest: Hex32
   readonly terms: Terms
-  /** Of the report that counts; the top one while there is none and a rule asks for it. */
+  /** The risk tier of the current report. It is `high` while a rule requires a report and none has arrived. */
   readonly tier: Tier
-  /** Groups of at least one seat. */
+  /** The groups from which at least one approval is required. */
   readonly groups: readonly Id[]
 }
 
@@ -111,15 +111,15 @@ interface KeptBinding {
 }
 
 /**
- * What can be worked out from a change's signed bytes and the rules in force, kept for changes that
- * are open or go out in stages, so that a decision need not decode and match again. Derived; never stored.
+ * Caches what follows from a change's signed bytes and the current rules, so that a decision need not decode and match
+ * again. It covers changes that are open or in a staged rollout, and is never stored.
  */
 export class ChangeReader {
   private readonly state: State
   private readonly constants: ClusterConstants
   private readonly kept = new Map<Hex16, Kept>()
   private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
-  /** Most changes come under the same few rules; by {@link nameOf}, under the policies of this version. */
+  /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
   private shared = { policiesVersion: -1, byName: new Map<string, BindingRules>() }
 
   constructor(state: State, constants: ClusterConstants) {
@@ -130,17 +130,17 @@ export class ChangeReader {
     })
   }
 
-  /** The current revision as it was signed. */
+  /** Returns the current revision as it was signed. */
   body(change: ChangeRow): ProposeBody {
     return this.keep(change).body
   }
 
-  /** Of a revision that was just written, so that it is not decoded a second time. */
+  /** Caches the body of a revision that was just written, so that it is not decoded twice. */
   remember({ changeId, contentDigest }: ChangeRow, body: ProposeBody): void {
     this.kept.set(changeId, { contentDigest, body })
   }
 
-  /** The rules that bind the change under the policies in force now. */
+  /** Returns the rules that apply to the change under the current policies. */
   binding(change: ChangeRow): BindingRules {
     const kept = this.keep(change)
     const { policiesVersion } = this.state.governance
@@ -156,7 +156,7 @@ export class ChangeReader {
     return rules
   }
 
-  /** The terms of {@link binding}, for a change that has taken effect and is asked about again and again. */
+  /** Returns the terms of {@link binding}, cached separately for active changes, which are queried repeatedly. */
   terms(change: ChangeRow): Terms {
     const { policiesVersion } = this.state.governance
     const known = this.knownTerms.get(change.contentDigest)
@@ -168,8 +168,8 @@ export class ChangeReader {
   }
 
   /**
-   * Why the values of the change fail the schemas in force now. To check them may take long, and a change that
-   * fails is looked at with each Tick.
+   * Returns why the change's values fail the current schemas, or null. The result is cached because validation can be
+   * slow and a failing change is checked at every Tick.
    */
   valueFault(change: ChangeRow): Refusal | null {
     const { state } = this
@@ -186,7 +186,7 @@ export class ChangeReader {
     return this.rulesOf(body, matchPolicies(this.state.governance, scopeOf(body)))
   }
 
-  /** The same object when no policy written since touches the change. */
+  /** Returns the same object if no policy written since the last match affects the change. */
   private matchAgain({ body, binding }: Kept): MatchedPolicies {
     const { governance } = this.state
     const scope = scopeOf(body)
@@ -234,7 +234,7 @@ export class ChangeReader {
     return row
   }
 
-  /** Values of the detached parts of the current revision. */
+  /** Returns the values of the current revision's detached parts. */
   parts(change: ChangeRow): Parts {
     return partsOf(this.revision(change.changeId, change.revision).detached)
   }
@@ -252,7 +252,7 @@ export class ChangeReader {
 const sharedMax = 64
 const knownTermsMax = 4096
 
-/** All that the binding rules follow from, where the change has no terms of its own. Ids have no space or slash. */
+/** The cache key of the binding rules for a change without terms of its own. Ids contain no space or slash. */
 function nameOf({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier): string {
   let name = `${kind} ${reported ?? 'none'}`
   for (const rules of matched.values()) {
@@ -261,12 +261,12 @@ function nameOf({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier
   return name
 }
 
-/** It is looked at again and again: whether it may become active, or its next stage begin. */
+/** Such a change is checked repeatedly, for activation or for its next stage. */
 function isMoving(change: ChangeRow): boolean {
   return isOpen(change) || isGoingOut(change)
 }
 
-/** What the same rules ask of the riskiest change. */
+/** Returns the same rules as they apply at the highest risk tier. */
 export function atTopTier(binding: BindingRules): BindingRules {
   const { rules, terms, tier } = binding
   if (!terms.asksRisk || tier === 'high') return binding
@@ -277,7 +277,7 @@ function scopeOf({ kind, ops }: ProposeBody): ChangeScope {
   return { kind, paths: ops.map(({ path }) => path) }
 }
 
-/** Values by digest; what cannot be decoded is left out. */
+/** Decodes detached parts by digest, and skips those that cannot be decoded. */
 export function partsOf(detached: readonly Uint8Array[]): Parts {
   const parts = new Map<Hex32, Json>()
   for (const bytes of detached) {
@@ -287,9 +287,9 @@ export function partsOf(detached: readonly Uint8Array[]): Parts {
   return parts
 }
 
-/** Decodes a revision that was accepted before. */
+/** Decodes a revision that was accepted earlier. */
 export function bodyOf(row: RevisionRow): ProposeBody {
-  // The level of then is not kept; what was accepted at any level is decoded at the newest.
+  // The level at acceptance is not stored. The newest level decodes whatever an older one accepted.
   const decoded = decodeBody(row.envelope, featureLevelMax)
   invariant(
     decoded.kind === 'ok' && decoded.signed.word === 'propose',
@@ -298,7 +298,7 @@ export function bodyOf(row: RevisionRow): ProposeBody {
   return decoded.signed.body
 }
 
-/** Proposers of a change with their sponsors, named and registered, sorted by code units. */
+/** Returns all proposers of a change with their sponsors, both named and registered, sorted by code units. */
 export function authorSetOf(
   state: State,
   earlier: readonly Id[],

@@ -1,7 +1,7 @@
 /**
- * What a message pins in `seen`. A passkey signs whatever its page asks for, and a node serves that page. So from
- * feature level 11 on, a passkey's approval must name the challenge of the revision, which exists only once the
- * revision is in the log. A modified page therefore cannot collect approvals for a change that nobody can see yet.
+ * Checks the field `seen` of a message. A passkey signs whatever its page requests, and a node serves that page. So
+ * from feature level 11 on, a passkey's approval must name the challenge of the revision, which exists only once the
+ * revision is in the log. A modified page therefore cannot collect approvals for a change that is not visible yet.
  */
 import { hasFeature, type Seen } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -11,10 +11,13 @@ import type { ApplyContext } from './apply-context.js'
 import { rootIn } from './audit/leaves.js'
 import type { State } from './state/state.js'
 
-/** The empty log, which every signer can pin. */
+/** The empty log, which every signer can name. */
 const genesisHead: Seen = { size: 0, root: sha256Hex() }
 
-/** For a revision that this entry brings. It covers the whole audit log so far, the log index and the log time. */
+/**
+ * Returns the challenge of a revision that this entry adds. It covers the audit log so far, the log index and the log
+ * time.
+ */
 export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
   if (!hasFeature(state.governance, 'safeguards')) return undefined
   const text = `${toHex(rootIn(state.tree))} ${index} ${state.logTime}`
@@ -35,7 +38,7 @@ export function checkSeen(state: State, { message, key }: Admitted): Refusal | n
       { size, root, genesisHead },
     )
   }
-  // A later check refuses a decision about another revision, and says so.
+  // A later check refuses a decision about another revision, with a better message.
   if ('revision' in body && body.revision !== change?.revision) return null
   const needsChallenge = isWebAuthn(key.algorithm) && (word === 'approve' || word === 'ratify')
   if (isSame(body.seen, challenge)) return null

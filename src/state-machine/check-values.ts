@@ -1,6 +1,6 @@
 /**
- * Check 14 for values (docs/protocol.md#approval-model): whatever stands at a path passes every schema over it. So a
- * value is judged before it is written, and what stands already before a schema is in force.
+ * Check 14 for values (docs/protocol.md#approval-model): every value passes all schemas that cover its path. So a value
+ * is validated before it is written, and existing values are validated before a schema takes effect.
  */
 import {
   checkSealed,
@@ -23,13 +23,13 @@ import type { EntryContent } from './events.js'
 import type { EntryRow } from './state/records.js'
 import type { State } from './state/state.js'
 
-/** What a path is about to hold; undefined: nothing. */
+/** A path with its new content, which is undefined for a deletion. */
 interface Written {
   readonly path: Path
   readonly content: EntryContent | undefined
 }
 
-/** `partsOf`: values of detached parts, asked for only when one has to be judged. */
+/** `partsOf` decodes the detached parts, and is called only if one must be validated. */
 export function checkValues(
   { state }: { readonly state: State },
   ops: readonly Op[],
@@ -42,7 +42,7 @@ export function checkValues(
   return checkWritten({ state }, written)
 }
 
-/** Then what stands in the cluster is judged, and not what is written alone. */
+/** A change that writes a schema has the existing values validated, not only its own. */
 export const writesSchemas = (ops: readonly Op[]): boolean => ops.some(({ path }) => isSchema(path))
 
 const noParts: Parts = new Map()
@@ -70,13 +70,13 @@ const folder = '/sys/schemas/'
 const isSchema = (path: Path): boolean => path.startsWith(folder)
 
 function schemaIn({ path, content }: Written): readonly NamedSchema[] {
-  // Decoded before, so it has its form.
+  // The document was validated by an earlier check.
   return isSchema(path) && content?.kind === 'value'
     ? [[path.slice(folder.length), content.value as unknown as SchemaDocument]]
     : []
 }
 
-/** What is sealed nobody can judge, so it passes; its readers have to look at it themselves. */
+/** A sealed value cannot be validated and passes. Its readers must check it themselves. */
 function checkContent(
   schemas: ReadonlyMap<string, SchemaDocument>,
   path: Path,
@@ -98,7 +98,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
   for (const [name, document] of documents) {
     const only = new Map([[name, document]])
     const check = (path: Path, row: EntryRow | undefined): Refusal | null => {
-      // To pass by what is sealed or deleted costs time as well.
+      // Skipping a sealed or deleted value counts as work too.
       if (--work.left < 0) return tooMuchWork(path)
       const fault = checkContent(only, path, row?.content, work)
       return fault && standing(fault)
@@ -118,18 +118,18 @@ function standing({ code, message, details }: Refusal): Refusal {
   return refusal(code, `${what}${message}`, details)
 }
 
-/** What every path begins with that the glob matches. */
+/** Returns the prefix that all paths matching the glob share. */
 function literalStartOf(glob: Glob): string {
   const star = glob.indexOf('*')
   if (star < 0) return glob
-  // `/prod/**` matches `/prod` too.
+  // `/prod/**` also matches `/prod`.
   return glob.slice(0, glob.startsWith('**', star) ? star - 1 : star)
 }
 
 /**
- * Check 14 (docs/protocol.md#approval-model) for values that are sealed for services. They are judged once, when they are
- * proposed: a service whose recipient changes later has more to be sealed again than this. What takes a change
- * back writes what stood there before, whoever could read it.
+ * Check 14 (docs/protocol.md#approval-model) for sealed values. They are checked only at proposal: a service that
+ * changes its recipient later must have all its values sealed again anyway. A rollback is exempt, because it restores
+ * the previous value whatever its recipients.
  */
 export function checkSealedValues(
   { state }: { readonly state: State },

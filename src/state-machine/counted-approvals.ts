@@ -1,6 +1,6 @@
 /**
- * Which decisions count now, and what they add up to. Everything is looked up live: people, keys,
- * groups and rules of this very index. The arithmetic of seats and floor is approval's.
+ * Determines which decisions count and whether they reach the quorum. People, keys, groups and rules are looked up at
+ * the current index. The matching itself is in approval/rules/quorum.ts.
  */
 import {
   checkAuthor as checkAuthorByRules,
@@ -33,14 +33,14 @@ import { knownQuorum } from './known-quorums.js'
 import type { ChangeRow, DecisionRow } from './state/records.js'
 import type { State } from './state/state.js'
 
-/** What a decision names. */
+/** The signer of a decision and the digests that it names. */
 export type Named = Pick<
   DecisionRow,
   'person' | 'keyId' | 'contentDigest' | 'rulesDigest' | 'riskDigest'
 >
 
 export interface Approvals extends Quorum {
-  /** Approvals that fill a seat or help the floor, by person. */
+  /** The approvals that count toward a rule or the minimum, one for each person. */
   readonly counted: readonly CountedApproval[]
 }
 
@@ -52,7 +52,7 @@ export function evaluateApprovals(context: ReadContext, change: ChangeRow): Appr
   return { reached, seats, floor, counted: reached ? countedOf(counting, quorum) : [] }
 }
 
-/** Why a decision does not count now; undefined: it does. */
+/** Returns why a decision does not count now, or null if it does. */
 export function whyDecisionFails(
   context: ReadContext,
   change: ChangeRow,
@@ -76,7 +76,7 @@ export function evaluateApprover(
   return whyApprovalFails(context, change, body, context.reader.binding(change))
 }
 
-/** Default deny: every rule that opens the paths must admit the author. */
+/** Checks that every rule that opens the paths admits the author. The default is to deny. */
 export function checkAuthor(
   context: ReadContext,
   body: ProposeBody,
@@ -115,13 +115,13 @@ export function checkAuthor(
   return refused
 }
 
-/** Whether those who may still approve can reach the quorum at all; else the change is VOIDED. */
+/** Checks that the eligible approvers could reach the quorum. A change that fails is VOIDED. */
 export function checkReachable(
   context: ReadContext,
   change: ChangeRow,
   binding: BindingRules,
 ): Refusal | null {
-  // A later risk report may still ask for more.
+  // Assume the highest tier, because a later risk report may raise it.
   const most = atTopTier(binding)
   const quorum = quorumOf(context, change, most, eligible(context, change, most))
   if (quorum.reached) return null
@@ -132,7 +132,10 @@ export function checkReachable(
   )
 }
 
-/** Humans who may approve the change: in a group of a seat, no author, with an old enough key of the right kind. */
+/**
+ * Returns the humans who may approve the change: members of a required group who are not authors and have an old enough
+ * key of the right kind.
+ */
 export function eligible(
   context: ReadContext,
   change: Pick<ChangeRow, 'authorSet' | 'openedAt'>,
@@ -165,7 +168,10 @@ function countingApprovals(
   return counting
 }
 
-/** When an approval counts (docs/protocol.md#approval-model), but for being the person's latest decision. */
+/**
+ * Returns why an approval does not count (docs/protocol.md#approval-model), or null. It does not check that this is the
+ * person's latest decision.
+ */
 export function whyApprovalFails(
   context: ReadContext,
   change: ChangeRow,
@@ -208,8 +214,9 @@ export function whyRejectFails(
 }
 
 /**
- * A stolen key must not veto its own revocation. This holds only for a change that does nothing but take rights from
- * one human: otherwise an author could silence vetoes by adding their holders' removal to any change.
+ * Returns the person who may not veto this change: a stolen key must not veto its own revocation. This holds only for a
+ * change that does nothing but take rights from one human. Otherwise an author could silence a veto by adding its
+ * holder's removal to any change.
  */
 export function personWithoutVeto(
   { state, reader }: ReadContext,
@@ -223,7 +230,7 @@ export function personWithoutVeto(
   return humans.length === 1 ? humans[0] : undefined
 }
 
-/** A sponsor who was registered for one of the agents later is as near to it as the first one. */
+/** Returns the change's authors and sponsors, including a sponsor who was registered for one of its agents later. */
 export function authorSetNow(
   { state }: ReadContext,
   change: Pick<ChangeRow, 'authorSet'>,
@@ -265,7 +272,10 @@ function quorumOf(
   return knownQuorum(governance, binding, [...approvers], floorNeed)
 }
 
-/** Those who fill a seat with their seats, then those who only count for the floor. */
+/**
+ * Lists each counted approval with the required approvals that it fills, which are none if it counts only toward the
+ * minimum.
+ */
 export function countedOf(
   counting: ReadonlyMap<Id, DecisionRow>,
   quorum: Quorum,
@@ -282,7 +292,7 @@ export function countedOf(
   return counted
 }
 
-/** One sentence about what is missing. */
+/** Returns one sentence that lists the missing approvals. */
 export function missingOf({ seats, floor }: Quorum): string {
   const empty = new Map<string, number>()
   for (const { policy, rule, group, filledBy } of seats) {
@@ -300,9 +310,9 @@ export function missingOf({ seats, floor }: Quorum): string {
 const order: readonly Tier[] = ['low', 'medium', 'high']
 
 /**
- * Whether a new risk report is the one that counts: the first of the highest tier. When none has come within
- * `riskTimeout`, the top tier applies for good, and a later one is recorded and no more: silence never lowers the
- * bar, and it never blocks.
+ * Reports whether a new risk report becomes the one that counts, which is the first of the highest tier. If none
+ * arrives within `riskTimeout`, the top tier applies for good and later reports are only recorded. So a silent analyser
+ * neither lowers the requirements nor blocks the change.
  */
 export function becomesCurrent(context: ReadContext, change: ChangeRow, tier: Tier): boolean {
   if (change.risk !== undefined) return order.indexOf(tier) > order.indexOf(change.risk.tier)
@@ -310,7 +320,7 @@ export function becomesCurrent(context: ReadContext, change: ChangeRow, tier: Ti
   return timeout === undefined || context.state.logTime < timeout
 }
 
-/** Undefined before the first Tick of the revision. */
+/** Returns undefined before the first Tick after the revision. */
 export function riskTimeoutOf(
   { constants }: ReadContext,
   { openFrom }: ChangeRow,
@@ -319,8 +329,8 @@ export function riskTimeoutOf(
 }
 
 /**
- * The report that an approval has to name. Where no rule asks for the risk, any report of this revision
- * will do, or none: then it is only evidence of what the person was shown.
+ * Returns the report that an approval must name. If no rule depends on risk, any report of this revision will do, or
+ * none: it then only records what the person was shown.
  */
 function expectedRiskReport(
   { state, reader }: ReadContext,
@@ -337,7 +347,7 @@ function expectedRiskReport(
   return isKnown ? named : current
 }
 
-/** A low tier holds only as long as its analyser is still active. */
+/** A tier below `high` holds only while the analyser that reported it is active. */
 export function isReportTrusted({ state }: ReadContext, { changeId, risk }: ChangeRow): boolean {
   if (risk === undefined || risk.tier === 'high') return true
   const report = state.riskIndex.of(changeId).find((row) => row.messageDigest === risk.digest)
@@ -346,7 +356,7 @@ export function isReportTrusted({ state }: ReadContext, { changeId, risk }: Chan
   return key?.status === 'active' && key.uses.includes('analyse') && person?.status === 'active'
 }
 
-/** A key with what apply knows of it; undefined for one that nobody has. */
+/** Returns a key together with its recorded state, or undefined if it is not registered. */
 export function approverKey(state: State, keyId: Hex32): ApproverKey | undefined {
   const key = state.governance.key(keyId)
   const row = state.keys.get(keyId)

@@ -1,7 +1,7 @@
 /**
- * The signature counters of passkeys and security keys (feature level 10). An authenticator that counts raises its
- * number with each signature, so a number that does not rise means a copy of the key, or a message that a later one
- * has overtaken. Nodes cannot tell the two apart, and refuse both. Whoever has the real key signs again.
+ * The signature counters of passkeys and security keys. An authenticator with a counter raises it with each signature.
+ * A counter that does not rise means either a cloned key or a message that a later one overtook. Nodes cannot tell
+ * these apart and refuse both; the owner of the real key signs again.
  */
 import type { PersonKey } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -10,7 +10,7 @@ import { counterOf, envelopeFromJson } from '../signing/index.js'
 import type { Admitted } from './admit.js'
 import type { State } from './state/state.js'
 
-/** Notes the counter of a message that is here for the first time, or refuses it. */
+/** Records the counter of a new message, or refuses the message. */
 export function takeCounter(state: State, { key, envelope }: Admitted): Refusal | null {
   if (key.authenticator === undefined) return null
   const { keyId, person } = key
@@ -18,7 +18,7 @@ export function takeCounter(state: State, { key, envelope }: Admitted): Refusal 
   invariant(row !== undefined, 'A registered key has no key record.', { keyId })
   const counter = counterOf(envelope.signature)
   const last = row.counter ?? counterOfProof(key)
-  // It does not count, like most passkeys that are synced.
+  // The authenticator has no counter, like most synced passkeys.
   if (counter === 0 && last === 0) return null
   if (counter <= last) {
     return refusal(

@@ -1,4 +1,7 @@
-/** The moments for which a Tick is needed. The leader writes none in between, and followers hold it to them. */
+/**
+ * Computes the times at which a Tick is needed. The leader writes no Ticks in between, and followers check that it
+ * writes these.
+ */
 import {
   featureLevelPath,
   kindWritten,
@@ -20,12 +23,12 @@ import { bakeOf } from './stages/rollout.js'
 import { isGoingOut } from './state/change-index.js'
 import type { ChangeRow } from './state/records.js'
 
-/** Whether anything waits for log time, and for which moment first. */
+/** Reports whether anything waits for log time, and the earliest time that matters. */
 export function timedPendingOf(context: ReadContext): TimedPending {
   const { changeIndex, stageIndex, governance, logTime, changes } = context.state
   const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
   const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
-  // A paused rollout waits for people alone.
+  // A paused rollout waits only for people.
   const goingOut = [...stageIndex.goingOut]
     .map((id) => changes.get(id))
     .filter(isGoingOut)
@@ -62,8 +65,8 @@ export function timedPendingOf(context: ReadContext): TimedPending {
 }
 
 /**
- * When time alone alters what people are shown of a change, or what a command about it would do. A Tick at each
- * keeps a lying leader from applying a late command by the rules of an earlier time.
+ * Returns the times at which time alone alters a change's view, or the effect of a command about it. A Tick at each
+ * keeps a dishonest leader from applying a late command under the rules of an earlier time.
  */
 function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms | undefined)[] {
   const { logTime } = context.state
@@ -87,13 +90,13 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
 const lagMsMin = 5 * 60 * 1000
 
 /**
- * The shortest wait that a command about this change could begin and that gives people time to object: a weakening
- * delay, the cool-off of a key, a stage. A lying leader could begin it at old log time, and so shorten it by the lag.
- * The lag is therefore kept to a tenth of the wait, or {@link lagMsMin}.
+ * Returns the shortest wait that a command about this change could start and that gives people time to object: a
+ * weakening delay, a key's cool-off or a stage. A dishonest leader could start it at a stale log time, and so shorten
+ * it by the lag. The lag is therefore limited to a tenth of the wait, or {@link lagMsMin} if that is more.
  */
 function shortestComingWaitMs(context: ReadContext, change: ChangeRow): number | undefined {
   const { reader, constants } = context
-  // The next stage of a rollout that nothing holds begins at a deadline, not at a command.
+  // The next stage of an unblocked rollout starts at a deadline, not at a command.
   if (isGoingOut(change) && nextStageAt(context, change) === change.rollout.until) return undefined
   const kind = kindWritten(change)
   const { stages = [] } = reader.body(change)
@@ -106,10 +109,10 @@ function shortestComingWaitMs(context: ReadContext, change: ChangeRow): number |
   return waits.length === 0 ? undefined : Math.min(...waits)
 }
 
-/** Some seconds more make no difference to a deadline so far away. */
+/** A deadline this far away may start a few seconds late. */
 const farDeadlineMs = 60 * 60 * 1000
 
-/** Nothing is approved, and all that the next Tick starts are far deadlines of open changes. */
+/** Reports whether nothing is approved and the next Tick would start only distant deadlines of open changes. */
 function waitsForPeopleOnly({ state, reader, constants }: ReadContext): boolean {
   const { changeIndex, governance, changes } = state
   if (changeIndex.approved.size > 0 || governance.waitingKeys.size > 0) return false
@@ -122,7 +125,10 @@ function waitsForPeopleOnly({ state, reader, constants }: ReadContext): boolean 
   })
 }
 
-/** Where the moment is not known yet, the next Tick may be it. */
+/**
+ * Returns the earliest time at which an approved raise of the feature level may activate. If that is not known yet, it
+ * may be the next Tick.
+ */
 function raiseWaitsFor(context: ReadContext): Ms | undefined {
   const { changeIndex, changes, logTime } = context.state
   const moments = [...changeIndex.openOn([featureLevelPath])].flatMap((changeId) => {
@@ -132,7 +138,7 @@ function raiseWaitsFor(context: ReadContext): Ms | undefined {
   return moments.length === 0 ? undefined : Math.min(...moments)
 }
 
-/** When the last obstacle of time is gone, as far as it is known now. */
+/** Returns when the last time-based obstacle ends, as far as is known now. */
 export function mayActivateAt(context: ReadContext, change: ChangeRow): Ms | undefined {
   if (change.useFrom === undefined) return undefined
   const baked = bakedUntil(context, change)

@@ -1,5 +1,5 @@
 /**
- * Approve, reject and revoke; withdraw and activate. Checks 9 to 12 (docs/protocol.md#approval-model), then the
+ * Applies approve, reject, revoke, withdraw and activate: checks 9 to 12 (docs/protocol.md#approval-model), then the
  * effect.
  */
 import type { Refusal } from '../base/errors.js'
@@ -92,7 +92,7 @@ export function findChange({ state }: ReadContext, changeId: Hex16): FoundChange
     : { kind: 'found', change }
 }
 
-/** Check 9: there is such a change, it is open, and the message is about its current revision. */
+/** Check 9: the change exists and is open, and the message names its current revision. */
 export function findOpenChange(
   context: ReadContext,
   body: Pick<ActionBody, 'changeId' | 'revision'>,
@@ -109,7 +109,7 @@ export function findOpenChange(
   return refuse(refusal('WRONG_REVISION', message, { revision, contentDigest }))
 }
 
-/** Check 11, the part that binds every message about a change. */
+/** The part of check 11 that applies to every message about a change. */
 export function checkContent(
   change: ChangeRow,
   body: Pick<ActionBody, 'contentDigest'>,
@@ -120,7 +120,7 @@ export function checkContent(
   })
 }
 
-/** A reject needs its reason, a revoke an approval by the same person. */
+/** A revoke needs an earlier approval by the same person. A reject needs nothing more. */
 function checkRejectOrRevoke(
   { state }: ApplyContext,
   change: ChangeRow,
@@ -136,7 +136,7 @@ function checkRejectOrRevoke(
   )
 }
 
-/** Any active person may send it; the guard decides. */
+/** Any active person may request the activation. The guard decides. */
 function checkActivation(context: ApplyContext, change: ChangeRow): Refusal | null {
   if (context.reader.body(change).activate !== 'manual') {
     return refusal('TRANSITION_NOT_ALLOWED', 'The change activates by itself, not by hand.')
@@ -188,7 +188,7 @@ export function record(
   return row
 }
 
-/** The result is known only after everything that followed; the retry of the message gets it. */
+/** Stores the result, which is known only after all consequences are applied. A retry of the message gets it again. */
 export function finish({ state, index }: ApplyContext, row: DecisionRow): Accepted {
   const change = state.changes.get(row.changeId)
   const mayActivate = row.word === 'approve' || row.word === 'activate'

@@ -1,4 +1,7 @@
-/** A megabyte of JSON takes 50 ms to decode, and a change needs it again in its preview, its report and its activation. */
+/**
+ * Caches decoded parts. A megabyte of JSON takes 50 ms to decode, and a change needs it for its preview, its risk
+ * report and its activation.
+ */
 import type { Hex32 } from '../approval/index.js'
 import { spend } from '../base/pacing.js'
 import { decodeDetached, detachedDigest } from '../signing/index.js'
@@ -9,7 +12,7 @@ interface DecodedPart {
 }
 
 const known = new WeakMap<Uint8Array, DecodedPart>()
-/** A smaller part is decoded again sooner than it is remembered. */
+/** Below this size, decoding again is cheaper than caching. */
 const knownBytesMin = 4096
 
 export function decodePart(bytes: Uint8Array): DecodedPart {

@@ -1,6 +1,6 @@
 /**
- * People look at an emergency after it took effect, and stand behind it. Once enough have, its review is
- * closed for good; also when it was overdue, and only an alarm is left of it.
+ * Records a ratification: an approval of an emergency change after it took effect. Once the quorum is reached the
+ * review is closed for good, even if it was overdue.
  */
 import {
   evaluateQuorum,
@@ -71,14 +71,14 @@ function nothingToRatify(change: ChangeRow): Refusal {
   return refusal('NOTHING_TO_RATIFY', `The change ${changeId} ${why}.`, { kind, state })
 }
 
-/** The rules of the change, with what they ask of a ratification in the place of what they need. */
+/** Returns the change's rules with their `ratify` requirements in place of `need`. */
 export function ratifyingBinding({ reader }: ReadContext, change: ChangeRow): BindingRules {
   const binding = reader.binding(change)
   const rules = ratifyingRules(binding.rules)
   return { ...binding, rules, groups: seatGroups(rules, binding.tier) }
 }
 
-/** Who has ratified an emergency, and whether that is enough: by the rules, people and keys of now. */
+/** Evaluates the ratifications of an emergency change under the current rules, people and keys. */
 export function evaluateRatifications(context: ReadContext, change: ChangeRow): Approvals {
   const { rules, tier } = ratifyingBinding(context, change)
   const counting = new Map<Id, DecisionRow>()
@@ -96,7 +96,10 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
   return { ...quorum, counted: quorum.reached ? countedOf(counting, quorum) : [] }
 }
 
-/** Asked of it is what is asked of an approval: the same digests, an old enough key, and no author. */
+/**
+ * A ratification must meet the conditions of an approval: the same digests, an old enough key, and a signer who is not
+ * an author.
+ */
 export function whyNoRatification(
   context: ReadContext,
   change: ChangeRow,
@@ -105,7 +108,7 @@ export function whyNoRatification(
   return whyApprovalFails(context, change, named, ratifyingBinding(context, change))
 }
 
-/** Who could still do it. */
+/** Returns the people who could still ratify the change. */
 export function mayRatify(
   context: ReadContext,
   change: ChangeRow,
@@ -116,9 +119,9 @@ export function mayRatify(
 }
 
 /**
- * An emergency that nobody ratified in time is undone: whole, or not at all. Where something is in the way it
- * stands, and an alarm stays until people have ratified it or rolled it back. At a Tick, by changeId: each is
- * checked against the state that the one before left.
+ * Rolls back, whole or not at all, each emergency change that was not ratified in time. If the rollback is blocked, the
+ * change stays and raises an alarm until people ratify it or roll it back. Runs at a Tick, in changeId order, each
+ * against the state that the previous one left.
  */
 export function endReviews(context: ApplyContext): void {
   const { state, events } = context
@@ -147,7 +150,7 @@ export function endReviews(context: ApplyContext): void {
   }
 }
 
-/** When a Tick decides about it; undefined where none will, or where the time begins with the next one. */
+/** Returns the deadline of the review. Undefined if there is none, or if it starts with the next Tick. */
 export function reviewEndOf(change: ChangeRow | undefined): Ms | undefined {
   if (change === undefined || !isUnderReview(change) || change.review.overdue) return undefined
   return change.review.until
@@ -160,7 +163,7 @@ function inverseOf(context: ReadContext, change: ChangeRow): Inverse {
   return { activation, restored: restoredBy(context, change, plan, activation.written) }
 }
 
-/** No approver has looked at what would be left if only a part of it went back. */
+/** Refuses a partial rollback, because no approver has reviewed the state that it would leave. */
 function checkWhole({ state }: ReadContext, { paths }: ChangeRow): Refusal | null {
   const oneWay = oneWayAmong(state, paths)
   if (oneWay.length === 0) return null

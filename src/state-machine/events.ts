@@ -1,4 +1,4 @@
-/** What one entry did, in order. Step by step the same on every node; refusals among them. */
+/** The events of an entry, including refusals. Every node produces the same events in the same order. */
 import type { ErrorCode, Refusal } from '../base/errors.js'
 import type {
   ChangeState,
@@ -17,17 +17,17 @@ import type {
 } from '../approval/index.js'
 import type { Json } from '../signing/index.js'
 
-/** One path of an activation, as watchers get it. */
+/** One path of an activation, as watchers receive it. */
 export interface WrittenPath {
   readonly path: Path
   readonly modRevision: Revision
-  /** 0: the path did not exist before. */
+  /** 0 if the path did not exist before. */
   readonly previousModRevision: Revision
   readonly createRevision: Revision
   readonly content: EntryContent | { readonly kind: 'deleted' }
 }
 
-/** What stands at a path. A detached value is held by digest; `value` is there while it is kept. */
+/** The content of a path. A detached value is identified by its digest, and `value` holds it while it is kept. */
 export type EntryContent =
   | { readonly kind: 'value'; readonly value: Json }
   | {
@@ -45,13 +45,13 @@ export interface CountedApproval {
   readonly seats: readonly { readonly policy: Id; readonly rule: Id; readonly line: number }[]
 }
 
-/** The rollback that the approvers signed with a change (feature level 5). */
+/** The pre-approved rollback that the approvers signed with a change. */
 export interface Grant extends GrantTerms {
-  /** Paths that it leaves as they are: a service calls them one-way. Sorted. */
+  /** The paths that the rollback leaves alone because a service declares them one-way. Sorted. */
   readonly stays: readonly Path[]
 }
 
-/** What took effect at an index: a change, or its rollback. */
+/** A change, or a later write on its behalf, that took effect at an index. */
 export interface Activation {
   readonly changeId: Hex16
   readonly revision: number
@@ -59,14 +59,14 @@ export interface Activation {
   readonly index: Revision
   readonly at: Ms
   /**
-   * `rollback`: by its grant the change was rolled back. `freeze`: it could not be, and its paths stand still
-   * for a while. `isolated`, `released`, `replaced`: by an autopilot, `node` was. `counted` are those who
-   * asked for it.
+   * `rollback`: the change was rolled back under its grant. `freeze`: it could not be, and its paths are frozen for a
+   * while. `isolated`, `released`, `replaced`: the autopilot did that to `node`. In these modes, `counted` lists the
+   * requests.
    */
   readonly mode: 'auto' | 'manual' | 'tick' | 'rollback' | 'freeze' | HealingMode
   readonly rulesDigest: Hex32
   readonly riskDigest: Hex32 | 'none'
-  /** `none`: no rule asked for the risk; then `riskDigest` is so too. */
+  /** `none` if no rule depends on risk. `riskDigest` is then `none` too. */
   readonly tier: Tier | 'none'
   readonly weakening: 'yes' | 'no'
   readonly counted: readonly CountedApproval[]
@@ -77,7 +77,7 @@ export interface Activation {
   }[]
   readonly grant?: Grant
   readonly node?: Id
-  /** It goes out in these, as they were signed (feature level 7); absent: to everybody at once. */
+  /** The signed stages of the rollout. Absent if all readers get the change at once. */
   readonly stages?: readonly Stage[]
 }
 
@@ -97,10 +97,10 @@ export type MachineEvent =
       readonly kind: 'decided'
       readonly changeId: Hex16
       readonly revision: number
-      /** `rollback`: somebody asked for the rollback; `pause`, `resume`: for the next stages. */
+      /** `rollback` requests the rollback. `pause` and `resume` concern the next stages. */
       readonly decision: DecisionWord | 'rollback' | 'pause' | 'resume'
       readonly person: Id
-      /** As the decision names it. */
+      /** The digest that the decision names. */
       readonly rulesDigest: Hex32
     }
   | {
@@ -108,7 +108,7 @@ export type MachineEvent =
       readonly changeId: Hex16
       readonly from: ChangeState
       readonly to: ChangeState
-      /** Why, where a code says it: STALE_BASE, EXPIRED, RULES_CHANGED, ... */
+      /** The reason, if it has a code, such as STALE_BASE, EXPIRED or RULES_CHANGED. */
       readonly code?: ErrorCode
       readonly message?: string
     }
@@ -117,28 +117,28 @@ export type MachineEvent =
       readonly activation: Activation
       readonly written: readonly WrittenPath[]
     }
-  /** The next stage of a change has begun: more readers get what it wrote. */
+  /** The next stage of a change has begun: more readers get its values. */
   | {
       readonly kind: 'staged'
       readonly changeId: Hex16
       readonly index: Revision
       readonly at: Ms
-      /** From 0; that is the one that the activation began. */
+      /** Counted from 0, the stage that the activation began. */
       readonly stage: number
       readonly stages: readonly Stage[]
-      /** As the activation wrote it; without what an emergency has written over since. */
+      /** The activation's writes, without the paths that an emergency change has overwritten since. */
       readonly written: readonly WrittenPath[]
     }
-  /** No further stage begins until people resume it. */
+  /** No further stage begins until people resume the rollout. */
   | {
       readonly kind: 'paused'
       readonly changeId: Hex16
       readonly by: readonly Id[]
-      /** It wrote over a path of the change, and nobody was asked. */
+      /** The emergency change that paused the rollout by overwriting one of its paths. */
       readonly emergency?: Hex16
     }
   | { readonly kind: 'resumed'; readonly changeId: Hex16; readonly by: readonly Id[] }
-  /** An analyser has said how risky a revision is. */
+  /** An analyser has reported the risk of a revision. */
   | {
       readonly kind: 'riskReported'
       readonly changeId: Hex16
@@ -146,7 +146,7 @@ export type MachineEvent =
       readonly tier: Tier
       readonly person: Id
     }
-  /** The detector beside a node blames a change for what a signal shows. */
+  /** A node's detector blames a change for a bad signal. */
   | {
       readonly kind: 'detected'
       readonly changeId: Hex16
@@ -155,7 +155,7 @@ export type MachineEvent =
       readonly person: Id
       readonly node: Id
     }
-  /** The detector beside a node says what is wrong with another one, or with its own. */
+  /** A node's detector reports on the health of a node, which may be its own. */
   | {
       readonly kind: 'nodeJudged'
       readonly node: Id
@@ -167,9 +167,9 @@ export type MachineEvent =
       readonly person: Id
       readonly speaker: Id
     }
-  /** Enough people stand behind an emergency; its review is closed. */
+  /** Enough people have ratified an emergency change, and its review is closed. */
   | { readonly kind: 'ratified'; readonly changeId: Hex16; readonly by: readonly Id[] }
-  /** An emergency that nobody ratified in time, and that could not be undone: people have to look. */
+  /** An emergency change was not ratified in time and could not be rolled back. People must act. */
   | { readonly kind: 'unratified'; readonly changeId: Hex16; readonly refusal: Refusal }
   | { readonly kind: 'acknowledged'; readonly person: Id; readonly keyId: Hex32 }
   | { readonly kind: 'timeAdvanced'; readonly ms: Ms }
@@ -181,7 +181,7 @@ export type MachineEvent =
       /** The signed note. */
       readonly note: string
     }
-  /** An attempt that was really signed and was refused: check 7 or a later one. Audited. */
+  /** An authenticated message was refused by check 7 or a later one. It goes into the audit log. */
   | {
       readonly kind: 'refused'
       readonly person: Id
@@ -189,21 +189,21 @@ export type MachineEvent =
       readonly changeId?: Hex16
       readonly refusal: Refusal
     }
-  /** Noise that stands in the log all the same: counted, and the leader stands accused. */
+  /** The log holds an unauthenticated command. It is counted against the leader of `accusedTerm`. */
   | { readonly kind: 'noise'; readonly refusal: Refusal; readonly accusedTerm: number }
 
-/** Answer to the caller. Refused noise and a refused attempt look the same here. */
+/** The answer to the caller. It does not distinguish noise from an authenticated refusal. */
 export type CommandResult =
   | {
       readonly kind: 'accepted'
       readonly changeId?: Hex16
       readonly revision?: number
       readonly state?: ChangeState
-      /** Index of the entry that first carried this message. */
+      /** The index of the entry that first carried this message. */
       readonly index: Revision
-      /** Set when this very entry (or, for a retry, the first one) activated the change. */
+      /** Set if this entry (for a retry, the first one) activated the change. */
       readonly activatedAt?: Revision
-      /** The same message was seen before; this is its first result. */
+      /** True if the message was seen before. This is then its first result. */
       readonly repeated: boolean
     }
   | {

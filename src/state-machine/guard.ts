@@ -1,6 +1,6 @@
 /**
- * The activation guard, evaluated whole at one index: the effect happens at that same index. Apply
- * stops at the first obstacle, `show` lists them all, in the order of docs/protocol.md#approval-model.
+ * The conditions for activating a change. All are evaluated at the index at which the activation would happen. Apply
+ * stops at the first obstacle; `show` lists them all, in the order of docs/protocol.md#approval-model.
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
@@ -15,9 +15,9 @@ import type { ReadContext } from './apply-context.js'
 import { checkStaged, checkTarget } from './rollback/plan.js'
 import { isGoingOut } from './state/change-index.js'
 
-/** The first obstacle; undefined: the change becomes active at this index. */
+/** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
-  // Cheap ones first: which obstacle is named does not matter here, only whether there is one.
+  // Cheap checks come first. Here it matters only whether there is an obstacle, not which.
   const waits = setsClock(change)
     ? null
     : (timeObstacle(context, change) ??
@@ -32,7 +32,7 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
   )
 }
 
-/** Every obstacle, in the order of the guard. */
+/** Returns every obstacle, in the documented order. */
 export function allObstacles(context: ReadContext, change: ChangeRow): readonly Refusal[] {
   const timed = [riskObstacle, timingObstacle, freezeObstacle, dependencyObstacle, bakeObstacle]
   const possible = [
@@ -49,8 +49,8 @@ export function allObstacles(context: ReadContext, change: ChangeRow): readonly 
 }
 
 /**
- * The first moment at which delay, schedule, windows and the risk timeout allow activation, as far
- * as it is known; undefined when the windows never meet. `use` counts from it.
+ * Returns the earliest known time at which the delay, schedule, windows and risk timeout allow activation. The `use`
+ * deadline counts from it. Undefined if the windows never overlap.
  */
 export function earliestActivation(
   context: ReadContext,
@@ -70,14 +70,14 @@ export function earliestActivation(
   return nextOpening(rules, earliest) ?? undefined
 }
 
-/** When the freezes that stop this change now are over; undefined: none stops it. */
+/** Returns when the freezes that block this change end, or undefined if none does. */
 export function frozenUntil(context: ReadContext, change: ChangeRow): Ms | undefined {
   let until: Ms | undefined
   for (const freeze of freezesOver(context, change)) until = Math.max(until ?? 0, freeze.until)
   return until
 }
 
-/** The freezes that stop this change now, each with the first path of the change that it covers. */
+/** Returns the freezes that block this change now, each with the first path of the change that it covers. */
 export function freezesOver(
   { state, reader }: ReadContext,
   change: ChangeRow,
@@ -89,13 +89,13 @@ export function freezesOver(
       isFrozenBy(freeze, { kind: change.kind, paths: [path] }, state.logTime)
     found.push({ freeze: id, path: change.paths.find(covers) ?? '', until: freeze.until })
   }
-  // A stolen key could veto the lifting of a freeze, so no freeze holds up a revocation.
+  // A stolen key could veto the lifting of a freeze, so no freeze blocks a revocation.
   if (found.length > 0 && isRemoval(state, reader.body(change))) return []
-  // The index has them as they were written, or after a start as they were read.
+  // The order of the index differs between a running node and a restarted one.
   return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
 }
 
-/** When overlapping bakes are over: a moment, `unknown` for one that waits for its first Tick. */
+/** Returns when the overlapping bakes end, or `unknown` if one still waits for its first Tick. */
 export function bakedUntil(context: ReadContext, change: ChangeRow): Ms | 'unknown' | undefined {
   let until: Ms | undefined
   for (const bake of bakesUnder(context, change)) {
@@ -105,13 +105,13 @@ export function bakedUntil(context: ReadContext, change: ChangeRow): Ms | 'unkno
   return until
 }
 
-/** The changes in their bake that wrote a path of this one, where it has to wait for them. */
+/** Returns the running bakes on this change's paths that it must wait for. */
 export function bakesUnder(
   { state, reader }: ReadContext,
   change: ChangeRow,
 ): readonly RunningBake[] {
   if (change.kind === 'emergency' || isRemoval(state, reader.body(change))) return []
-  // A rollback does not wait for the bake time of its target.
+  // A rollback does not wait for the bake of its target.
   const target = change.kind === 'rollback' ? reader.body(change).target?.changeId : undefined
   return runningBakes(state, change).filter((bake) => bake.change !== target)
 }
@@ -129,7 +129,7 @@ function baseObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   return checkTarget(context, body, context.reader.parts(change))
 }
 
-/** Base and asserts: of a proposal (check 13) and of the guard. */
+/** Checks the base revisions and asserts, at proposal (check 13) and before activation. */
 export function checkBase(
   { state }: Pick<ReadContext, 'state'>,
   body: {
@@ -167,7 +167,7 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
   )
 }
 
-/** Delay, schedule, windows, risk timeout and freezes together. */
+/** Checks the risk timeout, schedule, delay, windows and freezes. */
 function timeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   return (
     riskObstacle(context, change) ??
@@ -176,7 +176,7 @@ function timeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   )
 }
 
-/** A rule with `risk` waits for a report; without one, for the timeout. */
+/** A rule with `risk` waits for a report, or else for the timeout. */
 function riskObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   if (change.risk !== undefined || !context.reader.binding(change).terms.asksRisk) return null
   const at = riskTimeoutOf(context, change)
@@ -226,7 +226,7 @@ function freezeObstacle(context: ReadContext, change: ChangeRow): Refusal | null
   return refusal('FROZEN', 'A freeze covers a path of the change.', { next: until })
 }
 
-/** At level 1 ACTIVE is the last state, so that is what a dependency has to reach: for everybody. */
+/** Every dependency must be ACTIVE and fully rolled out. */
 function dependencyObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const { changes } = context.state
   const waitsFor = (context.reader.body(change).dependsOn ?? []).filter(
@@ -259,7 +259,7 @@ function deadlineObstacle({ state }: ReadContext, change: ChangeRow): Refusal | 
   return refusal('EXPIRED', 'The deadline of the change has passed.', { deadline })
 }
 
-/** The moment at which the change expires where it stands; undefined before its first Tick. */
+/** Returns when the change expires in its current state, or undefined before its first Tick. */
 export function deadlineOf(change: ChangeRow): Ms | undefined {
   const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
   if (own === undefined) return change.lifeDeadline

@@ -1,4 +1,4 @@
-/** The replicated state machine: apply(state, entry) -> events, and what readers get to see. */
+/** The replicated state machine: apply(state, entry) -> events, and the views for readers. */
 export type * from './commands.js'
 export type * from './events.js'
 export type * from './reads/views.js'

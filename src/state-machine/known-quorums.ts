@@ -1,6 +1,6 @@
 /**
- * The same few people approve under the same few rules, and an activation asks three times: the matching of seats is
- * worked out once. Who counts as an approver is not kept here; the caller looks that up at every index.
+ * Caches quorum evaluations: the same few people approve under the same few rules, and one activation evaluates them
+ * three times. Which approvals count is not cached; the caller determines that at every index.
  */
 import {
   evaluateQuorum,
@@ -12,12 +12,12 @@ import {
 import type { BindingRules } from './apply-context.js'
 
 interface Known {
-  /** The documents of the groups of the seats; one that is written again is another object. */
+  /** The documents of the required groups, compared by identity. Writing a group creates a new object. */
   readonly groups: readonly (Group | undefined)[]
   readonly quorum: Quorum
 }
 
-/** By the list of rules, then by tier, floor and approvers. */
+/** Keyed by the list of rules, then by tier, minimum approvals and approvers. */
 const known = new WeakMap<BindingRules['rules'], Map<string, Known>>()
 const knownMax = 32
 

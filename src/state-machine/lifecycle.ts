@@ -1,6 +1,5 @@
 /**
- * The moves of a change between its states (life cycle: docs/protocol.md#approval-model); whoever calls has
- * checked that the move is due.
+ * The state transitions of a change (docs/protocol.md#approval-model). The caller has checked that a transition is due.
  */
 import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
@@ -19,7 +18,7 @@ import type { ChangeRow } from './state/records.js'
 import type { ApplyContext } from './apply-context.js'
 import { vetoesBy } from './veto.js'
 
-/** Writes the new state and says so; what follows from it is for the caller. */
+/** Stores the new state and emits the event. The caller applies the consequences. */
 export function transition(
   context: ApplyContext,
   change: ChangeRow,
@@ -50,7 +49,7 @@ export function transition(
   return row
 }
 
-/** `activation`: key of the row by which its values went back. Its bake is over with it. */
+/** Marks the change as rolled back and ends its bake. `activation` is the key of the rollback's activation row. */
 export function markRolledBack(
   context: ApplyContext,
   change: ChangeRow,
@@ -61,7 +60,7 @@ export function markRolledBack(
   transition(context, rest, 'ROLLED_BACK', { takenBack: activation, ...(reason && { reason }) })
 }
 
-/** Moves an open change to APPROVED or back to OPEN, as its approvals count now. */
+/** Moves an open change to APPROVED or back to OPEN, according to the approvals that count now. */
 export function reconsider(
   context: ApplyContext,
   change: ChangeRow,
@@ -84,22 +83,25 @@ export function reconsider(
 }
 
 /**
- * Its deadline has passed and the next Tick closes it. Else whoever revokes late and approves again
- * at once would start `use` again.
+ * An overdue change stays OPEN until the next Tick closes it. Otherwise a late revoke and a new approval would restart
+ * the `use` deadline.
  */
 function isOverdue({ state }: ApplyContext, change: ChangeRow): boolean {
   const deadline = deadlineOf(change)
   return deadline !== undefined && deadline <= state.logTime
 }
 
-/** Whether the rejections of the change have closed it, and its twins with it. */
+/** Closes the change and its twins if it is vetoed, and reports whether it was. */
 export function closeIfVetoed(context: ApplyContext, change: ChangeRow): boolean {
   const vetoes = vetoesBy(context, change)
   for (const { change: each, reason } of vetoes) transition(context, each, 'REJECTED', { reason })
   return vetoes.length > 0
 }
 
-/** After a policy or identity change: VOIDED, REJECTED, or checked by the rules and people of now. */
+/**
+ * Evaluates an open change again after a policy or identity change. It may become VOIDED or REJECTED, or gain or lose
+ * its approval.
+ */
 export function reevaluate(context: ApplyContext, before: ChangeRow): void {
   const change = isReportTrusted(context, before) ? before : atTopTierForGood(context, before)
   const body = context.reader.body(change)
@@ -109,7 +111,7 @@ export function reevaluate(context: ApplyContext, before: ChangeRow): void {
     transition(context, change, 'VOIDED', { reason: voided })
     return
   }
-  // Rejects stand when rules and groups change, and may fill a veto line only now.
+  // Rejections survive changes of rules and groups, and may amount to a veto only now.
   if (closeIfVetoed(context, change)) return
   const { digest } = binding
   const timed = withOpenDeadline(context, change)
@@ -125,7 +127,7 @@ export function reevaluate(context: ApplyContext, before: ChangeRow): void {
   reconsider(context, timed, why)
 }
 
-/** `open` counts from the first Tick; changed rules may give another deadline. */
+/** Updates the `open` deadline, which counts from the first Tick and depends on the current rules. */
 export function withOpenDeadline(context: ApplyContext, change: ChangeRow): ChangeRow {
   if (change.openFrom === undefined) return change
   const openDeadline = later(change.openFrom, context.reader.binding(change).terms.openMs)
@@ -133,16 +135,16 @@ export function withOpenDeadline(context: ApplyContext, change: ChangeRow): Chan
 }
 
 /**
- * `use` counts from the first moment at which delay, schedule and windows allow activation, and
- * these count from the first Tick at or after APPROVED. Windows that never meet give no deadline;
- * `lifeMax` ends the change all the same.
+ * Starts the `use` deadline. It counts from the first time at which delay, schedule and windows allow activation, and
+ * these count from the first Tick at or after APPROVED. Windows that never overlap give no deadline, but `lifeMax`
+ * still ends the change.
  */
 export function startUse(context: ApplyContext, change: ChangeRow): ChangeRow {
   const { logTime } = context.state
   const { useMs } = context.reader.binding(change).terms
   const earliest = earliestActivation(context, change, logTime)
   const afterIt = earliest === undefined ? undefined : later(earliest, useMs)
-  // The `ttl` of an emergency is all it has, from the proposal to the effect.
+  // The `ttl` of an emergency change covers the whole time from proposal to activation.
   const useDeadline = change.kind === 'emergency' ? change.openDeadline : afterIt
   const row: ChangeRow = {
     ...change,
@@ -177,7 +179,7 @@ function unapproved(change: ChangeRow): ChangeRow {
   return rest
 }
 
-/** What closed a change, for the refusal that says so. */
+/** Returns the refusal details that say how the change was closed. */
 export function closingOf(change: ChangeRow): Readonly<Record<string, unknown>> {
   const { closed, state, activation } = change
   if (closed === undefined) return { state, ...definedFields({ activation }) }

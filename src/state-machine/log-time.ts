@@ -1,7 +1,7 @@
 /**
- * Log time (docs/protocol.md#approval-model): the time that a majority of the voters attests. The new time is the smallest of
- * exactly a majority of signed stamps, so that f lying nodes of 2f+1 cannot push it past an honest
- * clock; stamps name the log they were made after, so they cannot be hoarded.
+ * Log time (docs/protocol.md#approval-model) is the time that a majority of the voters attests. The new time is the
+ * smallest of exactly a majority of signed stamps, so f dishonest nodes of 2f+1 cannot push it past an honest clock. A
+ * stamp names the log index at which it was made, so it cannot be saved for later.
  */
 import { decodeBody, later, type GenesisNode, type Ms, type StampBody } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -26,7 +26,7 @@ import type { State } from './state/state.js'
 
 type StampVerdict = { readonly kind: 'ok'; readonly ms: Ms } | Refused
 
-/** Whether the stamps of one Tick count, and what time they make it. */
+/** Verifies the stamps of a Tick, and returns the new log time. */
 export function checkStamps(
   constants: ClusterConstants,
   state: State,
@@ -57,7 +57,10 @@ export function checkStamps(
   return { kind: 'ok', ms: smallest }
 }
 
-/** Applies a Tick that was checked: starts, expiries, stages, reviews that are over, then activations. */
+/**
+ * Applies a verified Tick: starts waiting timers, expires changes, begins due stages, ends reviews, and then activates
+ * changes.
+ */
 export function advance(context: ApplyContext, ms: Ms): void {
   const { state } = context
   const previous = state.logTime
@@ -99,7 +102,7 @@ function checkStamp(
   return refuseStale(state, stamp) ?? { kind: 'ok', node: stamp.node, ms: stamp.ms }
 }
 
-/** The leader asks twice for the same object: before it appends the Tick, and when it applies it. */
+/** The leader verifies the same object twice: before it appends the Tick, and when it applies it. */
 const verified = new WeakMap<
   Envelope,
   { readonly publicKey: Uint8Array; readonly verify: Verify }
@@ -126,7 +129,7 @@ function refuseStale(state: State, stamp: StampBody): Refused | null {
   return null
 }
 
-/** Documents are immutable, and to check a point costs as much as a signature. */
+/** Caches decoded keys. Documents are immutable, and validating a curve point costs as much as a signature. */
 const nodeKeys = new WeakMap<GenesisNode, ReturnType<typeof decodePublicKey>>()
 
 function nodeKeyOf(node: GenesisNode, stamp: StampBody): Uint8Array | undefined {
@@ -135,7 +138,7 @@ function nodeKeyOf(node: GenesisNode, stamp: StampBody): Uint8Array | undefined 
   return decoded.kind === 'ok' && decoded.keyId === stamp.keyId ? decoded.publicKey : undefined
 }
 
-/** What waited for a Tick begins at this one: keys, deadlines, delays, bakes and reviews. */
+/** Starts the timers that waited for a Tick: cool-offs, deadlines, delays, bakes and reviews. */
 function takeStarts(context: ApplyContext): void {
   const { state, constants } = context
   const now = state.logTime

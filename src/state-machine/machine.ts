@@ -1,7 +1,7 @@
 /**
- * The replicated state machine: a pure function of state and entry, the same on every node. Each
- * entry runs in a draft of the state that is committed at its end; Preview and the leader's check
- * run the same code on a draft that is dropped.
+ * The replicated state machine: a pure function of state and entry, the same on every node. Each entry runs in a
+ * journal transaction that is committed at its end. Previews and the leader's check run the same code and drop the
+ * transaction.
  */
 import { refusal } from '../base/errors.js'
 import type { Refusal } from '../base/errors.js'
@@ -64,21 +64,24 @@ import { catchUp, type CatchUpStep } from './reads/catch-up.js'
 import type { WrittenBatch } from './reads/watch.js'
 
 export interface Applied {
-  /** Null for a no-op, and for an entry to which nobody waits for an answer. */
+  /** Null for a no-op, and for an entry that has no caller to answer. */
   readonly result: CommandResult | null
   readonly events: readonly MachineEvent[]
   /** All records that changed. */
   readonly writes: readonly StateWrite[]
-  /** State digest after this index, hex. */
+  /** The state digest after this index, in hex. */
   readonly digest: Hex32
-  /** What the entry adds to the audit log; none below feature level 3. */
+  /** The leaves that the entry adds to the audit log. Empty below feature level 3. */
   readonly leaves: readonly Leaf[]
 }
 
 export type Check =
-  /** Refuse, do not append: nobody is known to have said it (checks 1 to 6), its key is dead, or it is over a limit. */
+  /**
+   * Refuse without appending: the message is not authenticated (checks 1 to 6), its key or person is inactive, or it
+   * exceeds a limit.
+   */
   | { readonly kind: 'noise'; readonly refusal: Refusal }
-  /** The same message was applied already; this is its first result. */
+  /** The same message was already applied. This is its first result. */
   | { readonly kind: 'known'; readonly result: CommandResult }
   | { readonly kind: 'append' }
 
@@ -88,72 +91,74 @@ export interface Machine {
   /** 0 before the first Tick. */
   readonly lastTickIndex: Revision
   readonly reads: MachineReads
-  /** Throws VERSION_UNKNOWN when the entry takes the cluster above what this build knows. */
+  /** Throws VERSION_UNKNOWN if the entry raises the feature level above this build's. */
   apply(committed: CommittedCommand, verify: Verify): Applied
-  /** A no-op or a configuration entry of Raft: moves the applied index and nothing else. */
+  /** Applies a Raft no-op or configuration entry, which only advances the applied index. */
   skip(index: Revision, term: number): Applied
   /**
-   * All entries up to `index` at once, of which nothing is known but the time that they brought: when
-   * the log is told again by its leaves, those without an effect have none.
+   * Skips to `index` and advances log time to `ms`. A replay of the audit log needs this, because entries without an
+   * effect have no leaves.
    */
   elapse(index: Revision, ms: Ms): Applied
   /**
-   * What the leader finds out before it appends; no effect. `builds`: of every member of the
-   * consensus configuration, itself among them.
+   * The leader's check before it appends a command. It has no effect. `builds` covers every member of the Raft
+   * configuration, including the leader.
    */
   check(command: Command, verify: Verify, builds?: readonly MemberBuild[]): Check
-  /** An open change could alter what {@link check} says of this command (check-basis.ts). */
+  /** Reports whether an open change could alter the result of {@link check} for this command (check-basis.ts). */
   isBasisOpen(command: Command): boolean
-  /** This command could alter what {@link check} says of a Tick or a checkpoint, without an open change. */
+  /**
+   * Reports whether this command could alter the result of {@link check} for a Tick or a checkpoint, without an open
+   * change.
+   */
   mayChangeNodes(command: Command): boolean
-  /** The refusal that the command would get as the next entry; no effect. */
+  /** Returns the refusal that the command would get as the next entry. It has no effect. */
   dryRun(command: Command, verify: Verify): Refusal | null
   /**
-   * What a reader got after `revision` below `prefix`, in log order: the very batches that the events of those
-   * entries gave it. Undefined: a reader that names nobody.
+   * Returns the writes under `prefix` after `revision`, in log order: the same batches that a live watch got from the
+   * events. Without `viewer`, the reader is anonymous.
    */
   writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch>
-  /** The same in small steps, between which entries may be applied. */
+  /** Like {@link writtenSince}, in small steps between which entries may be applied. */
   catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep>
   timedPending(): TimedPending
   status(): MachineStatus
-  /** The same object until a change under `/sys/nodes/` is active. */
+  /** Returns the same object until a change under `/sys/nodes/` is activated. */
   membership(): Membership
   /**
-   * Puts the state of a snapshot in the place of this one; the machine and its `reads` stay the
-   * same objects. `records`: in any order, or the store that holds them as for {@link openMachine}.
-   * Throws STORE_DAMAGED, and then nothing has changed.
+   * Replaces the state with that of a snapshot. The machine and its `reads` stay the same objects. `records` are in any
+   * order, or a store as for {@link openMachine}. Throws STORE_DAMAGED, and then nothing has changed.
    */
   replaceState(
     records: Iterable<readonly [key: string, value: Uint8Array]> | RecordSource,
     applied: { readonly index: Revision; readonly digest: Hex32 },
   ): void
   /**
-   * What goes into the state store in one batch with the writes of all entries since it was asked for last.
-   * Nothing, of a machine that has no store.
+   * Returns the derived data to store in one batch with the writes of all entries since the last call. Empty for a
+   * machine without a store.
    */
   unsaved(): Unsaved
-  /** Reads everything that lies in the store, a record a step; entries may come in between. Throws STORE_DAMAGED. */
+  /** Verifies the whole store, one record a step. Entries may be applied in between. Throws STORE_DAMAGED. */
   verifyStored(): Iterable<void>
-  /** Every record of the state as it is stored, in no defined order. */
+  /** Returns every record of the state as it is stored, in no defined order. */
   records(): Iterable<readonly [key: string, value: Uint8Array]>
-  /** The records of a new state store. */
+  /** Returns the records of a new state store. */
   genesisWrites(): readonly StateWrite[]
-  /** The leaves that genesis itself makes. */
+  /** Returns the leaves that genesis produces. */
   genesisLeaves(): readonly Leaf[]
-  /** Null below feature level 3. */
+  /** Returns null below feature level 3. */
   audit(): AuditFacts | null
-  /** Who signs for the log whose epoch begins with this document; null for the first one (epoch/epoch-document.ts). */
+  /** Returns the signers of the audit log whose epoch begins with this restore. Pass null for the first epoch. */
   logSigners(signed: Json): LogSigners | null
-  /** With which the epoch of this state began; null in the first one. */
+  /** Returns the restore with which this epoch began, or null in the first epoch. */
   restore(): Restore | null
-  /** Null unless it is a restore of a later epoch that enough people who are known here stand behind. */
+  /** Returns the body of a later epoch's restore if enough people known here signed it, or else null. */
   laterEpoch(signed: Json): RecoverBody | null
-  /** What of the audit log is to be kept. */
+  /** Returns which leaves of the audit log must be kept. */
   retention(): Retention
-  /** What the state map has at a record key, against `post` of the last leaf. Null as for `audit`. */
+  /** Returns the state map's proof for a record key, against `post` of the last leaf. Null without an audit log. */
   proveRecord(key: string): MapProof | null
-  /** The digest worked out from all records again; equal to the incremental one. */
+  /** Recomputes the digest from all records. It must equal the incremental one. */
   recomputeDigest(): Hex32
 }
 
@@ -162,7 +167,7 @@ export function createMachine(genesis: Genesis, clusterId: Hex32): Machine {
   return new ReplicatedMachine(constants, foundState(constants).state)
 }
 
-/** All in memory, from the records of a state in any order. Throws STORE_DAMAGED. */
+/** Builds a machine in memory from the records of a state, in any order. Throws STORE_DAMAGED. */
 export function restoreMachine(
   genesis: Genesis,
   clusterId: Hex32,
@@ -172,8 +177,9 @@ export function restoreMachine(
 }
 
 /**
- * On a state store that holds the state of this digest, and reads from it what it needs. Null when the derived data
- * there is not of that state: a `StateIndexer` makes it. `cacheShare`: of the usual sizes. Throws STORE_DAMAGED.
+ * Opens a machine on a store that holds the state with this digest, and reads records on demand. Returns null if the
+ * store's derived data belongs to another state; a `StateIndexer` rebuilds it. `cacheShare` scales the cache sizes.
+ * Throws STORE_DAMAGED.
  */
 export function openMachine(
   genesis: Genesis,
@@ -307,7 +313,7 @@ class ReplicatedMachine implements Machine {
     records: Iterable<readonly [key: string, value: Uint8Array]> | RecordSource,
     applied: { readonly index: Revision; readonly digest: Hex32 },
   ): void {
-    // Built whole beside the old one, so that a damaged snapshot leaves everything as it was.
+    // The new state is built completely first, so that a damaged snapshot changes nothing.
     const state = Symbol.iterator in records ? stateFrom(records) : stateIn(records, applied.digest)
     checkState(state, applied)
     this.state.shelf.close()
@@ -390,7 +396,7 @@ class ReplicatedMachine implements Machine {
       const { isAudited } = state
       result = run(context)
       state.setMeta({ appliedIndex: index })
-      // The entry may have raised the cluster to the feature level of the audit log.
+      // The entry may have raised the feature level so that the audit log begins.
       drafts = unpaced(() =>
         isAudited ? draftLeaves(context, command) : beginLog(context, this.constants.clusterId),
       )
@@ -421,7 +427,7 @@ class ReplicatedMachine implements Machine {
     return tooHigh === null ? { kind: 'append' } : { kind: 'noise', refusal: tooHigh }
   }
 
-  /** Runs a command on a draft, lets the caller look at it, and drops it. */
+  /** Runs a command in a transaction, passes the outcome to `look`, and drops the transaction. */
   private attempt<Seen>(
     command: Command,
     verify: Verify,
@@ -497,7 +503,7 @@ function noLog(): Refusal {
 interface Given {
   readonly index: Revision
   readonly term: number
-  /** Null for a no-op and a configuration entry. */
+  /** Null for a no-op or a configuration entry. */
   readonly command: Command | null
   readonly run: (context: ApplyContext) => CommandResult | null
 }

@@ -1,4 +1,4 @@
-/** Who the nodes are by the governed documents, for the node runtime. */
+/** The cluster's membership according to the node documents, for the node runtime. */
 import {
   featureLevelMax,
   featureLevelPath,
@@ -17,12 +17,12 @@ import { writeRowId } from './state/records.js'
 import type { State } from './state/state.js'
 import type { Membership, NodeMember } from './reads/views.js'
 
-/** Who votes, by id; in no defined order. */
+/** Returns the ids of the voters, in no defined order. */
 export function votersOf(nodes: Iterable<Pick<GenesisNode, 'id' | 'role'>>): readonly Id[] {
   return [...nodes].filter(({ role }) => role === 'voter').map(({ id }) => id)
 }
 
-/** Worked out once for each change of the node documents. */
+/** Caches the membership until a node document changes. */
 export class MembershipView {
   private known: { readonly version: number; readonly membership: Membership } | undefined
 
@@ -56,7 +56,7 @@ function membershipOf(state: State): Membership {
   return { revision, nodes, removed, departed }
 }
 
-/** Empty for one that never had a document here. */
+/** Returns the node's last document, or an empty list if it never had one. */
 export function lastDocument(state: State, id: Id): Membership['departed'] {
   const path = `/sys/nodes/${id}`
   for (const revision of state.writeIndex.revisions(path).toReversed()) {
@@ -68,10 +68,10 @@ export function lastDocument(state: State, id: Id): Membership['departed'] {
   return []
 }
 
-/** What a member of the consensus runs. */
+/** The build that a Raft member runs. */
 export interface MemberBuild {
   readonly id: string
-  /** Null: this process has not heard it, so it counts as knowing the level in force only. */
+  /** Null if this process has had no contact with the member. It is then assumed to support only the current level. */
   readonly featureLevelMax: number | null
 }
 
@@ -79,17 +79,17 @@ interface Standing {
   readonly state: State
   readonly reader: ChangeReader
   readonly builds: readonly MemberBuild[]
-  /** The level in force if this message were applied now. */
+  /** Returns the feature level that applying this message now would result in. */
   readonly levelAfter: () => number
 }
 
 /**
- * Refused while a member is behind the feature level that this message proposes or could make active. So could
- * a Tick: what is approved may wait for its start, a window or the end of a freeze.
+ * Refuses a message that proposes or could activate a feature level that some member does not support. That includes a
+ * Tick, because an approved change may wait for its schedule, a window or the end of a freeze.
  *
- * A member whose build does not know the level would halt at the next entry (activation.ts). The leader asks
- * before it lets a proposal of the level into the log, and again before what could make it active, since members
- * come, go and restart while people approve. What is replicated knows nothing of builds.
+ * A member whose build does not know the level would halt (activation.ts). The leader checks at the proposal and again
+ * before each message that could activate it, because members join, leave and restart while people approve. The
+ * replicated state knows nothing of builds.
  */
 export function checkBuilds(message: Message | 'tick', standing: Standing): Refusal | null {
   const level = levelAimedAt(message, standing)
@@ -110,7 +110,7 @@ function levelAimedAt(message: Message | 'tick', standing: Standing): number {
       return levelOf(message.body.ops)
     case 'approve':
     case 'activate':
-    // A rollback may end the freeze, or the rule, for which the level has waited.
+    // A rollback may remove the freeze or rule that blocked the new level.
     case 'rollback':
     case 'detect':
       return levelReached(message.body.changeId, standing)
@@ -119,7 +119,7 @@ function levelAimedAt(message: Message | 'tick', standing: Standing): number {
   }
 }
 
-/** By this change itself, or by one that is approved and waits for it. */
+/** Returns the level that this change sets, or that an approved change waiting for it would set. */
 function levelReached(changeId: Hex16, { state, reader, levelAfter }: Standing): number {
   const raising = state.changeIndex.openOn([featureLevelPath])
   if (raising.size === 0) return 0

@@ -1,6 +1,6 @@
 /**
- * Limits that keep one person's messages from harming everybody who reads changes. From feature level 11 on every
- * node checks them. The leader checks them before the log at every level.
+ * Checks the limits that keep one person's messages from harming all readers of a change. The leader checks them before
+ * the log at every level. From feature level 11 on, every node checks them at apply.
  */
 import { limits, restoreId } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -27,7 +27,7 @@ export function checkMessageLimits(state: State, { message, parts }: Admitted): 
     const text = `The comment has ${bytes} bytes, and the limit is ${most}. Shorten it, or link to the details.`
     return refusal('TOO_LARGE', text, { bytes, most })
   }
-  // Each kind has its own count, so a person who has used up their rejections can still revoke an approval.
+  // Each message type is counted separately, so a person who has used up their rejections can still revoke an approval.
   const word = message.word === 'stage' ? message.body.action : message.word
   const revision = state.changes.get(body.changeId)?.revision
   const sent = state.decisionIndex
@@ -39,7 +39,7 @@ export function checkMessageLimits(state: State, { message, parts }: Admitted): 
   return refusal('QUOTA_EXCEEDED', text, { quota: 'decisions', most })
 }
 
-/** Refuses a message that could lead to a write in the name of a change from before a restore. A pause cannot. */
+/** Refuses a message that could cause a write on behalf of a change from before a restore. A pause cannot cause one. */
 function checkGrantUse(state: State, message: Message): Refusal | null {
   const isResume = message.word === 'stage' && message.body.action === 'resume'
   if (message.word !== 'rollback' && message.word !== 'detect' && !isResume) return null

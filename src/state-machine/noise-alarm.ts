@@ -1,6 +1,6 @@
 /**
- * Noise in the log raises an alarm, which stands until an approved change acknowledges it. The change names a log
- * index and not a count: noise leaves no leaf, so a replay of the audit log and a restore do not know the count.
+ * Noise in the log raises an alarm that lasts until an approved change acknowledges it. That change names a log index
+ * instead of a count, because noise has no leaf, so neither a replay of the audit log nor a restore knows the count.
  */
 import {
   hasFeature,
@@ -12,13 +12,13 @@ import { refusal, type Refusal } from '../base/errors.js'
 import type { MachineStatus } from './reads/views.js'
 import type { State } from './state/state.js'
 
-/** Within a draft of the state. */
+/** Call it inside a journal transaction. */
 export function countNoise(state: State, index: Revision): void {
   const keepsIndex = hasFeature(state.governance, 'safeguards')
   state.setMeta({ noise: state.stored.noise + 1, ...(keepsIndex && { lastNoiseIndex: index }) })
 }
 
-/** Nobody can acknowledge an entry that is still to come. */
+/** Refuses the acknowledgement of an entry that does not exist yet. */
 export function checkAcknowledgement(
   state: State,
   documents: readonly GovernedDocument[],

@@ -1,11 +1,13 @@
-/** Who may revise or withdraw a change. Both void its approvals, so each is a veto for those who may do it. */
+/**
+ * Decides who may revise or withdraw a change. Both void its approvals, so the right to do either amounts to a veto.
+ */
 import { checkAuthor, hasFeature, whoLosesRights, type Id, type Person } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { ReadContext } from './apply-context.js'
 import { authorSetNow } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
 
-/** Below feature level 11, everybody who may propose the new revision may revise. */
+/** Below feature level 11, anyone who may propose the new revision may revise. */
 export function checkReviser(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
   if (!hasFeature(context.state.governance, 'safeguards')) return null
   const why = whyNotOwner(context, change, id)

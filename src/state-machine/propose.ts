@@ -1,6 +1,6 @@
 /**
- * A proposal: revision 1 opens a change, a later one supersedes the revision before it. The numbers
- * of checks are those of docs/protocol.md#approval-model.
+ * Applies a proposal. Revision 1 opens a change, and a later revision supersedes the previous one. The checks are
+ * numbered as in docs/protocol.md#approval-model.
  */
 import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
@@ -22,7 +22,7 @@ import { refuse, type Refused } from './refused.js'
 import { checkSealedValues, checkValues } from './check-values.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
 
-/** Checks 9 to 15, then the effect. A refusal leaves nothing behind. */
+/** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
 export function propose(
   context: ApplyContext,
   admitted: Admitted,
@@ -56,7 +56,7 @@ export function propose(
   return open(context, admitted, { row, before, body })
 }
 
-/** Check 9 and, for a later revision, the digest that it follows. */
+/** Check 9. A later revision must also name the digest of the previous one. */
 function checkRevision(
   context: ApplyContext,
   before: ChangeRow | undefined,
@@ -94,7 +94,7 @@ function checkRevision(
   return null
 }
 
-/** Approvers are shown the sponsor, so a human author cannot make one up either. */
+/** Approvers are shown the sponsor, so even a human author must name a real one. */
 function checkSponsor({ state }: ApplyContext, { sponsor }: ProposeBody): Refusal | null {
   const { governance } = state
   if (sponsor === undefined || !hasFeature(governance, 'safeguards')) return null
@@ -104,7 +104,7 @@ function checkSponsor({ state }: ApplyContext, { sponsor }: ProposeBody): Refusa
   })
 }
 
-/** An agent's own quota: open changes, and proposals on one day of log time. */
+/** Checks an agent's own quota of open changes, and of proposals in one day of log time. */
 function checkAgentQuota(
   { state }: ApplyContext,
   { person }: Admitted,
@@ -139,7 +139,7 @@ function checkLimits(
 ): Refusal | null {
   const { openChanges, openChangesPerPerson } = constants.genesis.limits
   const isFull = before === undefined && state.changeIndex.open.size >= openChanges
-  // People who fill the cluster with open changes must not keep the others from removing them.
+  // People who fill the cluster with open changes must not block their own removal.
   if (isFull && !isRemoval(state, body)) {
     return refusal('QUOTA_EXCEEDED', `The cluster has ${openChanges} open changes.`)
   }
@@ -158,8 +158,8 @@ function checkDependencies({ state }: ApplyContext, body: ProposeBody): Refusal 
 }
 
 /**
- * In a restored cluster each proposal asserts the epoch: what was signed before, and is lost here, could
- * else be sent again, without what people have said about it since.
+ * In a restored cluster every proposal must assert the epoch. Otherwise a proposal that the restore lost could be sent
+ * again, without the decisions that followed it.
  */
 function checkEpoch({ state }: ApplyContext, body: ProposeBody): Refusal | null {
   if (state.epoch === 0 || body.asserts?.some(({ path }) => path === epochPath)) return null

@@ -1,7 +1,4 @@
-/**
- * How the state machine says no: "may this be?" is answered by `Refusal | null`. Where a value comes back
- * otherwise, a `Refused` stands in its place.
- */
+/** A check returns `Refusal | null`. A function that otherwise returns a value returns `Refused` in its place. */
 import type { Refusal } from '../base/errors.js'
 
 export interface Refused {

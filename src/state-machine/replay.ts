@@ -1,11 +1,11 @@
 /**
- * Exactly once: the first copy of a message has an effect and a result, every later one gets that
- * result. The replay set forgets a message when log time passes its `notAfter` (after that it is
- * refused anyway); the first result of a change's own messages stays with the change.
+ * Applies each message exactly once: the first copy has the effect, and every later copy gets the first result. The
+ * replay set forgets a message when log time passes its `notAfter`, after which it is refused anyway. The first result
+ * of an accepted message about a change stays with that change.
  *
- * Where people set log time back, that moment comes again, and a message that was refused could be sent once more
- * by whoever has kept it. So the latest of these are kept longer. What had an effect is safe: it stays with its
- * change. So is an `ack`, by the state of its key.
+ * If log time is set back, a refused message could become valid again and be resent by anyone who kept it. So the
+ * latest refused messages are kept longer. Accepted messages are safe through their change, and an `ack` through the
+ * state of its key.
  */
 import { clockPath, hasFeature, limits, type Hex16, type Id } from '../approval/index.js'
 import { notAfterAheadMs } from './apply-context.js'
@@ -40,12 +40,14 @@ export function repeatedResult(first: FirstResult): CommandResult {
 }
 
 /**
- * Decisions and actions carry a number. Those about changes that were there when log time went back begin above
- * all that can have been used.
+ * Decisions and actions carry a sequence number. On a change that existed when log time was set back, numbers restart
+ * above any that can have been used.
  */
 const seqAfterClock = 2 ** 52
 
-/** Highest sequence number that the person cannot use any more on this change; undefined: any is free. */
+/**
+ * Returns the highest sequence number that the person can no longer use on this change, or undefined if all are free.
+ */
 export function lastSeqOf(state: State, changeId: Hex16, person: Id): number | undefined {
   const last = state.decisionIndex.lastSeq(changeId, person)
   const setBackIndex = state.modRevision(clockPath)
@@ -54,7 +56,9 @@ export function lastSeqOf(state: State, changeId: Hex16, person: Id): number | u
   return Math.max(last ?? 0, seqAfterClock + setBackIndex)
 }
 
-/** A `notAfter` that is out of range was refused for it, and would be again: nothing to keep. */
+/**
+ * Stores a message's first result. One with a `notAfter` out of range is not stored, because it would be refused again.
+ */
 export function remember(
   state: State,
   { message, messageDigest }: Pick<Admitted, 'message' | 'messageDigest'>,
@@ -71,16 +75,19 @@ export function remember(
   if (isKept) forgetOldest(state)
 }
 
-/** It carries no number, and nothing else in the state shows that it was here. */
+/**
+ * Reports whether the message could be replayed after time is set back: it has no sequence number and leaves no other
+ * trace in the state.
+ */
 function mayComeAgain(state: State, { body }: Message, result: FirstResult): boolean {
   if (!hasFeature(state.governance, 'clockReset') || 'seq' in body) return false
-  // Of the words about nodes only the latest stay in the state.
+  // Only the latest reports about nodes stay in the state.
   return result.kind === 'refused' || 'node' in body
 }
 
 /**
- * By their number and not by their age, so that a pipeline that is refused every second does not fill the state.
- * Each has a leaf: so whoever checks the audit log again, from wherever it begins, forgets the same ones.
+ * Bounds the kept messages by number instead of age, so that a pipeline that is refused every second cannot fill the
+ * state. Each has a leaf, so a replay of the audit log forgets the same ones wherever it starts.
  */
 function forgetOldest({ seen, seenIndex, logTime }: State): void {
   const id = seenIndex.oldestKept(limits.keptMessagesMax)

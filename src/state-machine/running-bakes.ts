@@ -1,4 +1,7 @@
-/** The bakes that run on the paths of a change. They are asked for after each batch of entries, for each open change. */
+/**
+ * Finds the running bakes on a change's paths. The result is cached, because it is needed for each open change after
+ * each batch of entries.
+ */
 import type { Hex16, Ms, Path } from '../approval/index.js'
 import { isOpen } from './state/change-index.js'
 import { lastWriter } from './state/config-tree.js'
@@ -12,24 +15,26 @@ export interface RunningBake {
   readonly until?: Ms
 }
 
-/** The bakes of the last writers of some paths, whether they run or not. */
+/** The bakes of the last writers of some paths, running or finished. */
 interface Bakes {
   readonly all: readonly RunningBake[]
-  /** None of them ends later. An end that is known only ever moves to an earlier time. */
+  /** No bake ends later. A known end can only move to an earlier time. */
   readonly overBy: Ms
 }
 
-/** By the paths of an open change. Their last writers stay the same, because a write there makes the change STALE. */
+/**
+ * Keyed by the paths of an open change. Their last writers cannot change, because a write there makes the change STALE.
+ */
 const known = new WeakMap<readonly Path[], Bakes>()
 
-/** In the order of the paths. */
+/** Returns the bakes in the order of the paths. */
 export function runningBakes(state: State, change: ChangeRow): readonly RunningBake[] {
   const isLasting = change.kind === 'config' && isOpen(change)
   const before = isLasting ? known.get(change.paths) : undefined
   const { logTime } = state
   if (before !== undefined && logTime >= before.overBy) return []
   const all = bakesOf(state, before?.all ?? lastWriters(state, change.paths))
-  // A draft may be dropped, and with it the end that it gave to a bake.
+  // Do not cache inside a transaction: it may be dropped, along with the end that it gave a bake.
   if (isLasting && !state.journal.isOpen) {
     known.set(change.paths, { all, overBy: Math.max(...all.map(({ until = Infinity }) => until)) })
   }
@@ -39,7 +44,7 @@ export function runningBakes(state: State, change: ChangeRow): readonly RunningB
 function lastWriters(state: State, paths: readonly Path[]): readonly RunningBake[] {
   return paths.flatMap((path) => {
     const change = lastWriter(state, path)
-    // The freeze that detectors set because of a change is no part of it.
+    // A freeze that detectors set because of a change is not one of its paths, and does not bake.
     return change && state.changes.get(change)?.paths.includes(path) ? { change, path } : []
   })
 }

@@ -1,7 +1,7 @@
 /**
- * Log time goes back to what people have signed. From this index on it is as if everything that was
- * recorded with a later time had been recorded now: what waits counts from now on, and so never longer than the
- * policies ask. What has ended stays ended. The records of the past keep their times, as the audit log has them.
+ * Sets log time back to an approved time. Everything pending that was recorded with a later time is treated as recorded
+ * now, so no wait is longer than the policies require. Closed changes stay closed. Historical records keep their times,
+ * as the audit log has them.
  */
 import { durationMs, later, type Ms } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
@@ -18,7 +18,7 @@ const servicesPrefix = '/sys/services/'
 export function setBack(context: ApplyContext, now: Ms): void {
   const { state, index } = context
   context.wentBackFrom = state.logTime
-  // Stamps from before it, made by clocks that were wrong, serve no Tick any more.
+  // Moving `lastTickIndex` invalidates earlier stamps, which came from wrong clocks.
   state.setMeta({ logTime: now, lastTickIndex: index })
   context.events.push({ kind: 'timeAdvanced', ms: now })
   recountPeople(state, now)
@@ -55,14 +55,14 @@ function recountNodes({ state, constants }: ApplyContext, now: Ms): void {
       ? since
       : { ...since, released: { ...released, at: now } }
   })
-  // Nobody knows how old these words are: detectors say again what is still so.
+  // The age of these reports is unknown, so they are expired. Detectors repeat those that still hold.
   const over = Math.max(0, now - durationMs(constants.genesis.agreementWindow) - 1)
   update(state.detections, (row) => (row.at > now ? { ...row, at: over } : row))
   update(state.nodeWords, (row) => (row.at > now ? { ...row, at: over } : row))
   recountServices(state, now)
 }
 
-/** What services say of themselves is believed after a while (incidents/suspects.ts). */
+/** Service descriptions count only after a delay (incidents/suspects.ts), which restarts now. */
 function recountServices({ writeIndex, writes }: State, now: Ms): void {
   for (const path of writeIndex.paths(servicesPrefix)) {
     for (const revision of writeIndex.revisions(path)) {
@@ -79,7 +79,7 @@ function openSince(context: ApplyContext, change: ChangeRow, now: Ms): ChangeRow
     ['openedAt', 'approvedAt', 'openFrom'],
     now,
   )
-  // Without `useFrom` delay and `use` begin again with the next Tick.
+  // Without `useFrom`, the delay and the `use` deadline restart at the next Tick.
   const approved =
     useFrom === undefined || useFrom > now
       ? {}
@@ -89,7 +89,7 @@ function openSince(context: ApplyContext, change: ChangeRow, now: Ms): ChangeRow
   return withOpenDeadline(context, { ...rest, ...approved, ...life })
 }
 
-/** A bake, a stage or a review that runs is over no later than if it began now. */
+/** Makes a running bake, stage or review end no later than if it began now. */
 function endingWithin(state: State, change: ChangeRow, now: Ms): ChangeRow {
   const { bake, review, rollout } = change
   let next = change
@@ -116,7 +116,7 @@ function atMost<Row extends object>(row: Row, names: readonly (keyof Row)[], mos
     : { ...row, ...Object.fromEntries(late.map((name) => [name, most])) }
 }
 
-/** Rows that stay as they are are not written. */
+/** Writes only the rows that change. */
 function update<Row extends object>(table: Table<Row>, next: (row: Row) => Row): void {
   for (const [id, row] of table.entries()) {
     const after = next(row)

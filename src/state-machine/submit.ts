@@ -1,7 +1,6 @@
 /**
- * Checks 7 and later of a signed message (docs/protocol.md#approval-model), in order; the first failure is the
- * result. A refusal here is an authenticated attempt: it is recorded, and the same bytes get the same
- * answer.
+ * Runs checks 7 and later of a signed message (docs/protocol.md#approval-model) in order, and returns the first
+ * failure. The sender is authenticated by now, so a refusal is recorded, and the same bytes get the same answer again.
  */
 import { hasFeature, type AckBody, type KeyUse } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
@@ -37,7 +36,7 @@ export function submit(context: ApplyContext, admitted: Admitted): CommandResult
   return { ...result, repeated: false }
 }
 
-/** Accepted, the effect is written; refused, nothing is. */
+/** Writes the effect of an accepted message. A refused one writes nothing. */
 function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused {
   const { message } = admitted
   switch (message.word) {
@@ -99,7 +98,7 @@ const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
   ack: [],
 }
 
-/** The word of a human only. */
+/** The message types that only humans may send. */
 const decisions: ReadonlySet<Message['word']> = new Set([
   'approve',
   'reject',
@@ -109,7 +108,7 @@ const decisions: ReadonlySet<Message['word']> = new Set([
   'ratify',
 ])
 
-/** Whether the person is active and the key is not revoked. */
+/** Checks that the person is active and the key is not revoked. */
 export function checkAlive({ person, key }: Admitted): Refusal | null {
   if (person.status !== 'active') {
     return refusal('PERSON_INACTIVE', `${person.id} is ${person.status}.`, { person: person.id })
@@ -122,7 +121,7 @@ export function checkAlive({ person, key }: Admitted): Refusal | null {
   return null
 }
 
-/** Checks 7 and 8: whether this person may send it with this key, whether it is fresh, and which log it pins. */
+/** Checks 7 and 8: the person may send this message with this key, the message is fresh, and its `seen` is valid. */
 function checkEntitled(state: State, admitted: Admitted): Refusal | null {
   const { message, person, key } = admitted
   const { word } = message
@@ -184,12 +183,14 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
   return null
 }
 
-/** Last, and not of the proof: what anybody can send again must not look like the work of a copied key. */
+/**
+ * Runs last, and skips the key's proof of possession: anyone can resend that, and it must not look like a cloned key.
+ */
 function checkCounter(state: State, admitted: Admitted): Refusal | null {
   return admitted.message.word === 'ack' && isProof(admitted) ? null : takeCounter(state, admitted)
 }
 
-/** A pending key says which history it joined and becomes able to act. */
+/** Applies a pending key's acknowledgement of the log that it joins, after which the key can be used. */
 function acknowledge(context: ApplyContext, admitted: Admitted, body: AckBody): Accepted | Refused {
   const { state, index } = context
   const key = state.keys.get(body.keyId)
@@ -208,7 +209,10 @@ function acknowledge(context: ApplyContext, admitted: Admitted, body: AckBody): 
   return { kind: 'accepted', index }
 }
 
-/** Everybody can read the proof of a key and send it in; only its holder can sign another one. */
+/**
+ * Reports whether the message is the key's proof of possession. Anyone can read and resend that; only the holder can
+ * sign a new `ack`.
+ */
 function isProof({ key, messageDigest: digest }: Admitted): boolean {
   if (key.proof === undefined) return false
   const proof = envelopeFromJson(key.proof)

@@ -1,4 +1,4 @@
-/** When rejections end a change. */
+/** Decides when rejections close a change. */
 import { hasFeature, isDeploymentPath, isVetoed, type Id, type Path } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { compareCodeUnits } from '../signing/index.js'
@@ -12,8 +12,8 @@ export interface Veto {
 }
 
 /**
- * The changes that the rejections of this one end: itself, then its twins. Empty while they fill no veto. A twin is
- * an open change that approves one of the same deployments, and whose own rules give the same people a veto.
+ * Returns the changes that this change's rejections close: itself, then its twins. Empty if they are not a veto. A twin
+ * is an open change that approves one of the same deployments, and whose own rules give the same people a veto.
  */
 export function vetoesBy(context: ReadContext, change: ChangeRow): readonly Veto[] {
   const rejectedBy = rejectersOf(context, change)

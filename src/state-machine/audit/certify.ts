@@ -1,7 +1,6 @@
 /**
- * A checkpoint in the log: a signed note with the cosignatures of enough nodes. Whether it counts
- * follows from signatures alone. That its root is the one that this node has made is not asked here:
- * a node that has made another one must not go on, and does not (node/certification/).
+ * Applies a checkpoint entry: a signed note with the cosignatures of enough nodes. Only the signatures are checked
+ * here. Comparing the root with the node's own tree, and stopping on a mismatch, is the job of node/certification/.
  */
 import { cosignatureVerifier, parseCheckpoint, type ParsedCheckpoint } from '../../audit/index.js'
 import { refusal } from '../../base/errors.js'
@@ -24,7 +23,7 @@ import type { State } from '../state/state.js'
 import { cosignQuorumOf, keysAt, rawKeyOf } from './log-keys.js'
 import { frontierIn, rootIn } from './leaves.js'
 
-/** So many certified checkpoints can be named as seen. */
+/** The number of recent certified checkpoints that a message may name in `seen`. */
 const checkpointsKept = 256
 
 const decoder = new TextDecoder()
@@ -98,7 +97,7 @@ interface Verifiers {
   readonly cosigner: NoteVerifier
 }
 
-/** Rows are immutable, and every checkpoint asks for the same ones. */
+/** A cache of verifiers. Rows are immutable, and every checkpoint needs the same ones. */
 const verifiers = new WeakMap<LogKeyRow, Verifiers>()
 
 function verifiersOf(origin: string, row: LogKeyRow): Verifiers {
@@ -120,7 +119,7 @@ function verifiersOf(origin: string, row: LogKeyRow): Verifiers {
   return made
 }
 
-/** Whoever cosigned had applied these leaves before the entry was proposed: this state lacks some. */
+/** The cosigners had applied these leaves before the entry was proposed, so a state with fewer has diverged. */
 function tooFewLeaves(
   own: number,
   { checkpoint, note }: { readonly checkpoint: ParsedCheckpoint; readonly note: string },
@@ -134,13 +133,13 @@ function invalid(why: string): Refused {
   return refuse(refusal('BODY_INVALID', `The checkpoint does not count: ${why}`))
 }
 
-/** What the rest of a node sees of the audit log as it stands in the state. */
+/** The keys with which a node signs the audit log. */
 export interface NodeLogKeys {
   readonly node: string
   /** Raw Ed25519 keys. */
   readonly logKey: Uint8Array
   readonly cosignerKey: Uint8Array
-  /** They count for sizes above this one, and up to `toSize`. */
+  /** The keys are valid for tree sizes above `fromSize`, up to and including `toSize`. */
   readonly fromSize: number
   readonly toSize?: number
 }
@@ -154,17 +153,17 @@ export interface CertifiedCheckpoint {
 
 export interface AuditFacts {
   readonly origin: string
-  /** Leaves of the tree. */
+  /** The number of leaves. */
   readonly size: number
   readonly root: Uint8Array
   readonly frontier: readonly Uint8Array[]
-  /** Root of the state map. */
+  /** The root of the state map. */
   readonly post: Uint8Array
   readonly certified: CertifiedCheckpoint | null
-  /** Of every node that ever was one. */
+  /** The keys of all current and former nodes. */
   readonly keys: readonly NodeLogKeys[]
   readonly cosignQuorum: number
-  /** The tree holds more than checkpoints beyond what is certified. */
+  /** True if the uncertified part of the tree has leaves other than checkpoints. */
   readonly wantsCheckpoint: boolean
 }
 

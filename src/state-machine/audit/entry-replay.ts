@@ -1,7 +1,7 @@
 /**
- * The audit log replayed by a state machine of one's own, from the leaves alone: every signature, every
- * policy and every root is checked again, and each leaf must come out as it stands in the log. Entries without an
- * effect have no leaf: they are passed over, and the time that Ticks among them brought is taken from the next leaf.
+ * Replays the audit log from its leaves on a fresh state machine. Every signature, policy and root is checked again,
+ * and each leaf must come out exactly as logged. Entries without an effect have no leaf and are skipped. The time that
+ * skipped Ticks added is taken from the next leaf.
  */
 import { decodeLeaf, GrowingTree, partsIn, type LeafFields } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
@@ -17,7 +17,7 @@ import type { Command } from '../commands.js'
 import type { ChangeView } from '../reads/views.js'
 import type { Leaf } from './leaves.js'
 
-/** What a replay needs of the machine; {@link Machine} has it. */
+/** The part of {@link Machine} that a replay needs. */
 interface ReplayTarget {
   readonly logTime: number
   readonly reads: { change(changeId: string): Pick<ChangeView, 'explanation'> | undefined }
@@ -30,37 +30,37 @@ interface ReplayTarget {
 }
 
 export type Replayed =
-  /** The leaf is what the machine makes; or the entry has more leaves to come. */
+  /** The machine produced the same leaf, or the entry has more leaves to come. */
   | { readonly kind: 'fits' }
-  /** It is not: the log breaks its own rules here. Nothing after it can be checked. */
+  /** The machine produced something else: the log breaks its rules here. Nothing after it can be checked. */
   | ({ readonly kind: 'differs' } & Difference)
-  /** What the leaf names by digest is not at hand. Nothing after it can be checked. */
+  /** A detached part that the leaf names is not available. Nothing after it can be checked. */
   | Unchecked
 
 export interface Unchecked {
   readonly kind: 'unchecked'
   readonly index: number
   readonly why: string
-  /** All leaves of the entry, the first of which is the one at `index`. */
+  /** All leaves of the entry. The first is the one at `index`. */
   readonly entry: readonly Uint8Array[]
 }
 
 interface ReplayOptions {
   readonly machine: ReplayTarget
   readonly verify: Verify
-  /** Leaves that the machine has made already: those of its beginning. */
+  /** The leaves that the machine produced when it was created. */
   readonly made: readonly Leaf[]
-  /** The leaves that led to the machine, for a replay that begins in the middle of a log. */
+  /** The tree of the earlier leaves, for a replay that starts in the middle of a log. */
   readonly tree?: GrowingTree | undefined
-  /** Detached parts by digest; undefined: it is not kept any more. */
+  /** Looks up a detached part by digest. Returns undefined if it is no longer kept. */
   readonly part: (digest: string) => Uint8Array | undefined
 }
 
 export class EntryReplay {
-  /** Of all leaves that were taken. */
+  /** The tree of all leaves taken so far. */
   readonly tree: GrowingTree
   readonly #options: ReplayOptions
-  /** Leaves of the entry that is not complete yet. */
+  /** The leaves of the entry that is still incomplete. */
   #open: ReadLeaf[] = []
 
   constructor(options: ReplayOptions) {
@@ -68,12 +68,12 @@ export class EntryReplay {
     this.tree = options.tree ?? new GrowingTree()
   }
 
-  /** The last entry is there with all its leaves. */
+  /** True if all leaves of the last entry have been taken. */
   get isWhole(): boolean {
     return this.#open.length === 0
   }
 
-  /** The next leaf, in the order of the log. After another kind than `fits` there is nothing to tell. */
+  /** Takes the next leaf in log order. The replay is over once the result is not `fits`. */
   take(bytes: Uint8Array): Replayed {
     const index = Number(this.tree.size)
     this.tree.append(bytes)
@@ -120,13 +120,13 @@ export class EntryReplay {
     return first.fields.type === 'checkpoint' ? this.#certified(first) : replayed
   }
 
-  /** Entries without a leaf, between the last one and this one. */
+  /** Skips the entries without a leaf between the previous entry and this one. */
   #pass({ index, fields }: ReadLeaf): Replayed {
     const { machine } = this.#options
     const { ri, ts, type } = fields
     const { appliedIndex } = machine.status()
     if (ri <= appliedIndex) return differs(index, `its entry ${ri} has appeared before`)
-    // A Tick brings its time itself.
+    // A Tick sets log time itself when it is applied.
     const ms = type === 'tick' ? machine.logTime : ts
     if (ri === appliedIndex + 1) {
       return machine.logTime === ms ? fits : differs(index, 'log time moved without an entry')
@@ -136,7 +136,7 @@ export class EntryReplay {
     return differs(index, 'a leaf is missing for something that was due before it')
   }
 
-  /** Apply checks the signatures only: each node compares the root with its own tree before. */
+  /** Compares a checkpoint's root with the replayed tree, because apply checks only the signatures. */
   #certified({ index, fields }: ReadLeaf): Replayed {
     const size = Number(fields.body['size'])
     const own = this.tree.rootAt(BigInt(size))
@@ -144,7 +144,7 @@ export class EntryReplay {
     return differs(index, `the nodes have certified a different tree of ${size} leaves`)
   }
 
-  /** What the rules say to a change that the log calls approved or active. */
+  /** Adds the reasons why the rules block a change that the log shows as approved or active. */
   #withReason(
     replayed: Extract<Replayed, { kind: 'differs' }>,
     entry: readonly ReadLeaf[],
@@ -171,7 +171,7 @@ function differs(index: number, why: string): Extract<Replayed, { kind: 'differs
   return { kind: 'differs', index, why }
 }
 
-/** A leaf of a log with its place in it. */
+/** A decoded leaf with its index in the log. */
 export interface ReadLeaf {
   readonly index: number
   readonly bytes: Uint8Array
@@ -179,16 +179,16 @@ export interface ReadLeaf {
 }
 
 export interface Difference {
-  /** Of the leaf that breaks the rules. */
+  /** The index of the leaf that breaks the rules. */
   readonly index: number
-  /** A part of a sentence. */
+  /** The reason, as a clause to embed in a sentence. */
   readonly why: string
-  /** What the log has there, and what it would have to have. */
+  /** The value in the log (`stands`) and the value that the replay gives (`judged`). */
   readonly stands?: Json
   readonly judged?: Json
 }
 
-/** All leaves of one entry. Null: they are the same. */
+/** Compares the logged leaves of one entry with the replayed ones. Returns null if they are equal. */
 export function differenceIn(
   standing: readonly ReadLeaf[],
   made: readonly Leaf[],
@@ -205,7 +205,9 @@ export function differenceIn(
   )
 }
 
-/** That something else happened is said first: everything else follows from it. */
+/**
+ * Finds a leaf with a different type or subject. This is reported first, because all other differences follow from it.
+ */
 function otherEvent(
   standing: readonly ReadLeaf[],
   judged: readonly LeafFields[],
@@ -269,15 +271,14 @@ function isSame(a: Uint8Array, b: Uint8Array | undefined): boolean {
   return b !== undefined && Buffer.compare(a, b) === 0
 }
 
-/** The command behind an entry, read back out of its first leaf. */
+/** The command of an entry, recovered from its first leaf. */
 type CommandInLeaf =
   | { readonly kind: 'command'; readonly command: Command }
-  /** A detached part is not at hand. */
+  /** A detached part is not available. */
   | { readonly kind: 'missing'; readonly digest: string }
-  /** It holds none; a part of a sentence. */
+  /** The leaf holds no command. `why` is a clause to embed in a sentence. */
   | { readonly kind: 'none'; readonly why: string }
 
-/** `part`: a detached part by its digest; undefined: it is not at hand. */
 function commandInLeaf(
   fields: LeafFields,
   part: (digest: string) => Uint8Array | undefined,
@@ -305,7 +306,7 @@ function commandInLeaf(
   return { kind: 'command', command: { kind: 'submit', envelope, detached } }
 }
 
-/** What a person signed; null when nothing of that stands there. */
+/** Returns the signed envelope in a leaf, or null if it has none. */
 export function envelopeInLeaf({ body, sigs }: LeafFields): Envelope | null {
   const [signature] = sigs
   const { cmd, cmdType } = body

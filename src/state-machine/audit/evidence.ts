@@ -1,6 +1,6 @@
 /**
- * What the state knows of an activation that somebody else can check: the signed messages, the rules, and
- * the records of the people, with the nodes of the state map that prove them. A receipt is made of it.
+ * Collects the evidence for a receipt: the signed messages and rules of an activation, the records of the people
+ * involved, and the nodes of the state map that prove those records.
  */
 import {
   beginningOf,
@@ -27,44 +27,44 @@ import type { State } from '../state/state.js'
 import { lineageOf } from './lineage.js'
 import { riskOf, signedBy } from './signed-words.js'
 
-/** The leaf of an activation, by its index, with the signed content that it names. */
+/** The index of an activation's leaf, and the signed content that the leaf names. */
 export interface ActivationEvidence {
   readonly leaf: number
   readonly revision: Envelope
-  /** Detached values of the paths; other parts are nobody's business. */
+  /** The detached values of the paths. Other parts, such as the rationale, are not disclosed. */
   readonly parts: readonly Uint8Array[]
 }
 
 export interface ReceiptEvidence extends ActivationEvidence {
-  /** Those that were counted. */
+  /** The approvals that were counted. */
   readonly approvals: readonly Envelope[]
-  /** The effective ones, as their digest has them. */
+  /** The effective rules, in the form that their digest covers. */
   readonly rules: Json
-  /** The risk report that they were checked by; null where none counted. */
+  /** The risk report that the approvals were checked against, or null if none counted. */
   readonly risk: Envelope | null
   readonly genesis: Genesis
-  /** The signed document with which the log began; null when that was genesis. */
+  /** The signed restore document with which the log began, or null if it began with genesis. */
   readonly epoch: JsonObject | null
-  /** Index of the leaf by which the change was rolled back; null where it was not. */
+  /** The index of the leaf that rolled the change back, or null. */
   readonly takenBack: number | null
-  /** Of the state as it is now: the root is `post` of the leaf at `index`. */
+  /** A proof from the current state. Its root is `post` of the leaf at `index`. */
   readonly state: {
     readonly index: number
     readonly records: JsonObject
     readonly nodes: readonly Uint8Array[]
   }
-  /** Activations since genesis that changed the nodes, in log order. */
+  /** The activations since genesis that changed the nodes, in log order. */
   readonly members: readonly ActivationEvidence[]
-  /** Null where genesis is enough, or it is not wanted. */
+  /** Null if genesis is enough, or if the lineage was not requested. */
   readonly lineage: Lineage | null
 }
 
-/** Its leaf is in the log of an epoch that has ended. */
+/** The evidence for a change from before a restore, whose leaf is in the log of an earlier epoch. */
 export interface StoodEvidence extends Pick<ReceiptEvidence, 'genesis'> {
   readonly changeId: Hex16
   /** The signed document with which the cluster was restored. */
   readonly epoch: JsonObject
-  /** Paths that were rolled back since the restore. The proof leaves them out. */
+  /** The paths that were rolled back since the restore. The proof leaves them out. */
   readonly undone: readonly Path[]
 }
 
@@ -73,7 +73,9 @@ export type FoundEvidence =
   | { readonly kind: 'stood'; readonly evidence: StoodEvidence }
   | Refused
 
-/** `asksLineage`: a cluster that does not require the lineage leaves it out otherwise, since older verifiers refuse it. */
+/**
+ * Unless the cluster requires the lineage, it is included only with `withLineage`, because older verifiers refuse it.
+ */
 export function evidenceOf(
   { state, constants }: ReadContext,
   changeId: Hex16,
@@ -81,7 +83,7 @@ export function evidenceOf(
 ): FoundEvidence {
   const epoch = state.epochs.get(epochRowId)?.signed ?? null
   const { genesis } = constants
-  // Below feature level 11, a change of this epoch may have the restore's id. Then the receipt is its own.
+  // Below feature level 11, a change of this epoch may have the restore's id. It then gets its own receipt.
   const isOfRestore =
     changeId === restoreProofId ||
     (changeId === restoreId && state.subjects.get(`change/${changeId}`)?.activated === undefined)
@@ -127,7 +129,7 @@ export function evidenceOf(
   }
 }
 
-/** The restored state cannot show a later rollback, so it must not vouch for the values that one has undone. */
+/** The restored state cannot show a later rollback, so the evidence must exclude the paths that one has undone. */
 function stoodEvidence(
   state: State,
   { changeId, paths, takenBack = '' }: ChangeRow,
@@ -143,7 +145,7 @@ function stoodEvidence(
   return refuse(refusal('NOT_ACTIVE', message, { changeId, state: 'ROLLED_BACK' }))
 }
 
-/** Undefined for what took effect before the log began. */
+/** Returns undefined for a change that was activated before the audit log began. */
 function activationEvidence(state: State, change: ChangeRow): ActivationEvidence | undefined {
   const { changeId, revision } = change
   const leaf = state.subjects.get(`change/${changeId}`)?.activated
@@ -157,7 +159,7 @@ function activationEvidence(state: State, change: ChangeRow): ActivationEvidence
   return { leaf, revision: envelope, parts }
 }
 
-/** The change, and its people, their keys and the groups of its seats as the activation found them. */
+/** Returns the records of the change, and of its people, their keys and the approving groups as of the activation. */
 function recordsOf(
   state: State,
   change: ChangeRow,
@@ -187,8 +189,9 @@ function recordsOf(
 }
 
 /**
- * What the rollback of the change wrote: the values from before, or those that the change names itself. A rollback
- * that was a change of its own has no leaf in this receipt, so its activation shows that none was left out.
+ * Returns the records that a rollback of the change wrote: the previous values, or those of its own rollback plan. A
+ * rollback that was a separate change has no leaf in this receipt, so its activation record is included to show that no
+ * path was left out.
  */
 function restoredRecords(
   state: State,
@@ -207,7 +210,10 @@ function restoredRecords(
   })
 }
 
-/** What stood at the path before `index`: the entry, or that write and the one that replaced it. */
+/**
+ * Returns the records that prove the path's value before `index`: the current entry, or the write of that time and the
+ * one that replaced it.
+ */
 function documentRecords(
   state: State,
   path: Path,
@@ -225,14 +231,14 @@ function documentRecords(
   })
 }
 
-/** Activations since genesis that changed the nodes, in log order. */
+/** Returns the activations since genesis that changed the nodes, in log order. */
 export function memberChanges(state: State): readonly ActivationEvidence[] {
-  // One entry may activate several of them.
+  // Keyed by change id, because one entry may activate several changes.
   const changes = new Map<string, ChangeRow>()
   for (const [id] of state.nodes.entries()) {
     const path = `/sys/nodes/${id}`
     for (const revision of state.writeIndex.revisions(path)) {
-      // A restore wrote this, whichever change has its id.
+      // A restore wrote this revision, even if a change has the restore's id.
       if (revision === beginningOf(revision)) continue
       const { changeId = '' } = state.writes.get(writeRowId(path, revision)) ?? {}
       const change = state.changes.get(changeId)

@@ -1,7 +1,7 @@
 /**
- * When people, keys, groups and policies were written, and from when to when each group had a member and each policy
- * a rule. History never changes, so it is read from the disk once. The versions themselves are not kept: those of a
- * large group would take quadratic memory.
+ * Tracks when people, keys, groups and policies were written, and during which span each group had a member and each
+ * policy a rule. History never changes, so it is read from disk once. The versions themselves are not kept: for a large
+ * group they would take quadratic memory.
  */
 import {
   placeOf,
@@ -16,10 +16,10 @@ import {
 import { writeOfRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** The key of an activation row; they sort in log order. Empty for genesis. */
+/** The key of an activation row. Keys sort in log order. Empty for genesis. */
 export type Position = string
 
-/** A member of a group or a rule of a policy, from the write that added it to the one that removed it. */
+/** The lifetime of a group member or a policy rule, from the write that added it to the one that removed it. */
 export interface Span {
   readonly from: Position
   to: Position | null
@@ -29,7 +29,7 @@ export interface Span {
 interface PathHistory {
   modRevision: Revision
   readonly writes: Position[]
-  /** By member, or by the text of the rule; the oldest first. */
+  /** Spans by member or by rule text, oldest first. */
   readonly spans: Map<string, Span[]>
 }
 
@@ -44,7 +44,7 @@ export class GovernanceHistory {
     this.#state = state
   }
 
-  /** The names of all policies that there ever were. */
+  /** Returns the names of all current and former policies. */
   policyNames(): readonly Id[] {
     const { governance, writes } = this.#state
     if (this.#policies?.version !== governance.policiesVersion) {
@@ -55,18 +55,18 @@ export class GovernanceHistory {
     return this.#policies.names
   }
 
-  /** The last write of the path before the position. */
+  /** Returns the position of the last write to the path before `at`. */
   latest(path: Path, at: Position): Position {
     return this.#of(path).writes.findLast((position) => position < at) ?? ''
   }
 
-  /** Since when the person had been in the group at the position; empty also for one who was not in it. */
+  /** Returns where the person's membership that was current at `at` began. Empty also for a non-member. */
   joined(group: Id, person: Id, at: Position): Position {
     const spans = this.#of(`/sys/groups/${group}`).spans.get(person)
     return spans?.find((span) => span.from < at && !hasEnded(span, at))?.from ?? ''
   }
 
-  /** The rules that the policy has had before the position. */
+  /** Returns every rule that the policy had at some point before `at`. */
   rules(policy: Id, at: Position): readonly Span[] {
     const { spans } = this.#of(`${policiesPrefix}${policy}`)
     return [...spans.values()].flat().filter(({ from }) => from < at)
@@ -114,7 +114,9 @@ function itemsOf({ path, content }: WriteRow): ReadonlyMap<string, Rule | null> 
   return new Map(rules.map((rule) => [rulesText([{ policy: '', rule }]), rule]))
 }
 
-/** Empty where neither a change nor its rollback wrote it: genesis, a restore, detectors. */
+/**
+ * Returns the position of a write. Empty if genesis, a restore or detectors made it, and not a change or its rollback.
+ */
 export function positionOf(state: State, { changeId, modRevision }: WriteRow): Position {
   const { activation = '', takenBack = '' } = state.changes.get(changeId) ?? {}
   const isAt = (id: string): boolean => {

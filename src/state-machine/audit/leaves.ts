@@ -1,6 +1,6 @@
 /**
- * What an entry did, as drafts of leaves: one for each event, in order. The first one carries the
- * signed command, so that the log alone is enough to check everything again.
+ * Turns the events of an entry into audit leaves, one for each event, in order. The first leaf carries the signed
+ * command, so that the audit log alone is enough to replay the entry.
  */
 import { hasFeature, nodesDigest } from '../../approval/index.js'
 import {
@@ -34,7 +34,10 @@ const wholeCluster = 'cluster'
 
 const start = { subj: wholeCluster, type: 'log_start' } as const
 
-/** One for each part of the state: a leaf and what it names travel together, and have to be small. */
+/**
+ * Returns one leaf for each part of the initial state. A leaf is transferred together with its parts, so each must stay
+ * small.
+ */
 export function stoodLeaves(start: LeafDraft, digests: readonly string[]): readonly LeafDraft[] {
   return digests.map((digest, at) => ({
     ...start,
@@ -51,7 +54,7 @@ type LeafContent = Pick<LeafDraft, 'type' | 'subj' | 'body'> &
 
 const unsigned: Signed = { cmdHash: 'none', sigs: [] }
 
-/** Writes the counters of the subjects into the draft of the state. */
+/** Drafts the leaves of an entry, and updates the leaf counters of their subjects in the state. */
 export function draftLeaves(context: ApplyContext, command: Command | null): readonly LeafDraft[] {
   const { state, index, term, signer, wentBackFrom } = context
   const isSigned = command?.kind === 'submit' && signer !== undefined
@@ -60,7 +63,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
     ri: index,
     rt: term,
     type,
-    // The leaf that sets time back is the last one of the time before.
+    // The leaf that sets time back still carries the previous time.
     ts: wentBackFrom ?? state.logTime,
     actor: signer?.person ?? wholeCluster,
     subj,
@@ -72,7 +75,7 @@ export function draftLeaves(context: ApplyContext, command: Command | null): rea
   }))
 }
 
-/** Within a draft of the state. */
+/** Counts the first leaf of the log. Call it inside a journal transaction. */
 export function countStart(state: State): void {
   count(state, start, 0)
 }
@@ -89,16 +92,16 @@ export function startOf(at: Pick<LeafDraft, 'ri' | 'rt' | 'ts'>, body: JsonObjec
   }
 }
 
-/** Types of leaves whose place is kept with their subject. */
+/** The leaf types whose index is recorded in the subject's row. */
 const marks: { readonly [Type in LeafDraft['type']]?: keyof SubjectRow } = {
   activated: 'activated',
   rolled_back: 'takenBack',
   replaced: 'replaced',
 }
 
-/** The number of this leaf among those of its subject; `at` is the index of the leaf. */
+/** Counts the leaf at index `at`, and returns its sequence number within its subject. */
 function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, at: number): number {
-  // Counted above the state map: so the root of a state at rest is that of a certified leaf.
+  // Checkpoints are counted outside the state map, so that an idle state keeps the root of a certified leaf.
   if (type === 'checkpoint') return state.tree.certified?.number ?? 0
   const { subjects } = state
   const before = subjects.get(subj)
@@ -115,7 +118,7 @@ function contentsOf(context: ApplyContext, command: Command | null): readonly Le
     const content = contentOf(event, context.state)
     if (content !== null) contents.push(content)
   }
-  // Time alone is no news: each leaf says what time it is.
+  // A Tick that only advances time gets no leaf, because every leaf carries the time.
   if (command?.kind !== 'tick' || !context.state.journal.hasTouched(isProven)) return contents
   const stamps = command.stamps.map((stamp) => envelopeToJson(stamp))
   const body = { ms: context.state.logTime, stamps }
@@ -144,7 +147,7 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
       return { type: 'risk', subj: changeSubject(changeId), body }
     }
     case 'stateChanged': {
-      // The leaf of the activation says it.
+      // The `activated` leaf records this transition.
       if (event.to === 'ACTIVE') return null
       const { changeId, from, to, code, message } = event
       const why = { ...(code && { code }), ...(message && { message }) }
@@ -197,7 +200,7 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
       const { person, messageDigest, changeId, refusal } = event
       const { code, message } = refusal
       const body = { person, messageDigest, code, message, ...(changeId && { changeId }) }
-      // Not the subject of a change: a refused command may name one that does not exist.
+      // The subject is the person, because a refused command may name a change that does not exist.
       return { type: 'refused', subj: `person/${person}`, body }
     }
     case 'certified': {
@@ -223,7 +226,7 @@ function activated(
     counted: counted.map(({ person, keyId, messageDigest }) => ({ person, keyId, messageDigest })),
     written: facts.written.map((written) => ({ ...written })),
   }
-  // A type of its own: a receipt of the change must not be made of it.
+  // Later writes get their own leaf type, so that they cannot serve as a receipt of the change.
   const type = typeOfMode[facts.mode] ?? 'activated'
   const subj = facts.node === undefined ? changeSubject(facts.changeId) : `node/${facts.node}`
   return { type, subj, body, rulesDigest }
@@ -255,14 +258,14 @@ function commandOf({ envelope, detached }: Submit): JsonObject {
 
 type Submit = Extract<Command, { kind: 'submit' }>
 
-/** One leaf of the audit log, made here and nowhere else. */
+/** One leaf of the audit log. Only this file creates them. */
 export interface Leaf {
   readonly bytes: Uint8Array
-  /** Detached parts, which the leaf names by digest: those of the command behind the entry. */
+  /** The detached parts of the entry's command, which the leaf names by digest. */
   readonly parts: readonly Uint8Array[]
 }
 
-/** Commits the draft of an entry, and then, with the root that it gave, its leaves. */
+/** Commits the writes of an entry, and then its leaves, which contain the resulting root. */
 export function commitWithLeaves(
   constants: ClusterConstants,
   state: State,
@@ -280,9 +283,9 @@ export function commitWithLeaves(
 }
 
 /**
- * Drafts become leaves, with the root of the state after the entry in them, at the end of the tree. The tree's
- * frontier is a record of the state, so it is stored with the applied index. Within a draft of the state; `drafts`
- * are all leaves of the entry, `parts` those of each.
+ * Encodes the drafts with the root of the state after the entry, and appends them to the tree. The tree's frontier is a
+ * state record, so it is stored together with the applied index. Call it inside a journal transaction, with all leaves
+ * of the entry and the parts of each.
  */
 export function seal(
   state: State,
@@ -313,7 +316,7 @@ export function seal(
   return leaves
 }
 
-/** Rows are immutable, and the last one is asked again and again. */
+/** A cache of decoded frontiers. Rows are immutable, and the latest one is needed repeatedly. */
 const frontiers = new WeakMap<TreeRow, Frontier>()
 
 export function frontierIn(tree: TreeRow): Frontier {
@@ -332,8 +335,8 @@ export function rootIn(tree: TreeRow): Uint8Array {
 }
 
 /**
- * The audit log begins: at genesis, or with the entry that raises the cluster to its feature level; below that
- * there are no leaves. Within a draft of the state.
+ * Starts the audit log, at genesis or in the entry that raises the feature level to include it. Call it inside a
+ * journal transaction.
  */
 export function beginLog(
   { state, index, term }: Pick<ApplyContext, 'state' | 'index' | 'term'>,
@@ -343,13 +346,13 @@ export function beginLog(
   state.setTree({ size: 0, frontier: [], news: 0 })
   for (const node of state.governance.nodes()) openKeys(state, node)
   countStart(state)
-  // The first leaf of all names what stood when the log began.
+  // The first leaf commits to the state at the start of the log.
   return [startOf({ ri: index, rt: term, ts: state.logTime }, { clusterId, index })]
 }
 
 /**
- * The state map begins with the log, once that draft is committed. What genesis wrote follows from genesis. What older entries have made of
- * it no leaf tells: it is kept beside leaves of its own, for whoever checks the log again.
+ * Starts the state map, once the log's first transaction is committed. A state from genesis can be recomputed. A state
+ * that earlier entries changed cannot, so it is attached to extra leaves for those who replay the log.
  */
 function beginMap(
   state: State,

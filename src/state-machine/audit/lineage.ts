@@ -1,9 +1,9 @@
 /**
- * Picks the approved changes that a verifier needs to get from genesis to one activation (docs/audit.md#lineage).
+ * Selects the approved changes that a verifier needs to get from genesis to one activation (docs/audit.md#lineage).
  *
- * Of each document it takes the oldest version that has served the purpose ever since: the change that put the
- * approvers into a group, and none of the thousand edits of that group after it. Whatever other steps write in
- * between serves as well, so the needs of all steps can be collected independently.
+ * For each document it takes the oldest version that has been sufficient ever since: for example the change that added
+ * the approvers to a group, and none of the group's later edits. Any later version that another step writes is
+ * sufficient too, so the needs of each step can be collected independently.
  */
 import {
   matchPolicy,
@@ -36,16 +36,16 @@ import { riskOf, signedBy } from './signed-words.js'
 
 interface Link {
   readonly step: LineageStep
-  /** The steps that a verifier must have taken before it. */
+  /** The steps that a verifier must apply before this one. */
   readonly needs: readonly Position[]
 }
 
-/** A lineage has a few dozen at most; these are for the next receipts. */
+/** The size of the cache that receipts share. One lineage has a few dozen links at most. */
 const linksKeptMax = 1024
 
 const finders = new WeakMap<State, LineageFinder>()
 
-/** The lineage of a change that took effect. Null when genesis is enough. */
+/** Returns the lineage of an activated change, or null if genesis is enough. */
 export function lineageOf(state: State, change: ChangeRow): Lineage | null {
   const finder = finders.get(state) ?? new LineageFinder(state)
   finders.set(state, finder)
@@ -74,7 +74,7 @@ class LineageFinder {
         : []),
     ])
     const steps: (readonly [Position, LineageStep])[] = []
-    // A set visits what is added while it is walked.
+    // Iterating a Set also visits the items added during the loop.
     for (const position of needs) {
       if (position === '' || position === own) continue
       const link = this.#linkAt(position)
@@ -114,7 +114,7 @@ class LineageFinder {
     }
   }
 
-  /** A verifier restores the version that it had before the change, so that must be the true one. */
+  /** A verifier rolls back to the version that it had before the change, so it needs exactly that version. */
   #rollbackLink({ changeId, written }: Activation): Link {
     const position = this.#state.changes.get(changeId)?.activation ?? ''
     const paths = written.map(({ path }) => path).filter(isGoverning)
@@ -131,7 +131,7 @@ class LineageFinder {
     )
     return [
       ...this.#quorumNeeds(activation, activation.counted, position, body),
-      // A path that is created again needs its deletion.
+      // A path that is created again needs the step that deleted it.
       ...governing.flatMap(({ path, modRevision }) =>
         modRevision === 0 ? [this.#history.latest(path, position)] : [],
       ),
@@ -139,7 +139,7 @@ class LineageFinder {
     ]
   }
 
-  /** What brought the author, these people, their keys, the rules and the groups of the rules. */
+  /** Returns the steps that introduced the author, the approvers, their keys, the rules and the rules' groups. */
   #quorumNeeds(
     change: Pick<Activation, 'changeId' | 'revision'>,
     counted: readonly CountedApproval[],
@@ -163,7 +163,7 @@ class LineageFinder {
     ]
   }
 
-  /** Policies that bind nothing now count too: an older version of one might. */
+  /** Policies that no longer match are included too, because an older version of one might match. */
   #rulesAt(
     { kind, ops, origin }: ProposeBody,
     at: Position,
@@ -185,12 +185,12 @@ class LineageFinder {
     return { rules: rulesThatBind(kind, matched).map((rule) => boundBy(rule, origin)), needs }
   }
 
-  /** Since when the group has had those of these people that it has at the position. */
+  /** Returns the position since which the group has contained those of `people` who are members at `at`. */
   #joined(group: Id, people: readonly Id[], at: Position): Position {
     return lastOf(people.map((person) => this.#history.joined(group, person, at)))
   }
 
-  /** For each value that the rollback of the change wrote, the change in which people signed it. */
+  /** Returns, for each value that the change's rollback wrote, the change in which that value was approved. */
   #restored({
     changeId,
     takenBack = '',
@@ -205,7 +205,7 @@ class LineageFinder {
     })
   }
 
-  /** The change in which people signed what stood at the path before this revision. */
+  /** Returns the change that approved the value which the path had before this revision. */
   #signerBefore(path: Path, revision: Revision): Position {
     const { writes, writeIndex, changes } = this.#state
     for (let before = revision; ;) {
@@ -214,7 +214,7 @@ class LineageFinder {
       const position = row === undefined ? '' : positionOf(this.#state, row)
       const change = row && changes.get(row.changeId)
       if (position === '' || position === change?.activation) return position
-      // A rollback wrote it: out of the change's own plan, or what stood before the change.
+      // A rollback wrote the value, either from the change's own plan or from before the change.
       const { grant, index } = this.#activationAt(change?.activation ?? '')
       if (grant?.plan === 'ops') return change?.activation ?? ''
       before = index

@@ -1,7 +1,6 @@
 /**
- * The keys of the nodes for the audit log, each with the sizes of the tree for which it counts: from
- * the leaf after the node's admission to the one before its removal. So a key that is stolen later
- * signs nothing that counts.
+ * The nodes' keys for the audit log. Each is valid for a range of tree sizes, from the leaf after the node's admission
+ * to the one before its removal, so a key that is stolen later cannot sign a valid checkpoint.
  */
 import { originOf, type GenesisNode, type Id } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
@@ -11,10 +10,10 @@ import { votersOf } from '../membership.js'
 import type { LogKeyRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** The node is admitted by the entry at hand, whose leaves begin at the size of the tree. */
+/** Registers the keys of a node that the current entry admits. The entry's leaves start at the current tree size. */
 export function openKeys(state: State, node: GenesisNode): void {
   const { id, logKey, cosignerKey } = node
-  // Feature level 1 founded clusters with any text for a key: such a node never signs.
+  // A genesis of feature level 1 could have any text as a key. Such a node never signs.
   if ([logKey, cosignerKey].some((key) => decodePublicKey(key).kind === 'refused')) return
   state.logKeys.put(id, { node: id, logKey, cosignerKey, fromSize: state.tree.size })
 }
@@ -24,7 +23,7 @@ export function closeKeys(state: State, id: Id): void {
   if (row !== undefined) state.logKeys.put(id, { ...row, toSize: state.tree.size })
 }
 
-/** Keys that count for a checkpoint of this size, by node id. */
+/** Returns the keys that are valid for a checkpoint of this size, sorted by node id. */
 export function keysAt(state: State, size: number): readonly LogKeyRow[] {
   const rows = [...state.logKeys.entries()].map(([, row]) => row)
   return rows
@@ -32,7 +31,10 @@ export function keysAt(state: State, size: number): readonly LogKeyRow[] {
     .sort((a, b) => (a.node < b.node ? -1 : 1))
 }
 
-/** Of a row, whose keys were checked when it was made: to check a point again costs as much as a signature. */
+/**
+ * Decodes a key from a row without validating it. That was done when the row was written, and costs as much as a
+ * signature.
+ */
 export function rawKeyOf(spkiBase64: string): Uint8Array {
   const spki = fromBase64(spkiBase64)
   const publicKey = spki === null ? null : rawPublicKey(spki)
@@ -40,7 +42,7 @@ export function rawKeyOf(spkiBase64: string): Uint8Array {
   return publicKey
 }
 
-/** Nodes that must cosign a checkpoint: a majority of the voters, or more where people said so. */
+/** Returns how many nodes must cosign a checkpoint: a majority of the voters, or more if so configured. */
 export function cosignQuorumOf(state: State): number {
   const voters = votersOf(state.governance.nodes()).length
   const majority = Math.floor(voters / 2) + 1
@@ -48,7 +50,7 @@ export function cosignQuorumOf(state: State): number {
   return Math.min(voters, Math.max(majority, asked))
 }
 
-/** The name of the cluster's audit log as it stands. */
+/** Returns the origin of the cluster's current audit log. */
 export function logOriginOf({ genesis, clusterId }: ClusterConstants, state: State): string {
   return originOf(genesis, clusterId, state.epoch)
 }

@@ -1,7 +1,6 @@
 /**
- * A cluster's whole audit log checked again by whoever trusts its genesis and nothing else: leaves in,
- * a verdict out. From the first leaf on that cannot be checked, the rest is looked at as far as leaves show
- * something by themselves; it never counts as checked.
+ * Verifies a cluster's whole audit log, trusting only its genesis. After the first leaf that cannot be replayed, the
+ * remaining leaves get only the checks that need no state, and are never reported as verified.
  */
 import { originOf, type Genesis, type Hex32 } from '../../approval/index.js'
 import {
@@ -36,19 +35,19 @@ interface LogReplayOptions {
   readonly genesis: Genesis
   readonly clusterId: Hex32
   readonly verify: Verify
-  /** Detached parts by digest; undefined: it is not at hand. */
+  /** Looks up a detached part by digest. Returns undefined if it is not available. */
   readonly part: (digest: string) => Uint8Array | undefined
-  /** A state that the caller has verified, and the leaves up to it. The replay goes on from there. */
+  /** A state that the caller has verified, and the tree up to it. The replay continues from there. */
   readonly resume?: { readonly machine: Machine; readonly tree: GrowingTree } | undefined
 }
 
 export interface UncheckedRest {
-  /** Index of the first leaf that could not be checked. */
+  /** The index of the first leaf that could not be replayed. */
   readonly from: number
   readonly why: string
-  /** Signatures in the rest that fit their command. */
+  /** The number of valid signatures in the remaining leaves. */
   readonly signatures: number
-  /** Commands in the rest whose key is not known. */
+  /** The number of commands in the remaining leaves whose key is unknown. */
   readonly unknownKeys: number
 }
 
@@ -64,7 +63,7 @@ export class LogReplay {
   #machine: Machine | null = null
   #replay: EntryReplay | null = null
   #stopped: Unchecked | null = null
-  /** Leaves of the entry that raised the cluster, until all are there. */
+  /** Collects the leaves of the log's first entry until it is complete. */
   #start: Uint8Array[] = []
   #epoch: EpochStart | null = null
   #older: { readonly index: number; readonly records: number } | null = null
@@ -77,27 +76,29 @@ export class LogReplay {
     if (machine.audit() !== null) this.#begin(machine, resume ? [] : machine.genesisLeaves())
   }
 
-  /** Leaves taken so far. */
+  /** The number of leaves taken so far. */
   get size(): number {
     return Number(this.#tree.size) + this.#start.length
   }
 
-  /** No entry is open: its leaves may stand in two bundles. */
+  /** True if no entry is incomplete. The leaves of one entry may span two bundles. */
   get isWhole(): boolean {
     return this.#start.length === 0 && this.#replay?.isWhole !== false
   }
 
-  /** The state after the last leaf that was checked; null when none could be. */
+  /** The state after the last replayed leaf, or null if none could be replayed. */
   get machine(): Machine | null {
     return this.#machine
   }
 
-  /** Where the log begins in a cluster that is older, and how many records stood there then. */
+  /**
+   * For a cluster that is older than its audit log: the log index at which that began, and the number of records then.
+   */
   get older(): { readonly index: number; readonly records: number } | null {
     return this.#older
   }
 
-  /** Who has restored the cluster; null when it never was. Whether that counts is for the caller to say. */
+  /** The restore that began this log, or null. The caller decides whether to trust its signers. */
   get epoch(): EpochStart | null {
     return this.#epoch
   }
@@ -108,7 +109,7 @@ export class LogReplay {
     return { from: this.#stopped.index, why: this.#stopped.why, signatures, unknownKeys }
   }
 
-  /** The next leaf. Null: nothing is wrong up to here. After a difference there is nothing to take. */
+  /** Takes the next leaf. Returns null if all is well so far. A difference ends the replay. */
   take(leaf: Uint8Array): Difference | null {
     if (this.#stopped !== null) {
       this.#tree.append(leaf)
@@ -121,7 +122,7 @@ export class LogReplay {
     return replayed.kind === 'unchecked' ? this.#stop(replayed) : null
   }
 
-  /** After the last leaf: whether the signed tree is that of the leaves, and nodes stand for it. */
+  /** Checks, after the last leaf, that the checkpoint matches the leaves and that enough nodes signed it. */
   end(checkpoint: Checkpoint, note: Uint8Array): LogVerdict {
     const root = this.#tree.rootAt(checkpoint.size)
     if (root === null || !isSameHash(root, checkpoint.root)) {
@@ -135,13 +136,13 @@ export class LogReplay {
       return { kind: 'undecided', why: unjudged?.why ?? 'the log is empty' }
     }
     const check = this.#machine.check({ kind: 'checkpoint', note }, this.#options.verify)
-    // Anybody on the way can spoil a signature: it proves nothing against the log.
+    // A signature can be corrupted in transit, so a bad one does not prove that the log is wrong.
     return check.kind === 'noise'
       ? { kind: 'undecided', why: check.refusal.message }
       : { kind: 'valid' }
   }
 
-  /** The log begins with the state that older entries had made. */
+  /** Takes a leaf of a log that begins with an existing state instead of genesis. */
   #takeStart(leaf: Uint8Array): Difference | null {
     this.#start.push(leaf)
     const first = decodeLeaf(this.#start[0] ?? leaf)
@@ -205,20 +206,19 @@ function beginsEpoch(leaf: Uint8Array): boolean {
 const keysPrefix = '/sys/keys/'
 
 /**
- * What a leaf shows without the state that it was made in: that it is of this log, that none of its
- * subject's leaves is missing before it, and that its signature fits the command that it holds. Who held
- * the key then, and whether the rules were kept, it does not show.
+ * The checks of a leaf that need no state: it belongs to this log, no earlier leaf of its subject is missing, and its
+ * signature matches its command. They cannot show who held the key or whether the rules were followed.
  */
 class LeavesAlone {
-  /** Signatures that fit their command. */
+  /** The number of valid signatures. */
   signatures = 0
-  /** Commands signed by a key that stands neither in genesis nor in a command that was read. */
+  /** The number of commands signed by a key that is neither in genesis nor in an earlier command. */
   unknownKeys = 0
   readonly #founded: string
-  /** Of the first leaf: the cluster may have been restored. */
+  /** Taken from the first leaf, because the cluster may have been restored. */
   #origin: string | null = null
   readonly #verify: Verify
-  /** By id; an id is the hash of its key, so nobody can put another one there. */
+  /** Keys by id. An id is the hash of its key, so an entry cannot be forged. */
   readonly #keys = new Map<string, PublicKey>()
   readonly #numbers = new Map<string, number>()
 
@@ -228,7 +228,7 @@ class LeavesAlone {
     for (const key of genesis.keys) this.#learn(key)
   }
 
-  /** The next leaf; `index` is its place in the log. Null: nothing is wrong with it. */
+  /** Checks the next leaf, which is at `index` in the log. Returns null if it passes. */
   take(index: number, bytes: Uint8Array): Difference | null {
     const decoded = decodeLeaf(bytes)
     if (decoded.kind === 'refused') return { index, why: `it is not a valid leaf: ${decoded.why}` }
@@ -274,7 +274,7 @@ class LeavesAlone {
   }
 }
 
-/** Documents of keys in a proposal, whatever became of it. */
+/** Returns the key documents in a proposal, whether or not it was activated. */
 function keysProposedIn(body: Uint8Array): readonly KeyDescription[] {
   const decoded = decodeCanonical(body)
   const message = decoded.kind === 'ok' ? fieldsOf(decoded.value) : {}
@@ -287,7 +287,7 @@ function keysProposedIn(body: Uint8Array): readonly KeyDescription[] {
   })
 }
 
-/** None where it is no object. */
+/** Returns no fields for a value that is not an object. */
 function fieldsOf(value: Json): Partial<JsonObject> {
   return typeof value === 'object' && value !== null ? (value as JsonObject) : {}
 }

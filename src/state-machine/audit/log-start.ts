@@ -1,5 +1,5 @@
 /**
- * The state machine with which an audit log begins that does not begin with genesis: the records lie beside the
+ * Builds the initial state machine of an audit log that does not begin with genesis. The records are attached to the
  * first leaves, which commit to them by the root of the state map.
  */
 import {
@@ -44,21 +44,20 @@ import { recordsInParts } from './state-parts.js'
 export type Raised =
   | { readonly kind: 'ok'; readonly machine: Machine; readonly records: number }
   | ({ readonly kind: 'differs' } & Difference)
-  /** The state is not at hand. */
+  /** The state is not available. */
   | Unchecked
 
 interface Options {
   readonly genesis: Genesis
   readonly clusterId: Hex32
   readonly verify: Verify
-  /** Detached parts by digest; undefined: it is not at hand. */
+  /** Looks up a detached part by digest. Returns undefined if it is not available. */
   readonly part: (digest: string) => Uint8Array | undefined
 }
 
 /**
- * Of a cluster that was raised to the feature level of the audit log. Who approved what stood there is the word of
- * the nodes of that time; from there on everything can be checked. `leaves`: the first ones of the log, all of one
- * entry.
+ * Builds the machine of a cluster that was upgraded to have an audit log. The initial state rests on the nodes of that
+ * time alone; everything after it can be verified. `leaves` are those of the log's first entry.
  */
 export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Raised {
   const { ri = 0, rt = 0, ts = 0, type } = leaves[0]?.fields ?? {}
@@ -73,16 +72,19 @@ export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Ra
   })
 }
 
-/** Who began an epoch, as its log has it. */
+/** The restore that began an epoch, as its log records it. */
 export interface EpochStart {
   readonly epoch: number
-  /** The name that an operator gives a verifier to believe this restore. */
+  /** The name that an operator passes to a verifier to trust this restore. */
   readonly name: string
-  /** By genesis; null when it does not know enough of them. */
+  /** The signers, verified against genesis. Null if genesis does not know enough of them. */
   readonly signers: readonly Id[] | null
 }
 
-/** Of a restored cluster: people have signed the root of the state. `leaves` as in {@link raisedMachine}. */
+/**
+ * Builds the machine of a restored cluster, whose state root people have signed. `leaves` are those of the log's first
+ * entry.
+ */
 export function epochMachine(
   options: Options,
   leaves: readonly ReadLeaf[],
@@ -108,16 +110,19 @@ export function epochMachine(
 }
 
 interface Beginning extends Pick<MetaRow, 'appliedIndex' | 'logTime'> {
-  /** What the parts are, for the sentence that says that one is not at hand. */
+  /** A description of the parts, for the message that one is not available. */
   readonly missing: string
-  /** The root that people have signed. */
+  /** The state root that people have signed. */
   readonly post?: Hex32
   readonly epoch?: EpochRow
-  /** The leaves as they have to be. */
+  /** Drafts the leaves that the log must begin with. */
   readonly draft: (parts: readonly Uint8Array[]) => readonly LeafDraft[]
 }
 
-/** The machine whose records lie beside these leaves, if they are the leaves that it would begin with. */
+/**
+ * Builds the machine from the records attached to these leaves, and checks that it would begin with exactly these
+ * leaves.
+ */
 function machineBeside(
   { genesis, clusterId, part }: Options,
   leaves: readonly ReadLeaf[],
@@ -155,7 +160,7 @@ function treeOf(leaves: readonly Uint8Array[]): TreeRow {
   return { size: leaves.length, frontier: hashes.map(toHex), news: leaves.length }
 }
 
-/** Null for records that make no state. */
+/** Returns null if the records are not a valid state. */
 function restored(...given: Parameters<typeof restoreMachine>): Machine | null {
   try {
     return restoreMachine(...given)

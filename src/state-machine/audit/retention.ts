@@ -1,6 +1,6 @@
 /**
- * From which leaf on the cluster keeps what its audit log says: people decide it like any other value, so
- * the decision is a leaf itself. Hashes are kept for ever.
+ * Retention of the audit log. The first leaf to keep is an approved value like any other, so the decision is itself in
+ * the log. Hashes are kept for ever.
  */
 import { auditFromPath, type GovernedDocument } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -8,9 +8,9 @@ import type { State } from '../state/state.js'
 import { memberChanges } from './evidence.js'
 
 export interface Retention {
-  /** Index of the first leaf that must be kept; 0 keeps all. */
+  /** The index of the first leaf to keep. 0 keeps all. */
   readonly from: number
-  /** Leaves that are needed for each new receipt: those of the changes of members. */
+  /** The leaves of membership changes, which every new receipt needs. */
   readonly members: readonly number[]
 }
 
@@ -19,8 +19,8 @@ export function retentionOf(state: State): Retention {
 }
 
 /**
- * What was removed does not come back, so the index only rises. The last leaf that is certified stays: by
- * it a node that was away judges the state that it is given.
+ * The index can only rise, because deleted leaves are gone. The last certified leaf must stay: a node that was away
+ * uses it to verify the snapshot that it receives.
  */
 export function checkAuditFrom(
   state: State,

@@ -1,4 +1,4 @@
-/** The signed messages that counted for a change, as receipts carry them. */
+/** Returns the signed messages that were counted for a change, as receipts carry them. */
 import type { Hex16 } from '../../approval/index.js'
 import type { Envelope } from '../../signing/index.js'
 import type { Activation, CountedApproval } from '../events.js'

@@ -1,6 +1,6 @@
 /**
- * The records of the state map as detached parts of the leaves that begin a log: lines `["<key>",<record>]`
- * in the order of the keys, cut into parts of equal length wherever that falls.
+ * Encodes the records of the state map as detached parts for the first leaves of a log. The format is lines of
+ * `["<key>",<record>]` in key order, cut into parts of equal length, also in the middle of a line.
  */
 import { recordHashHex, StateMap } from '../../audit/index.js'
 import {
@@ -13,7 +13,7 @@ import {
 import type { EntryRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 
-/** As large as those of a command may be, at most: so nothing on the way is surprised. */
+/** No larger than the parts of a command, so that every limit on the way holds. */
 const partBytes = 512 * 1024
 
 type StoredRecord = readonly [key: string, value: Uint8Array]
@@ -39,7 +39,7 @@ export function statePartsOf(state: State): readonly Uint8Array[] {
   return parts
 }
 
-/** Null when a line is no record of the state map. */
+/** Returns null if a line is not a record of the state map. */
 export function recordsInParts(parts: readonly Uint8Array[]): readonly StoredRecord[] | null {
   const decoder = new TextDecoder()
   const text = parts.map((part) => decoder.decode(part, { stream: true })).join('')
@@ -69,21 +69,21 @@ function recordIn(line: string): StoredRecord | null {
 }
 
 interface StoodRecords {
-  /** By key, as they are stored. */
+  /** The records by key, as they are stored. */
   readonly records: JsonObject
-  /** Of the state map, on the ways to the records. */
+  /** The nodes of the state map on the paths to the records. */
   readonly nodes: readonly Uint8Array[]
 }
 
 const entryPrefix = 'entry/'
 
 /**
- * The state with which an epoch began, for proofs of what stood there then: people have signed its root. It
- * is made of the parts that lie beside the first leaves of the log.
+ * The state with which an epoch began, built from the parts attached to the log's first leaves. People have signed its
+ * root, so it can prove values from before the restore.
  */
 export class StoodState {
   readonly #map = new StateMap()
-  /** Entries of the config tree by the change that wrote them. */
+  /** The entries of the config tree, grouped by the change that wrote them. */
   readonly #written = new Map<string, Map<string, JsonObject>>()
 
   constructor(parts: readonly Uint8Array[]) {
@@ -97,7 +97,7 @@ export class StoodState {
     }
   }
 
-  /** What the change had written and still stood, except at the paths `without`. */
+  /** Returns the change's entries that were still current at the restore, except at the paths `without`. */
   writtenBy(changeId: string, without: readonly string[] = []): StoodRecords {
     const its = new Map(this.#written.get(changeId))
     for (const path of without) its.delete(`${entryPrefix}${path}`)

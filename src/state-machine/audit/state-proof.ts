@@ -1,7 +1,6 @@
 /**
- * What stood at a path of the config tree after a leaf of the audit log, or that nothing did, as a file
- * that anybody can check: the record with its way up to the root of the state map, the leaf that names
- * that root, and the proof that the leaf is in a signed tree.
+ * A file that proves the value of a path, or its absence, after a given audit leaf. It holds the record with its proof
+ * up to the root of the state map, the leaf that names that root, and the proof that the leaf is in a signed tree.
  */
 import {
   decodeLeaf,
@@ -32,7 +31,7 @@ import type { EntryRow } from '../state/records.js'
 
 export interface StateProof {
   readonly path: string
-  /** Null: nothing stood there. */
+  /** Null if the path was not set. */
   readonly record: EntryRow | null
   readonly map: MapProof
   readonly leaf: Uint8Array
@@ -41,7 +40,7 @@ export interface StateProof {
 
 export const stateProofFormat = 'countersign-state-proof/v1'
 
-/** `inclusion`: the text of the leaf's proof file. */
+/** `inclusion` is the text of the leaf's proof file. */
 export function renderStateProof(
   proof: Omit<StateProof, 'inclusion'> & { readonly inclusion: string },
 ): string {
@@ -81,7 +80,7 @@ export function parseStateProof(bytes: Uint8Array): Parsed<StateProof> {
   return parsed({ path, record: row, map, leaf, inclusion: proof.value })
 }
 
-/** The findings of the leaf's own proof, and one on the state behind them. */
+/** Returns the findings of the leaf's inclusion proof, followed by one about the state. */
 export function checkStateProof(proof: StateProof, policy: TrustPolicy): ProofReport {
   const { leaf, inclusion } = proof
   const report = checkProof(inclusion, policy, leafHash(leaf))
@@ -110,7 +109,7 @@ function checkState({ path, record, map, leaf, inclusion }: StateProof): Finding
     : wrong(`${path} did not have this record`)
 }
 
-/** Of the config tree, in the state map. */
+/** Returns the key of a config path in the state map. */
 export const entryKey = (path: string): string => `entry/${path}`
 
 function objectIn(bytes: Uint8Array): Partial<JsonObject> | null {

@@ -1,6 +1,6 @@
 /**
- * A new epoch, out of the records of a state and nothing else: no entry of a log brings it about, so no node
- * and no message can. Who calls this founds the nodes of a restored cluster.
+ * Starts a new epoch from the records of a state, to create the nodes of a restored cluster. No log entry does this, so
+ * no node or message can trigger it.
  */
 import {
   beginningFor,
@@ -51,37 +51,37 @@ import { stateFrom } from '../state/restore.js'
 import type { State } from '../state/state.js'
 import type { Table } from '../state/table.js'
 
-/** What is gone on from. */
+/** The state from which the cluster is restored. */
 export interface EndedState {
   readonly genesis: Genesis
   readonly clusterId: Hex32
-  /** Of the whole state, in any order. */
+  /** All records of the state, in any order. */
   readonly records: Iterable<readonly [key: string, value: Uint8Array]>
 }
 
 export interface EpochWish {
-  /** By id. */
+  /** Sorted by id. */
   readonly nodes: readonly GenesisNode[]
   readonly reason: string
-  /** Above any that the old nodes can have come to. */
+  /** Higher than any term that the old nodes can have reached. */
   readonly term: number
   readonly at: Ms
-  /** What time it is, where log time was ahead; else the new cluster goes on from log time. */
+  /** The current time, if log time was ahead of it. Otherwise the new cluster continues from log time. */
   readonly logTime?: Ms
 }
 
 export interface BegunEpoch {
   readonly body: RecoverBody
-  /** People who stand behind it. */
+  /** The people who signed the restore. */
   readonly signers: readonly string[]
-  /** Of the whole state. */
+  /** All records of the new state. */
   readonly records: readonly (readonly [key: string, value: Uint8Array])[]
   readonly stateDigest: Hex32
-  /** With which its audit log begins. */
+  /** The first leaves of the new audit log. */
   readonly leaves: readonly Leaf[]
 }
 
-/** What people have to sign. Throws FEATURE_LEVEL, NODE_ID_USED, STORE_DAMAGED. */
+/** Returns the body that people must sign. Throws FEATURE_LEVEL, NODE_ID_USED or STORE_DAMAGED. */
 export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
   const constants = constantsOf(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
@@ -113,7 +113,10 @@ export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
   return { v: 1, clusterId, ...before, revision, ...beginning, post, reason, at }
 }
 
-/** Throws what {@link checkRecovery} refuses, and CONTENT_MISMATCH when it was signed for another state. */
+/**
+ * Starts the epoch. Throws what {@link checkRecovery} refuses, and CONTENT_MISMATCH if the restore was signed for
+ * another state.
+ */
 export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Verify): BegunEpoch {
   const constants = constantsOf(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
@@ -156,7 +159,7 @@ function auditedState({ records }: EndedState): State {
   throw new CountersignError('FEATURE_LEVEL', message)
 }
 
-/** The root of the state after it. */
+/** Applies the restore in a transaction, and returns the root of the resulting state. */
 function begunAnew(
   constants: ClusterConstants,
   state: State,
@@ -175,19 +178,19 @@ interface Beginning {
   readonly term: number
   readonly featureLevel: number
   readonly nodes: readonly GenesisNode[]
-  /** Where the old cluster was ahead, people sign an earlier one (feature level 9). */
+  /** Earlier than the old log time if that was ahead, which needs the feature `clockReset`. */
   readonly logTime: Ms
 }
 
-/** Names of nodes that are none any more, and sizes of a log that has ended. */
+/** Settings that name the old nodes or sizes of the old audit log. */
 const outdated = ['autopilot', 'auditFrom', 'cosignQuorum', 'isolated'].map(
   (field) => `/sys/cluster/${field}`,
 )
 
 /**
- * The state that a restored cluster begins with, made of the one that it goes on from. What people have
- * decided stays. What spoke about the old nodes or the old audit log goes, and what was open is closed:
- * nobody knows what was said about it since. Within a draft of the state.
+ * Turns the old state into that of the restored cluster. Decisions stay. Whatever refers to the old nodes or the old
+ * audit log is removed. Open changes are closed, because later decisions about them may be lost. Call it inside a
+ * journal transaction.
  */
 function beginAnew(constants: ClusterConstants, state: State, beginning: Beginning): void {
   const { index, term } = beginning
@@ -230,8 +233,8 @@ function closeChanges(context: ApplyContext): void {
 }
 
 /**
- * Rolls back what has not reached everybody. The restored state proves one value for each path, so it could prove
- * neither a later stage nor the value of the readers who still wait for it.
+ * Rolls back unfinished rollouts. The restored state proves one value for each path, so it could prove neither a later
+ * stage nor the value of the readers who still wait for it.
  */
 function endRollouts(context: ApplyContext): void {
   const { state } = context
@@ -265,8 +268,8 @@ function empty<Row extends object>(table: Table<Row>): void {
 }
 
 /**
- * The leaves with which the log of an epoch begins: the signed document, and the whole state beside them, so
- * that whoever has this log alone can check everything in it.
+ * Returns the first leaves of an epoch's log: the signed restore and the whole state, so that this log can be verified
+ * on its own.
  */
 export function epochLeaves(
   signed: JointEnvelope,

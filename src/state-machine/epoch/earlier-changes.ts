@@ -1,6 +1,6 @@
 /**
- * Changes that took effect before the latest restore. Their leaves are in a log that has ended, so no receipt could
- * prove a later write in their name, and every verified reader would stop at it.
+ * Handles changes that were activated before the latest restore. Their leaves are in an earlier log, so no receipt
+ * could prove a later write on their behalf, and every verifying reader would stop at it.
  */
 import { epochPath, hasFeature, type Revision } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -8,12 +8,12 @@ import { shortId } from '../../base/short-id.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** The log index at which the epoch began; 0 if the cluster was never restored. */
+/** Returns the log index at which the epoch began, or 0 if the cluster was never restored. */
 export function restoredAt(state: State): Revision {
   return state.modRevision(epochPath)
 }
 
-/** Refuses an active change from before the restore, at every feature level: for the leader's check and for views. */
+/** Refuses an active change from before the restore, at every feature level. For the leader's check and for views. */
 export function checkSameEpoch(state: State, change: ChangeRow): Refusal | null {
   const since = restoredAt(state)
   if (since === 0 || change.state !== 'ACTIVE') return null
@@ -23,7 +23,7 @@ export function checkSameEpoch(state: State, change: ChangeRow): Refusal | null 
   return refusal('NO_GRANT', message, { changeId })
 }
 
-/** The same for applying entries. Logs below feature level 11 may have such writes, and must replay as they were. */
+/** The same check for apply. Logs below feature level 11 may contain such writes, and must replay unchanged. */
 export function checkMayWrite(state: State, change: ChangeRow): Refusal | null {
   return hasFeature(state.governance, 'safeguards') ? checkSameEpoch(state, change) : null
 }

@@ -1,4 +1,4 @@
-/** A restored cluster and the nodes that it has replaced: what it shows them, and whether they believe it. */
+/** The signed restore document. A restored cluster shows it to the nodes that it replaced, and they verify it. */
 import {
   beginningOf,
   decodeRecovery,
@@ -22,14 +22,14 @@ import type { State } from '../state/state.js'
 type Known = Omit<ReadContext, 'reader'>
 
 export interface Restore {
-  /** That people have signed, as JSON. */
+  /** The signed document, as JSON. */
   readonly signed: Json
   readonly body: RecoverBody
-  /** Nodes that this or an earlier restore has replaced, as their last documents had them. */
+  /** The last documents of the nodes that this or an earlier restore replaced. */
   readonly replaced: Membership['departed']
 }
 
-/** As people signed it, with what it says; null for anything else. */
+/** Decodes a signed restore. Returns null for anything else. */
 function readDocument(
   signed: Json,
 ): { readonly joint: JointEnvelope; readonly body: RecoverBody } | null {
@@ -39,7 +39,7 @@ function readDocument(
   return decoded.kind === 'ok' ? { joint: joint.value, body: decoded.body } : null
 }
 
-/** Null in a cluster that was never restored. */
+/** Returns null if the cluster was never restored. */
 export function restoreOf(state: State): Restore | null {
   const signed = state.epochs.get(epochRowId)?.signed
   const begun = signed && readDocument(signed)
@@ -50,7 +50,7 @@ export function restoreOf(state: State): Restore | null {
   return { signed, body: begun.body, replaced }
 }
 
-/** A document with which a later epoch of this cluster begins, checked by the people who are known here. */
+/** Verifies the restore of a later epoch against the people known here. Returns null if it is not one. */
 export function checkLaterEpoch({ constants, state }: Known, signed: Json): RecoveryCheck | null {
   const begun = readDocument(signed)
   if (begun === null || begun.body.epoch <= state.epoch) return null
@@ -66,7 +66,7 @@ export function checkLaterEpoch({ constants, state }: Known, signed: Json): Reco
   })
 }
 
-/** Whose word counts for an audit log of the cluster: of the epoch that this machine is in, or of a later one. */
+/** The nodes that may sign an audit log of the cluster, in this machine's epoch or a later one. */
 export interface LogSigners {
   readonly origin: string
   readonly keys: readonly NodeLogKeys[]
@@ -74,8 +74,8 @@ export interface LogSigners {
 }
 
 /**
- * `signed`: the document with which the epoch of the log begins; null for the first one. Null when there is no
- * log here, or when not enough people who are known here stand behind a later epoch.
+ * `signed` is the restore with which the log's epoch begins, or null for the first epoch. Returns null if there is no
+ * audit log here, or if too few people known here signed a later epoch.
  */
 export function logSigners({ constants, state }: Known, signed: Json): LogSigners | null {
   const recovery = checkLaterEpoch({ constants, state }, signed)
@@ -99,8 +99,8 @@ export function logSigners({ constants, state }: Known, signed: Json): LogSigner
 }
 
 /**
- * Revisions that somebody may have seen before the cluster was restored, and that are no part of its history
- * any more: those above `after` and below `before`. Null when it never was.
+ * Returns the range of revisions that a client may have seen before the restore and that are no longer in the history:
+ * above `after` and below `before`. Null if the cluster was never restored.
  */
 export function lostRevisions({
   epochs,

@@ -1,10 +1,10 @@
 /**
- * Whether another cluster proves what a proposal says of it. A majority of its nodes certifies that the change
- * took effect and where it stands now; its people have signed it with keys that are known here. So neither its
- * nodes nor whoever brings the proof can make anything up (docs/operating.md#federation).
+ * Verifies a proposal's proof from another cluster. A majority of that cluster's nodes certifies the change's
+ * activation and current state, and its approvers have signed with keys that are known here. So neither those nodes nor
+ * the proposer can forge it (docs/operating.md#federation).
  *
- * This runs at apply: what it says of given bytes is part of feature level 8 and never changes. It goes by
- * formats that are fixed, and not by the check of receipts, which learns with each build.
+ * This runs at apply, so its result for given bytes is part of feature level 8 and never changes. It therefore reads
+ * fixed formats and does not use the receipt verifier, which evolves.
  */
 import {
   decodeBody,
@@ -53,21 +53,21 @@ export interface OriginQuestion {
   readonly cluster: FederatedCluster
   readonly origin: Origin
   readonly proof: ReceiptExcerpt
-  /** Log time and committed feature level here. */
+  /** The log time and committed feature level of this cluster. */
   readonly now: Ms
   readonly level: number
 }
 
 export interface ProvenOrigin {
-  /** The proposal there. */
+  /** The proposal in the other cluster. */
   readonly body: ProposeBody
-  /** Log index there at which it took effect. */
+  /** The log index of its activation there. */
   readonly index: Revision
-  /** Keys of its author and of the sponsor there, as far as they are known. */
+  /** The known keys of its author and sponsor there. */
   readonly authorKeys: readonly Hex32[]
-  /** It was rolled back there since. */
+  /** True if it was rolled back there since. */
   readonly isRolledBack: boolean
-  /** So long it has stood there, for everybody; 0 when it was rolled back. */
+  /** How long it has been fully rolled out there. 0 if it was rolled back. */
   readonly stoodMs: Ms
 }
 
@@ -75,7 +75,7 @@ type OriginVerdict =
   | { readonly kind: 'proven'; readonly proven: ProvenOrigin }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** ORIGIN_INVALID, ORIGIN_STALE, ORIGIN_TOO_EARLY. */
+/** Refuses with ORIGIN_INVALID, ORIGIN_STALE or ORIGIN_TOO_EARLY. */
 export function checkOrigin(question: OriginQuestion): OriginVerdict {
   const { cluster, origin, proof, now, level } = question
   const { clusterId, need, since } = cluster
@@ -116,14 +116,14 @@ export function checkOrigin(question: OriginQuestion): OriginVerdict {
   if (isRolledBack) return { kind: 'proven', proven }
   const from = everywhereFrom(record, facts)
   const neededMs = Math.max(durationMs(cluster.after), durationMs(origin.stood))
-  // Nodes cosign by whole seconds: what has just taken effect may seem to lie ahead.
+  // Cosignatures have whole seconds, so a recent activation may seem to be in the future.
   const stoodMs = from === null ? -1 : Math.max(0, certifiedAt - from)
   if (stoodMs >= neededMs) return { kind: 'proven', proven: { ...proven, stoodMs } }
   const details = { neededMs, ...(from !== null && { next: from + neededMs }) }
   return refused('ORIGIN_TOO_EARLY', 'it has not stood there long enough', details)
 }
 
-/** The proposal that took effect there; a text: why it is not the one that is meant. */
+/** Returns the proposal that was activated there, or the reason why it is not the one named. */
 function bodyOf(
   { cluster, origin, proof, level }: OriginQuestion,
   facts: ActivationFacts,
@@ -134,7 +134,7 @@ function bodyOf(
   if (digest !== facts.contentDigest || digest !== origin.contentDigest) {
     return 'it is of another content'
   }
-  // Not everybody who proposes there is known here: what counts is who has approved.
+  // The author may be unknown here. Only the approvers must be known.
   const author = keys.find(({ keyId }) => keyId === revision.keyId)
   if (author !== undefined && !verifyEnvelope(revision, author.publicKey)) {
     return 'its author has not signed it'
@@ -170,7 +170,7 @@ function refused(
   return { kind: 'refused', refusal: refusal(code, message, details) }
 }
 
-/** People of another cluster, by their own keys: what its nodes say of people counts for nothing here. */
+/** A key of a person in the other cluster, as configured here. That cluster's own records of people are not trusted. */
 interface KnownKey {
   readonly person: Id
   readonly keyId: Hex32
@@ -187,13 +187,13 @@ function keysOf({ people }: FederatedCluster): readonly KnownKey[] {
 interface Approved {
   readonly facts: ActivationFacts
   readonly clusterId: Hex32
-  /** Of the proposal there; whoever proposes does not count. */
+  /** The author of the proposal there, whose approval does not count. */
   readonly author: Id
-  /** Committed feature level here. */
+  /** The committed feature level of this cluster. */
   readonly level: number
 }
 
-/** Different people who have approved exactly this, out of the approvals that were counted there. */
+/** Counts the distinct known people who approved exactly this content, among the approvals counted there. */
 function countApprovers(
   approvals: readonly Envelope[],
   keys: readonly KnownKey[],
@@ -224,8 +224,8 @@ function isAbout(approval: Envelope, { facts, clusterId, level }: Approved): boo
 }
 
 /**
- * The record of the change in the state after the last leaf of the certified tree: an older state would hide that
- * it was rolled back since. Null when that is not shown.
+ * Returns the change's record in the state after the last leaf of the certified tree, or null if the proof does not
+ * show it. An older state could hide a rollback.
  */
 function standingOf(
   { proof, state }: ReceiptExcerpt,
@@ -244,17 +244,17 @@ function standingOf(
   return new MapExtract(post, nodes).holds(key, hash) ? record : null
 }
 
-/** A majority of so many voters had this tree as their latest then, or later. */
+/** Returns the latest time at which a majority of the voters had this tree as their newest. */
 function majorityMoment(cosignatures: readonly SeenCosignature[], voters: number): Ms {
-  // One that has signed twice is still one.
+  // A node that has signed twice counts once.
   const byNode = new Map(cosignatures.map(({ witness, seconds }) => [witness, Number(seconds)]))
   const seconds = [...byNode.values()].sort((a, b) => b - a)
   return 1000 * (seconds[Math.floor(voters / 2)] ?? 0)
 }
 
 /**
- * When it had reached everybody there; null while it goes out in stages. Nodes that lie may certify a record of
- * any form, so nothing is taken for granted.
+ * Returns when the change was fully rolled out there, or null during its stages. Dishonest nodes can certify a record
+ * of any shape, so every field is checked.
  */
 function everywhereFrom({ rollout }: JsonObject, { at }: ActivationFacts): Ms | null {
   if (rollout === undefined) return at
@@ -270,8 +270,8 @@ function isObject(json: Json): json is JsonObject {
 }
 
 /**
- * What the ops of another cluster are here: the same values, where the document says that they land, by path. What
- * lies below none of the prefixes does not come; names of schemas mean nothing here.
+ * Maps the other cluster's ops to paths here by the `carry` prefixes, sorted by path. Ops under no prefix are dropped,
+ * and so are schema ids, which mean nothing here.
  */
 export function carriedOps(
   ops: readonly Op[],
@@ -292,5 +292,5 @@ function pathHere(path: Path, carry: FederatedCluster['carry']): Path | null {
   return found === undefined ? null : found.to + path.slice(found.from.length)
 }
 
-/** The nodes of a cluster at rest cosign their last tree again every two minutes. */
+/** The nodes of an idle cluster cosign their last tree again every two minutes. */
 export const proofAgeMaxMs = 10 * 60 * 1000

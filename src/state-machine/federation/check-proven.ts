@@ -1,6 +1,6 @@
 /**
- * A proposal that another cluster proves: what the proof says is held against the document of that cluster, the
- * ops against those that took effect there, and both against what was taken from it before.
+ * Checks a proposal that comes with proof from another cluster: the proof against that cluster's document, the ops
+ * against those activated there, and both against what was taken over before.
  */
 import {
   federationPath,
@@ -25,11 +25,11 @@ export type OriginCheck =
   | {
       readonly kind: 'proven'
       readonly origin: NonNullable<ChangeRow['origin']>
-      /** People of this cluster who are its authors there: they approve nothing of it here. */
+      /** The people of this cluster who are its authors there. They cannot approve it here. */
       readonly authors: readonly Id[]
     }
 
-/** Undefined for a proposal that names no origin. */
+/** Returns undefined for a proposal that names no origin. */
 export function checkProven(
   context: ApplyContext,
   body: ProposeBody,
@@ -68,7 +68,7 @@ export function checkProven(
   }
 }
 
-/** To delete what is not here is nothing to be done. */
+/** The ops must equal the origin's, minus deletions of paths that do not exist here. */
 function checkOps(state: State, ops: readonly Op[], carried: readonly Op[]): Refusal | null {
   const expected = carried.filter(({ action, path }) => action === 'put' || state.entries.has(path))
   if (canonicalText(ops) === canonicalText(expected)) return null
@@ -80,7 +80,7 @@ function checkOps(state: State, ops: readonly Op[], carried: readonly Op[]): Ref
   )
 }
 
-/** It stands there, and nothing as new was taken from there to any of these paths. */
+/** The change must still be active there, and newer than anything taken from there to these paths. */
 function checkNews(
   state: State,
   { ops }: ProposeBody,
@@ -99,7 +99,7 @@ function checkNews(
   return null
 }
 
-/** Where a change was rolled back, the one that came from it may follow. */
+/** A rollback may follow only if its target came from a change that was rolled back there. */
 function checkFollowed(
   state: State,
   { target }: ProposeBody,

@@ -1,2 +1,2 @@
-/** What one cluster makes of a change that took effect in another. Pure, and checked by every node at apply. */
+/** Verifies a change that was activated in another cluster. Pure: every node runs it at apply. */
 export { carriedOps, checkOrigin, type OriginQuestion, type ProvenOrigin } from './check-origin.js'

@@ -1,6 +1,6 @@
 /**
- * What follows when enough detectors agree about a node. It is written like any change, in the name of the
- * one that set the autopilot: so history, watchers and the audit log have it.
+ * The actions taken when enough detectors agree about a node. Each is written on behalf of the change that set the
+ * autopilot, so it appears in the history, in watches and in the audit log.
  */
 import {
   isolatedPath,
@@ -23,7 +23,7 @@ import { isolatedOf, type AutopilotInForce } from './autopilot.js'
 export interface Doing {
   readonly autopilot: AutopilotInForce
   readonly by: readonly CountedApproval[]
-  /** Of all who agree. */
+  /** The reports of all detectors that agree. */
   readonly words: readonly NodeWordRow[]
 }
 
@@ -37,7 +37,7 @@ export function isolate(
   const known = isolatedOf(state).find((one) => one.node === node)
   const said = doing.words.flatMap(({ symptoms }) => symptoms)
   const symptoms = [...new Set([...(known?.symptoms ?? []), ...said])].sort(compareCodeUnits)
-  // One of them alone may be cut off from it.
+  // A single report may mean that the reporter is the one cut off.
   const isSilent = doing.words.filter((word) => word.symptoms.includes('silent')).length > 1
   const now = {
     node,
@@ -91,7 +91,7 @@ function listOf(isolated: readonly IsolatedNode[]): Op {
   return { action: 'put', path: isolatedPath, value: value as unknown as Json }
 }
 
-/** In the name of the change that set the autopilot. */
+/** Writes on behalf of the change that set the autopilot. */
 function write(
   context: ApplyContext,
   mode: HealingMode,
@@ -108,7 +108,7 @@ function write(
   announce(context, 'node', writeFor(context, approved, { mode, node, counted: by }, writes))
 }
 
-/** A standby in the place of a dead voter, as the documents of the nodes have it. */
+/** Returns the ops that promote a standby in place of a dead voter. */
 export function replacementOps(state: State, dead: Id, standby: Id): readonly Op[] {
   const learner = state.governance.node(standby)
   invariant(learner !== undefined, 'A standby is no node.', { standby })

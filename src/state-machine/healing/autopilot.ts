@@ -1,4 +1,4 @@
-/** What the approved documents say of unhealthy nodes, and how many voters are left to serve. */
+/** Reads the autopilot's documents, and tracks which of its actions have worked. */
 import {
   autopilotPath,
   durationMs,
@@ -23,12 +23,12 @@ import {
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** The document in force, with the change that approved it. */
+/** The current autopilot document, with the change that approved it. */
 export interface AutopilotInForce {
   readonly document: Autopilot
   readonly changeId: Hex16
   readonly contentDigest: Hex32
-  /** Log index at which it was written: what failed before is forgiven. */
+  /** The log index at which it was written. Earlier failures no longer block an action. */
   readonly since: Revision
 }
 
@@ -40,13 +40,13 @@ export function autopilotOf(state: State): AutopilotInForce | undefined {
   return { document, changeId, contentDigest, since: state.modRevision(autopilotPath) }
 }
 
-/** Nodes that are still members; by name. */
+/** Returns the isolated nodes that are still members, sorted by name. */
 export function isolatedOf(state: State): readonly IsolatedNode[] {
   const all = (state.valueAt(isolatedPath) ?? []) as unknown as readonly IsolatedNode[]
   return all.filter(({ node }) => state.governance.node(node) !== undefined)
 }
 
-/** Whether a majority of these voters is neither among the ones apart nor away. */
+/** Reports whether a majority of these voters is neither isolated nor away. */
 export function isMajorityWell(
   voters: readonly Id[],
   apart: Iterable<Id>,
@@ -56,7 +56,7 @@ export function isMajorityWell(
   return 2 * voters.filter((id) => !unwell.has(id)).length > voters.length
 }
 
-/** When silent voters may be replaced, in log time, also what is past; none without a standby. */
+/** Returns the log times, past ones included, at which silent voters may be replaced. Empty without a standby. */
 export function replacementsDue(state: State): readonly number[] {
   const autopilot = autopilotOf(state)
   if (autopilot === undefined || !standbysOf(state, autopilot).some(Boolean)) return []
@@ -68,7 +68,7 @@ export function replacementsDue(state: State): readonly number[] {
   })
 }
 
-/** Learners that may take a place now, in the order of the document. Each does so once. */
+/** Returns the learners that can replace a voter now, in the order of the document. Each is used once. */
 export function standbysOf(state: State, { document, since }: AutopilotInForce): readonly Id[] {
   const apart = new Set(isolatedOf(state).map(({ node }) => node))
   const used = new Set(
@@ -82,9 +82,9 @@ export function standbysOf(state: State, { document, since }: AutopilotInForce):
 }
 
 /**
- * By the number of failures, the least number of successes from which on it is proved: with 95 % certainty it
- * helps in more than 80 % of all cases, by Beta(1 + successes, 1 + failures). A table, since apply knows no
- * fractions; after more failures than it has, it stays unproved.
+ * The successes needed to prove an action, indexed by its number of failures. Proved means a success rate above 80%
+ * with 95% certainty, by Beta(1 + successes, 1 + failures). It is a table because apply uses no fractions. With more
+ * failures than it lists, an action stays unproved.
  */
 const provedFrom: readonly number[] = [13, 20, 27, 33, 39, 44, 50, 55, 60, 66, 71]
 
@@ -94,8 +94,8 @@ export interface Held {
 }
 
 /**
- * The first of these symptoms for which detectors may not do it by themselves. What people have not called safe has
- * to prove itself first; after one failure detectors do it no more, until people have written the autopilot again.
+ * Returns the first symptom for which detectors may not take the action on their own. An action that is not listed as
+ * safe must be proved first. After one failure it is blocked until people write the autopilot again.
  */
 export function heldFor(
   { experience }: State,
@@ -116,7 +116,7 @@ export function isProved(row: Pick<ExperienceRow, 'worked' | 'failed'> | undefin
   return row !== undefined && least !== undefined && row.worked >= least
 }
 
-/** Counts what has helped in this cluster, for each symptom and action; once for each episode. */
+/** Counts an episode's outcome, once, for its action and each of its symptoms. */
 export function learn({ state, index }: ApplyContext, episode: EpisodeRow, outcome: Outcome): void {
   if (episode.outcome !== undefined) return
   const { node, action, symptoms } = episode
@@ -135,7 +135,7 @@ export function learn({ state, index }: ApplyContext, episode: EpisodeRow, outco
   }
 }
 
-/** What they say together; undefined where they do not agree: one of them decides nothing. */
+/** Returns the outcome that all reports agree on, or undefined: no single detector decides it. */
 export function outcomeOf(words: readonly Pick<NodeWordRow, 'outcome'>[]): Outcome | undefined {
   const [first] = words
   return words.every(({ outcome }) => outcome === first?.outcome) ? first?.outcome : undefined
@@ -143,7 +143,7 @@ export function outcomeOf(words: readonly Pick<NodeWordRow, 'outcome'>[]): Outco
 
 const experienceRowId = (action: LearnedAction, symptom: Id): string => `${action}@${symptom}`
 
-/** People isolate a node and release it by a change of the list: what that says about detectors is kept. */
+/** Records the episodes when people isolate or release a node by editing the list. */
 export function noteIsolatedByPeople(context: ApplyContext, ops: readonly Op[]): void {
   if (!ops.some(({ path }) => path === isolatedPath)) return
   const { state, index } = context
@@ -157,7 +157,7 @@ export function noteIsolatedByPeople(context: ApplyContext, ops: readonly Op[]):
   for (const node of before) {
     const episode = state.episodes.get(node)
     const isLifted = !now.some((one) => one.node === node) && state.governance.node(node)
-    // People had to put right what detectors did.
+    // People had to undo what the detectors did.
     if (isLifted && episode?.by === 'detectors') learn(context, episode, 'failed')
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The word of a detector about a node. Once enough nodes say the same, what the autopilot allows is done at
- * that very index: the unhealthy node is isolated, it serves again, or a standby takes the place of a dead one.
+ * Applies a detector's report about a node. Once enough nodes agree, the action that the autopilot allows is taken at
+ * the same index: the node is isolated, released, or replaced by a standby.
  */
 import {
   durationMs,
@@ -88,7 +88,7 @@ function act(context: ApplyContext, body: NodeDetectBody, doing: Doing): void {
       if (episode !== undefined && outcome !== undefined) learn(context, episode, outcome)
       break
     case 'replace':
-      // Only who leads knows how far the others are.
+      // Only the leader knows whether the standby has caught up.
       if (doing.words.some(({ caughtUp }) => caughtUp === 'yes')) replace(context, body, doing)
   }
 }
@@ -128,7 +128,7 @@ function checkIsolation(
 ): Refusal | null {
   if (isApart) {
     const episode = state.episodes.get(node)
-    // They may have switched it off: it is not for detectors to find it dead.
+    // People may have switched the node off, so detectors must not declare it dead.
     if (episode?.by === 'people') return notNow(`People have isolated ${node}.`)
     const isNews = symptoms.includes('silent') && episode?.silentAt === undefined
     return isNews ? null : notNow(`${node} is isolated already.`)
@@ -162,20 +162,20 @@ function checkReplacement(
   return isMajorityWell(voters, apart, away) ? null : needed(node)
 }
 
-/** Said once, it counts for the whole window. */
+/** Refuses a repeated report, because the first one counts for the whole agreement window. */
 function checkNews(
   context: ApplyContext,
   autopilot: AutopilotInForce,
   body: NodeDetectBody,
 ): Refusal | null {
   const before = agreeing(context, autopilot, body).get(body.person)
-  // What the leader knows of the standby may be news.
+  // A change in whether the standby has caught up is new information.
   if (before === undefined || before.caughtUp !== body.caughtUp) return null
   const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
   return refusal('REPLAYED', `${body.person} has said so, and it still counts.`, { next })
 }
 
-/** By person: of each node the latest word, where it says the same and still counts. */
+/** Returns each voter's latest report, by person, if it agrees with `report` and still counts. */
 function agreeing(
   { constants, state }: ReadContext,
   { since }: AutopilotInForce,

@@ -1,4 +1,4 @@
-/** What readers get to see of unhealthy nodes, and what detectors choose by. */
+/** The view of unhealthy nodes, for readers and for detectors. */
 import type { Id, IsolatedNode, Ms, Revision } from '../../approval/index.js'
 import { durationMs, later } from '../../approval/index.js'
 import type { EpisodeRow, ExperienceRow } from '../state/records.js'
@@ -19,25 +19,25 @@ export interface IsolatedNodeView extends IsolatedNode {
   /** Log time. */
   readonly at: Ms
   readonly index: Revision
-  /** A dead voter that an autopilot may replace: from then on, in log time. */
+  /** For a silent node: the log time from which the autopilot may replace it. */
   readonly replaceableAt?: Ms
 }
 
 interface ExperienceView extends ExperienceRow {
-  /** Why detectors do not do it by themselves. */
+  /** Why detectors may not take this action on their own. */
   readonly held?: Held['why']
 }
 
 export interface HealingView {
-  /** Undefined: people have set none. */
+  /** Undefined if no autopilot is set. */
   readonly autopilot: AutopilotInForce | undefined
   readonly isAutomationOn: boolean
   readonly logTime: Ms
   readonly voters: readonly Id[]
   readonly isolated: readonly IsolatedNodeView[]
-  /** Learners that may take the place of a dead voter now, the first choice first. */
+  /** The learners that can replace a dead voter now, in order of preference. */
   readonly standbys: readonly Id[]
-  /** Of each node that was ever unhealthy the latest one, by node. */
+  /** The latest episode of each node that was ever unhealthy. */
   readonly episodes: readonly EpisodeRow[]
   readonly experience: readonly ExperienceView[]
 }

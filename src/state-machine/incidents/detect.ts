@@ -1,7 +1,6 @@
 /**
- * The word of a detector: a signal went wrong, and this change is to blame. Once enough nodes agree, the way
- * back that was approved with the change is used; where that cannot be, its rules may let them freeze what
- * they watch, until people have looked.
+ * Applies a detector's report that blames a change for a bad signal. Once enough nodes agree, the change's pre-approved
+ * rollback runs. If it cannot, the rules may allow a freeze of their paths until people intervene.
  */
 import {
   durationMs,
@@ -69,7 +68,7 @@ export function detect(
   return result
 }
 
-/** What follows once enough detectors agree. */
+/** The action to take once enough detectors agree. */
 type Effect =
   | {
       readonly kind: 'possible'
@@ -89,8 +88,8 @@ function rollbackOf(context: ApplyContext, change: ChangeRow): Effect {
 }
 
 /**
- * Where a change cannot be rolled back, detectors may freeze what its rules with `freeze` cover: once for each
- * change, and it ends by itself. People lift it, or set another one, by a change.
+ * Detectors may freeze the paths of the change's rules that have `freeze`, if it cannot be rolled back. They can do so
+ * once for each change, and the freeze expires. People lift or replace it by a change.
  */
 function freezeOf(context: ApplyContext, change: ChangeRow, { activation }: Granted): Effect {
   const { state, reader } = context
@@ -137,14 +136,14 @@ function checkDetection(
   return checkSpeaker(context, person)
 }
 
-/** A detector counts for the voter that it runs beside. */
+/** Checks that the detector is assigned to a voter, for which its report counts. */
 export function checkSpeaker({ state }: ReadContext, person: Person): Refusal | null {
   if (person.node !== undefined && state.governance.node(person.node)?.role === 'voter') return null
   const message = `${person.id} runs beside no voter, so nobody can tell whose word it is.`
   return refusal('BODY_INVALID', message, { field: 'person', node: person.node ?? 'none' })
 }
 
-/** Said once, it counts for the whole window; to say it again and again would fill the log. */
+/** Refuses a repeated report. The first one counts for the whole agreement window, and repeats would fill the log. */
 function checkNews(context: ApplyContext, body: DetectBody): Refusal | null {
   const before = agreeing(context, body.changeId, body).get(body.person)
   if (before === undefined) return null
@@ -187,8 +186,8 @@ function record(
 type Said = Pick<DetectionRow, 'trigger' | 'action'>
 
 /**
- * By person: the latest word of each node, of those that have said this within the agreement window. So no single
- * node fires a rollback, and none prevents it.
+ * Returns each node's latest matching report within the agreement window, by person. A node counts once, so no single
+ * node can trigger a rollback or prevent one.
  */
 function agreeing(
   context: ReadContext,
@@ -202,14 +201,14 @@ function agreeing(
   return new Map([...byNode.values()].map((row) => [row.person, row]))
 }
 
-/** From when on no word against the change counts any more; undefined: none does now. */
+/** Returns when the last report against the change stops counting, or undefined if none counts now. */
 export function blamedUntil(context: ReadContext, changeId: Hex16): Ms | undefined {
   if (!isAutomationOn(context)) return undefined
   const latest = counting(context, changeId).at(-1)
   return latest && later(latest.at, durationMs(context.constants.genesis.agreementWindow) + 1)
 }
 
-/** What detectors said within the agreement window, in log order: those that are active beside a voter. */
+/** Returns the reports within the agreement window, in log order, of active detectors that are assigned to a voter. */
 function counting({ constants, state }: ReadContext, changeId: Hex16): readonly DetectionRow[] {
   const { governance, logTime } = state
   const since = logTime - durationMs(constants.genesis.agreementWindow)
@@ -222,8 +221,8 @@ function counting({ constants, state }: ReadContext, changeId: Hex16): readonly 
 }
 
 /**
- * Those who fill a line of each rule of the grant, people who have asked for the rollback among them; null
- * while one is missing, or while all of it hangs on one source of a signal that has several.
+ * Returns the detectors, and the people who requested the rollback, who together satisfy each rule of the grant.
+ * Returns null if they are too few, or if they rely on a single source of a signal that has several.
  */
 function agreedBy(
   context: ReadContext,
@@ -242,12 +241,12 @@ function agreedBy(
   const counted = by.flatMap(({ person }) => detectors.get(person) ?? [])
   if (counted.length === 0) return by
   const known = sourcesOf(context, said.trigger)
-  // A name that the signal does not have is no second source.
+  // Only sources that the signal declares count.
   const named = known.filter((id) => counted.some(({ sources }) => sources.includes(id)))
   return named.length < Math.min(2, known.length) ? null : by
 }
 
-/** One switch under the quorum of `/sys/cluster/`: without it, detectors speak and nothing follows. */
+/** Reads the switch `/sys/cluster/automation`. When it is off, detectors report and no action follows. */
 export function isAutomationOn({ state }: Pick<ReadContext, 'state'>): boolean {
   return state.valueAt('/sys/cluster/automation') !== 'off'
 }

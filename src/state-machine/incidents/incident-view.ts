@@ -1,35 +1,35 @@
-/** What readers get to see of an incident: an active change that was blamed for harm, or rolled back. */
+/** The view of an incident: an active change that detectors blamed, or that was rolled back. */
 import { shortId } from '../../base/short-id.js'
 import { beginningOf, type Hex16, type Id, type Ms, type Revision } from '../../approval/index.js'
 import type { DetectionRow } from '../state/records.js'
 
 /**
- * `open`: it was blamed, and can still be rolled back by its own approvals. `rolled-back`: its values went
- * back. `frozen`: they could not, and its paths stand still. `watched`: it was blamed, nothing followed in
- * the time that there was, and the change stays.
+ * `open`: the change was blamed, and its pre-approved rollback is still available. `rolled-back`: its values were
+ * restored. `frozen`: they could not be, and its paths were frozen. `watched`: it was blamed, no action followed in
+ * time, and it stays active.
  */
 export type IncidentState = 'open' | 'rolled-back' | 'frozen' | 'watched'
 
-/** There is one for each change at most, so it has the id of the change. */
+/** A change has at most one incident, so the change id identifies it. */
 export interface IncidentSummary {
   readonly changeId: Hex16
   readonly title: string
   readonly state: IncidentState
-  /** The signal that a detector named first; absent when people noticed. */
+  /** The signal that a detector named first. Absent if only people acted. */
   readonly trigger?: Id
-  /** Log index of the first word of a detector, else of the rollback; orders and pages the list. */
+  /** The log index of the first detection, or else of the rollback. The list is ordered and paged by it. */
   readonly beganIndex: Revision
-  /** Log time, as all others but `firstBadAt`. */
+  /** All times are log time, except `firstBadAt`. */
   readonly activatedAt: Ms
-  /** Of the earliest bad sample, by the clocks of those who measured. */
+  /** The time of the earliest bad sample, by the detectors' clocks. */
   readonly firstBadAt?: Ms
-  /** The first word of a detector, or of a person who asked for the rollback. */
+  /** The time of the first detection or rollback request. */
   readonly detectedAt: Ms
-  /** The values went back, or the time for that was over. */
+  /** When the change was rolled back, or the time for that ran out. */
   readonly endedAt?: Ms
-  /** From the earliest bad sample; absent without one. */
+  /** Measured from the earliest bad sample. Absent without one. */
   readonly timeToDetectMs?: Ms
-  /** From the earliest bad sample, else from the first word; absent while the change stands. */
+  /** Measured from the earliest bad sample, or else from `detectedAt`. Absent while the change is active. */
   readonly timeToRestoreMs?: Ms
 }
 
@@ -38,48 +38,48 @@ export interface IncidentStep {
   readonly index: Revision
   readonly what:
     'activated' | 'staged' | 'paused' | 'resumed' | 'blamed' | 'asked' | 'frozen' | 'rolled-back'
-  /** Of `staged`: the one that began, from 0. */
+  /** For `staged`: the stage that began, counted from 0. */
   readonly stage?: number
-  /** Whose signatures made it happen, sorted. */
+  /** The people whose signatures caused the step, sorted. */
   readonly by: readonly Id[]
-  /** The change that rolls this one back, when it is not its own rollback. */
+  /** The separate change that rolls this one back, if it is not the pre-approved rollback. */
   readonly through?: Hex16
 }
 
-/** The word of a detector with the bytes that it signed. */
+/** A detector's report, with the bytes that it signed. */
 export type DetectionView = Omit<DetectionRow, 'changeId' | 'contentDigest' | 'keyId' | 'result'>
 
 export interface IncidentView extends IncidentSummary {
   /** In log order. */
   readonly timeline: readonly IncidentStep[]
-  /** The first word of each detector. */
+  /** The first report of each detector. */
   readonly detections: readonly DetectionView[]
-  /** Words of detectors that are in neither of the two. */
+  /** The number of reports that are in neither `timeline` nor `detections`. */
   readonly omitted: number
-  /** Why an active change cannot be rolled back by its own approvals now; empty when it can. */
+  /** Why the pre-approved rollback of an active change cannot run now. Empty if it can. */
   readonly obstacle: string
-  /** Later changes that build on this one, the newest first: they have to go back before it. */
+  /** Later changes that build on this one and must be rolled back before it, newest first. */
   readonly inTheWay: readonly Hex16[]
-  /** Indexes of leaves in the audit log; absent without one. */
+  /** The indexes of its leaves in the audit log. Absent without an audit log. */
   readonly leaves?: {
     readonly activated?: number
     readonly takenBack?: number
-    /** Of the latest leaf about the change. */
+    /** The latest leaf about the change. */
     readonly last: number
   }
 }
 
-/** The timeline of an incident in words, with the moment at which the signal went bad. */
+/** One line of an incident's timeline in words: a step, or the time at which the signal went bad. */
 export interface TimelineLine {
   readonly at: number
-  /** Log index; absent for what no entry says. */
+  /** The log index. Absent for a line that no entry records. */
   readonly index?: number
   readonly what: IncidentStep['what'] | 'went-bad'
   /** Not escaped. */
   readonly text: string
 }
 
-/** As much of an incident as can be told without the bytes that detectors signed. */
+/** The parts of an incident that the timeline needs, without the signed bytes. */
 export interface TimelineFacts extends Pick<IncidentView, 'timeline' | 'firstBadAt' | 'trigger'> {
   readonly detections: readonly Pick<
     DetectionView,
@@ -96,7 +96,7 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
     text: textOf(step, incident),
   }))
   if (firstBadAt === undefined) return lines
-  // Log time may be some seconds behind the clocks of those who measured: nobody blames before it is bad.
+  // Log time may lag behind the detectors' clocks, but the signal must go bad before the first blame.
   const after = lines.findIndex(({ at, what }) => at > firstBadAt || what === 'blamed')
   const text = `${trigger ?? 'the signal'} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
@@ -120,7 +120,7 @@ function textOf(
     case 'blamed': {
       const word = detections.find((detection) => detection.index === index)
       if (word === undefined) return `${who} blames it again`
-      // Without a score it is one of several that may have done it.
+      // A score of 0 means that the change is one of several suspects.
       const speaks = word.scorePpm === 0 ? 'suspects' : 'blames'
       return `${who} on ${word.node} ${speaks} it for ${word.trigger} and asks for ${wishes[word.action]}`
     }

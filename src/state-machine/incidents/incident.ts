@@ -1,7 +1,4 @@
-/**
- * The record of an incident, told from what the state holds about a change: nothing of it is stored twice,
- * and every node tells the same.
- */
+/** Derives an incident from the change's records. Nothing is stored twice, and every node gives the same answer. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Activation } from '../events.js'
@@ -19,9 +16,9 @@ import type {
   IncidentView,
 } from './incident-view.js'
 
-/** Where nobody acts, detectors repeat their word for as long as the change bakes. */
+/** If no action follows, detectors repeat their reports for as long as the change bakes. */
 const wordsShownMax = 100
-/** Of evidence in one answer; what is beyond stays in the audit log. */
+/** The most evidence in one answer. The rest is only in the audit log. */
 const evidenceBytesMax = 1024 * 1024
 
 export function listIncidents(
@@ -109,7 +106,7 @@ function stateOf(context: ReadContext, change: ChangeRow): IncidentState {
   return grantInForce(context, change).kind === 'granted' ? 'open' : 'watched'
 }
 
-/** A freeze ends nothing: people have to look. */
+/** A freeze does not end an incident, because people still have to act. */
 function endOf(change: ChangeRow, state: IncidentState, { grant }: Activation): Ms | undefined {
   if (state === 'rolled-back') return change.closed?.at
   return state === 'watched' && grant !== undefined ? grantUntil(change, grant) : undefined
@@ -134,11 +131,11 @@ function timelineOf(
     const through = back.changeId === changeId ? {} : { through: back.changeId }
     steps.push({ ...stepOf('rolled-back', back), ...through })
   }
-  // What one entry did comes after the word that it carried: the sort keeps the order of above.
+  // The sort is stable, so within an entry the effect stays after the message that caused it.
   return steps.sort((a, b) => a.index - b.index)
 }
 
-/** When further stages began, and who stopped them or let them come again. */
+/** Returns the steps at which later stages began, and at which the rollout was paused or resumed. */
 function rolloutSteps(state: State, { changeId, rollout }: ChangeRow): readonly IncidentStep[] {
   if (rollout === undefined) return []
   const { moves, paused } = rollout
@@ -151,7 +148,7 @@ function rolloutSteps(state: State, { changeId, rollout }: ChangeRow): readonly 
   return [...began.slice(1), ...words, ...(over === undefined ? [] : [stepOf('paused', over)])]
 }
 
-/** People who asked for the rollback, or proposed the change that became it. */
+/** Returns the requests for the rollback, and the proposal of a separate change that performed it. */
 function askedFor(
   { decisionIndex, activations, changes }: State,
   { changeId, takenBack = '' }: ChangeRow,
@@ -182,18 +179,18 @@ function stepOf(what: IncidentStep['what'], { at, index, counted }: Activation):
   return { at, index, what, by: [...new Set<Id>(by)] }
 }
 
-/** Those that detectors have set; people may have lifted one, or set another in its place. */
+/** Returns the freezes that detectors set, even if people have lifted or replaced them since. */
 function freezesOf(state: State, changeId: Hex16): readonly Activation[] {
   const path: Path = freezePathOf(changeId)
   return state.writeIndex.revisions(path).flatMap((index) => {
     if (state.writes.get(writeRowId(path, index))?.changeId !== changeId) return []
     const activation = state.activations.get(activationRowId(index, 0))
-    // A change may write there by itself.
+    // The change itself may write that path.
     return activation?.mode === 'freeze' ? [activation] : []
   })
 }
 
-/** Each with its evidence, as long as there is room for it. */
+/** Returns each detector's first report, with its evidence while the size limit allows. */
 function firstOfEach(words: readonly DetectionRow[]): readonly DetectionView[] {
   const seen = new Set<Id>()
   let bytes = 0

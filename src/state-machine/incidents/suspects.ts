@@ -1,4 +1,4 @@
-/** What took effect lately and still stands: whatever goes wrong now, it may be one of these. */
+/** Recently activated changes that are still active: the suspects when a signal goes bad. */
 import {
   clockPath,
   type Hex16,
@@ -22,31 +22,34 @@ export interface LiveChange {
   readonly contentDigest: Hex32
   readonly title: string
   readonly paths: readonly Path[]
-  /** Log time, which may be some seconds behind. */
+  /** Log time, which may lag by some seconds. */
   readonly at: Ms
-  /** Signals by which detectors may roll it back now; empty when they may not. */
+  /** The signals for which detectors may roll the change back now. Empty if they may not. */
   readonly triggers: readonly Id[]
-  /** Until then; absent before the first Tick of the bake. Log time stands still while nobody needs it. */
+  /**
+   * When the rollback expires. Absent before the first Tick of the bake. Log time only advances while something waits
+   * for it.
+   */
   readonly until?: Ms
-  /** Where it cannot be rolled back, its rules let them freeze what they cover. */
+  /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
   readonly mayFreeze: boolean
-  /** Of a change that goes out in stages: which there are, and when each began. */
+  /** For a staged change: its stages, and when each began. */
   readonly rollout?: {
     readonly stages: readonly Stage[]
     readonly moves: readonly StageMove[]
   }
 }
 
-/** They are read whenever something goes wrong: nobody could follow more at once. */
+/** The list is read whenever a signal goes bad, and more suspects could not be told apart. */
 const latestMax = 100
 
-/** In the order in which they took effect. */
+/** Returns the suspects in order of activation. */
 export function liveChanges(context: ReadContext): readonly LiveChange[] {
   const { state, reader } = context
   return state.writeIndex.latestActivations(latestMax).flatMap((id) => {
     const activation = state.activations.get(id)
     const change = activation && state.changes.get(activation.changeId)
-    // A rollback or a freeze is an activation too, of the same change.
+    // A rollback or a freeze has an activation row with the same change id.
     if (activation === undefined || change?.state !== 'ACTIVE' || change.activation !== id)
       return []
     const { changeId, contentDigest, title, paths } = change
@@ -82,8 +85,8 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
 }
 
 /**
- * Records of the past keep the times that they got while log time was ahead. For whoever asks how long ago
- * something was, it took effect no later than at the time that people have set log time back to.
+ * Returns a record's time, capped at the time to which log time was later set back. Records keep the times that they
+ * got while log time was ahead.
  */
 function recordedTime(
   state: State,
@@ -97,11 +100,9 @@ function recordedTime(
 const servicesPrefix = '/sys/services/'
 
 /**
- * What services say of themselves decides which change is to blame. Whoever wants a bad change to look innocent
- * describes a service that was never there, in a change that is no weakening of anything. So a description is
- * believed once it has stood for as long as a weakening would have had to wait; until then the one before counts.
- *
- * By path, in code-unit order; without those that nobody has described for long enough.
+ * Returns the service descriptions that blame may rely on, by path in code-unit order. An attacker could make a bad
+ * change look innocent by describing a service that does not exist, which does not count as weakening. So a description
+ * is used only once it is as old as the weakening delay. Until then the previous one counts, if there is one.
  */
 export function settledServices(context: ReadContext): readonly (readonly [Path, Json])[] {
   const found: (readonly [Path, Json])[] = []
@@ -121,17 +122,17 @@ function settledWrite(context: ReadContext, path: Path): WriteRow | undefined {
   return undefined
 }
 
-/** What genesis wrote always is. */
+/** A write from genesis is always settled. */
 function isSettled({ state, reader }: ReadContext, { changeId, at }: WriteRow): boolean {
   const change = changeId === '' ? undefined : state.changes.get(changeId)
   return change === undefined || at + reader.terms(change).weakeningDelayMs <= state.logTime
 }
 
-/** How often people agreed with detectors: what these did by themselves proves nothing. */
+/** How often people agreed with the detectors. A rollback by detectors alone proves nothing. */
 export interface BlameRecord {
   /** Blamed changes that people rolled back. */
   readonly right: number
-  /** Blamed changes that stood when their bake was over. */
+  /** Blamed changes that were still active when their bake ended. */
   readonly wrong: number
 }
 
@@ -141,12 +142,12 @@ export function blameRecord(context: ReadContext): BlameRecord {
   const { state } = context
   const record = { right: 0, wrong: 0 }
   const [oldest = ''] = state.writeIndex.latestActivations(countedMax)
-  // Only changes with an incident are read. It begins after their activation.
+  // Reads only changes with an incident, which always begins after the activation.
   for (const { changeId, index } of state.incidentIndex.begun(Number.MAX_SAFE_INTEGER)) {
     if (index < indexOfActivationRowId(oldest)) break
     const change = state.changes.get(changeId)
     if (change?.activation === undefined || change.activation < oldest) continue
-    // Without a score it was one of several suspects, and nobody blamed it.
+    // A score of 0 names one of several suspects, and is not blame.
     const words = state.detectionIndex.of(change.changeId).filter(({ scorePpm }) => scorePpm > 0)
     const detectors = new Set(words.map(({ person }) => person))
     if (detectors.size === 0) continue

@@ -1,9 +1,9 @@
 /**
- * What a watcher has missed, looked up in small steps between which the state may move on.
+ * Finds the writes that a watcher has missed, in small steps between which the state may advance.
  *
- * Two ways lead there. The log of activations is short for a watcher that was away for a moment. The writes under its
- * prefix are few for a service whose values are old. Each activation that is read in vain pays for one step of the
- * second way, so a watcher costs about twice the cheaper of the two.
+ * There are two ways to search. The list of activations is short for a watcher that was away briefly. The list of
+ * writes under its prefix is short for a service whose values rarely change. Each irrelevant activation that is read
+ * also advances the second search by one step, so the cost is about twice that of the cheaper way.
  */
 import type { Path, Revision } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
@@ -15,20 +15,20 @@ import type { State } from '../state/state.js'
 import type { Viewer } from './views.js'
 import { isFor, type WrittenBatch } from './watch.js'
 
-/** All batches of one revision, stages first; none after a step that has only looked. */
+/** All batches of one revision, stages first. Empty after a step that only searched. */
 export type CatchUpStep = readonly WrittenBatch[]
 
 interface Wanted {
-  /** Asked again after each step: a snapshot may have replaced the state. */
+  /** Called again after each step, because a snapshot may have replaced the state. */
   readonly sight: () => State
   readonly prefix: Path
   readonly viewer: Viewer | undefined
 }
 
-/** Looking at so many costs about as much as reading one row. */
+/** Scanning this many ids costs about as much as reading one row. */
 const idsInStep = 64
 
-/** What the viewer got after a revision, in log order. It ends in the step in which it finds nothing left. */
+/** Yields what the viewer received after a revision, in log order. It ends in the step that finds nothing left. */
 export function* catchUp(wanted: Wanted, after: Revision): Generator<CatchUpStep, void, undefined> {
   const { sight } = wanted
   let search: ReturnType<typeof ownRevisions> | null = null
@@ -48,14 +48,16 @@ export function* catchUp(wanted: Wanted, after: Revision): Generator<CatchUpStep
   }
 }
 
-/** The revision of the next activation or stage; infinite when there is none. */
+/** Returns the revision of the next activation or stage, or Infinity. */
 function revisionAfter({ writeIndex, stageIndex }: State, revision: Revision): Revision {
   const [id] = writeIndex.activationsFrom(activationRowId(revision + 1, 0))
   const [start] = stageIndex.startsSince(revision)
   return Math.min(id === undefined ? Infinity : Number.parseInt(id, 10), start?.index ?? Infinity)
 }
 
-/** In rising order, every revision up to `upTo` at which something under the prefix may have reached a reader. */
+/**
+ * Returns, in ascending order, every revision up to `upTo` at which a value under the prefix may have reached a reader.
+ */
 function* ownRevisions(
   { sight, prefix }: Wanted,
   after: Revision,
@@ -79,14 +81,14 @@ function* ownRevisions(
   return { revisions: revisions.sort(), upTo }
 }
 
-/** One step through the ids of the writes. Returns where to go on; null at the end. */
+/** Scans one step of write ids. Returns the id to continue from, or null at the end. */
 function collectWrites(
   { writes, writeIndex }: State,
   place: {
     readonly start: string
     readonly from: string
     readonly after: Revision
-    /** A stage that began later hands out what was written before. */
+    /** A stage that began after `after` delivers values that were written earlier. */
     readonly hasStages: boolean
   },
   found: Set<Revision>,
@@ -100,7 +102,7 @@ function collectWrites(
       const [last = modRevision] = writeIndex.revisionsBefore(path, after + 1)
       found.add(last)
     }
-    // However often a path was written before, the next step begins behind all of that.
+    // The next step skips all older writes of this path, however many there are.
     if (++looked === idsInStep) return writeRowId(path, Math.max(modRevision, after) + 1)
   }
   return null
@@ -126,7 +128,7 @@ function startsAt({ stageIndex }: State, revision: Revision): readonly StageStar
   return found
 }
 
-/** A step for each value: one activation may have written hundreds, or large ones. */
+/** Takes one step for each value, because an activation may have written hundreds, or large ones. */
 function* batchesAt(
   { sight, prefix, viewer }: Wanted,
   revision: Revision,
@@ -165,7 +167,7 @@ function* batchesAt(
   return batches
 }
 
-/** A path itself, or, ending in `/`, everything below it. */
+/** A prefix that ends in `/` matches everything under it. Any other matches only that path. */
 function isBelow(path: Path, prefix: Path): boolean {
   return prefix.endsWith('/') ? path.startsWith(prefix) : path === prefix
 }

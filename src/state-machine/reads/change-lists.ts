@@ -1,4 +1,4 @@
-/** Changes by state, path, author or the beginning of their id, newest first. */
+/** Lists changes by state, path, author or id prefix, newest first. */
 import { isAtOrBelow } from '../../approval/index.js'
 import type { ChangeState, Hex16, Path, Revision } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
@@ -19,13 +19,13 @@ export interface ChangeQuery {
 }
 
 export interface ScannedChanges {
-  /** Each change that fits is among them; some may not fit. */
+  /** Includes every match, and possibly changes that do not match. */
   readonly found: readonly Pick<ChangeRow, 'changeId' | 'openedIndex'>[]
-  /** `before` of the next portion; null at the end. */
+  /** The `before` of the next call, or null at the end. */
   readonly next: Revision | null
 }
 
-/** For one portion. A line of the list takes microseconds; a row is a read of the disk. */
+/** The limits of one call. A list entry takes microseconds; a row needs a disk read. */
 const linesMax = 256
 const rowsMax = 16
 
@@ -54,7 +54,7 @@ export function scanChanges(state: State, query: ChangeQuery & Restricted): Scan
   return { found, next: null }
 }
 
-/** Null when there are many: whoever proposes chooses the id. */
+/** Returns null if there are many. Proposers choose the ids, so any prefix may be crowded. */
 function fewBeginningWith({ changes }: State, idPrefix: string): readonly Hex16[] | null {
   const ids: Hex16[] = []
   for (const id of changes.ids(idPrefix)) if (ids.push(id) > rowsMax) return null
@@ -75,13 +75,13 @@ export function listChanges(context: ReadContext, query: ChangeQuery): readonly 
   return found
 }
 
-/** From the index that leaves the fewest. */
+/** Uses the most selective index. */
 function candidates(state: State, query: ChangeQuery): Iterable<ChangeRow> {
   if (query.idPrefix !== undefined) return newestFirst(state, state.changes.ids(query.idPrefix))
   return isOnlyOpen(query) ? newestFirst(state, state.changeIndex.open) : listed(state, query)
 }
 
-/** Rows that cannot fit are not read. */
+/** Reads only the rows that may match. */
 function* listed({ changeList, changes }: State, query: ChangeQuery): Generator<ChangeRow> {
   for (const line of changeList.newestFirst(query.before)) {
     const change = mayFit(line, query) ? changes.get(line.changeId) : undefined

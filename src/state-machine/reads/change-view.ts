@@ -1,4 +1,4 @@
-/** A change as people see it: in a list, and with all that was said about it. */
+/** The views of a change: a summary for lists, and the full view with all its messages. */
 import { limits, type Id, type Path } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
@@ -56,7 +56,7 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
   }
 }
 
-/** Costs nothing, so that many changes can be looked through. */
+/** Cheap enough to call for many changes. */
 export function milestonesOf(context: ReadContext, change: ChangeRow): Milestones {
   const { approvedAt, closed } = change
   const activation = context.state.activationOf(change)
@@ -69,7 +69,7 @@ export function milestonesOf(context: ReadContext, change: ChangeRow): Milestone
   }
 }
 
-/** `asker`: the person whose next sequence number is wanted. */
+/** `requester` is the person for whom `nextSeq` is computed. */
 export function changeView(
   context: ReadContext,
   change: ChangeRow,
@@ -113,8 +113,8 @@ export function changeView(
 }
 
 /**
- * Leaves out the detached parts of old comments, reports and revisions where they are too large together, so that
- * nobody can make a change unreadable. What an approver signs is always whole, and so is every signed body.
+ * Drops the detached parts of old comments, reports and revisions when they are too large together, so that flooding
+ * cannot make a change unreadable. What an approver signs is always complete, and so is every signed body.
  */
 function withinBudget(view: ChangeView): ChangeView {
   let left: number = limits.changeHistoryBytesMax
@@ -141,7 +141,7 @@ function withinBudget(view: ChangeView): ChangeView {
   }
 }
 
-/** The view of the rollback has it with more. */
+/** The grant is left out because the rollback view already shows it. */
 function withoutGrant({ grant: _grant, ...activation }: Activation): Activation {
   return activation
 }
@@ -161,10 +161,10 @@ function revisionViews(
   return views
 }
 
-/** Rows are never altered, and lists ask for each change again. */
+/** A cache. Rows are immutable, and lists need each change's paths repeatedly. */
 const knownPaths = new WeakMap<ChangeRow, readonly Path[]>()
 
-/** Of its revisions, those that are superseded too. */
+/** Returns the paths of all revisions, including superseded ones. */
 export function pathsOfAll({ reader }: ReadContext, change: ChangeRow): readonly Path[] {
   if (change.revision === 1) return change.paths
   const known = knownPaths.get(change)
@@ -190,7 +190,7 @@ function actionView(row: DecisionRow): readonly ActionView[] {
   return isAction(action) ? [{ person, action, index, at, envelope, detached }] : []
 }
 
-/** Actions are no decisions about the content. */
+/** Returns nothing for an action, which is not a decision about the content. */
 function decisionView(
   context: ReadContext,
   change: ChangeRow,
@@ -222,7 +222,10 @@ function decisionView(
   ]
 }
 
-/** Undefined for what is no emergency, has not been active, or was rolled back before anybody ratified it. */
+/**
+ * Returns undefined unless this is an emergency change that was activated. Also undefined if it was rolled back before
+ * it was ratified.
+ */
 function reviewSummary(change: ChangeRow): ReviewSummary | undefined {
   const { review } = change
   if (review === undefined) return undefined
@@ -251,10 +254,10 @@ function reviewView(context: ReadContext, change: ChangeRow): ReviewView | undef
   }
 }
 
-/** The status of a node names no more than these; `countersign changes` lists all. */
+/** A node's status lists at most this many. `countersign changes` lists all. */
 const shownMax = 100
 
-/** Those that wait, the first that ends first; what is overdue stands before them. */
+/** Returns the pending reviews by deadline, so overdue ones come first. */
 export function waitingReviews({ changeIndex, changes }: State): readonly WaitingReview[] {
   const waiting = [...changeIndex.underReview].flatMap((changeId): readonly WaitingReview[] => {
     const change = changes.get(changeId)

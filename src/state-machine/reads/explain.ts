@@ -1,4 +1,4 @@
-/** What blocks a change, and who can unblock it: what `countersign show` prints. */
+/** Explains what blocks a change and who can unblock it, as `countersign show` prints it. */
 import {
   asksForDeviceBound,
   checkAuthor,
@@ -59,8 +59,8 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
 }
 
 /**
- * Which freeze, which bake, and what ends it. Not said by the guard itself: its refusals are recorded
- * results, and those stay as they are.
+ * Adds which freeze or bake blocks the change, and how to end it. The guard cannot say this, because its refusals are
+ * recorded and never change.
  */
 function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal): Refusal {
   if (obstacle.code === 'FROZEN') {
@@ -86,8 +86,8 @@ function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal
 }
 
 /**
- * A closed change is blocked by what closed it; an active one shows who filled its seats, and what keeps it from
- * reaching more readers.
+ * A closed change is blocked by the reason that closed it. An active one shows its approvers, and what holds up its
+ * next stage.
  */
 function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
   const activation = context.state.activationOf(change)
@@ -106,7 +106,7 @@ function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
   }
 }
 
-/** People who may approve now and have not: their keys are old enough and acknowledged. */
+/** Returns the people who could approve now and have not. Their keys are old enough and acknowledged. */
 export function candidatesOf(
   context: ReadContext,
   change: ChangeRow,
@@ -154,8 +154,8 @@ export function seatViews(
 }
 
 /**
- * Somebody who holds another group of the rule may free its holder for this seat: one more
- * approval then fills one more seat all the same.
+ * Reports whether this person's approval would help indirectly. A member of another group of the rule may free an
+ * earlier approver, who is in both groups, to count for this one.
  */
 function fillsByMoving(
   { state }: ReadContext,
@@ -180,7 +180,7 @@ function activatedSeats(
   activation: Activation,
 ): readonly SeatView[] {
   const binding = context.reader.binding(change)
-  // The seats are those of the rules of then; when these have changed only the names are left.
+  // If the rules have changed since the activation, only the approvers' names can be shown.
   if (binding.digest !== activation.rulesDigest) return []
   const filled = activation.counted.flatMap(({ person, seats }) =>
     seats.map((seat) => ({ ...seat, person })),
@@ -209,7 +209,7 @@ function withdrawers(context: ReadContext, change: ChangeRow): readonly Id[] {
   return may.sort(compareCodeUnits)
 }
 
-/** What log time alone will do next. */
+/** Returns what will happen next through log time alone. */
 function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
   const deadline = deadlineOf(change)
   const at = change.state === 'APPROVED' ? mayActivateAt(context, change) : undefined
@@ -217,20 +217,20 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
     const isManual = context.reader.body(change).activate === 'manual'
     return { at, what: isManual ? 'opens' : 'activates' }
   }
-  // Until the first Tick after a revision only the end of its whole life is known, which is much later.
+  // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.
   const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
   return own === undefined || deadline === undefined ? undefined : { at: deadline, what: 'expires' }
 }
 
 /**
- * What a refusal says to the caller. Its text in the log stays as apply wrote it; who else could approve,
- * and from when, is looked up at the moment of the answer.
+ * Adds help to a refusal for the caller, such as who could approve and from when. It is looked up when answering; the
+ * text in the log stays as apply wrote it.
  */
 export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
   if (isTooEarly(context, refusal)) return withLevel(context, refusal)
   const isUncovered =
     refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
-  // Check 12 has the floor that was missed; policies that nobody could satisfy are another matter.
+  // Only check 12 gives `floor` in its details. The same code also refuses unsatisfiable policies.
   const isUnreachable =
     refusal.code === 'POLICY_UNSATISFIABLE' && refusal.details?.['floor'] !== undefined
   if (!(isUncovered || isUnreachable) || command.kind !== 'submit') return refusal
@@ -241,7 +241,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   const binding = atTopTier(context.reader.bindingOf(body))
   const { able, waiting } = approversOf(context, body, binding)
   const need = Math.max(floorNeedIn(refusal), ...binding.rules.map(seatsAtTop))
-  // Enough keys have passed their cool-off since. The first answer to these bytes still holds.
+  // Enough keys have passed their cool-off since, but a retry still gets the first answer.
   if (able.length >= need) return refusal
   const who = able.length === 0 ? 'Nobody' : `Only ${listed(able)}`
   const { coolOff } = context.constants.genesis
@@ -267,7 +267,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   }
 }
 
-/** Below their level these are unknown fields, as they were for the builds of that time. */
+/** Below their feature level these fields are refused as unknown, as the builds of that time did. */
 function isTooEarly({ state }: ReadContext, { code, message }: Refusal): boolean {
   if (code !== 'BODY_INVALID' || hasFeature(state.governance, 'authenticators')) return false
   const fields = ['.authenticator', '].algorithm', '].keys']
@@ -284,7 +284,7 @@ function withLevel({ state }: ReadContext, refusal: Refusal): Refusal {
   }
 }
 
-/** Only emergency rules apply to an emergency, so an ordinary rule may well cover the path. */
+/** Only emergency rules apply to an emergency change, so an ordinary rule may still cover the path. */
 function withoutEmergencyRule(refusal: Refusal): Refusal {
   const next =
     'Propose it without --emergency, or get an emergency rule approved first: see docs/policies.md#break-glass. `countersign policy show` lists the rules.'
@@ -295,7 +295,9 @@ function withoutEmergencyRule(refusal: Refusal): Refusal {
   }
 }
 
-/** A person with a new key can still propose, and then the others approve. */
+/**
+ * Reports whether the change could pass if this person proposed it. A new key can propose, and the others then approve.
+ */
 function couldPass(
   context: ReadContext,
   body: ProposeBody,

@@ -1,4 +1,4 @@
-/** What a command would do now, found out on a draft of the state that is dropped. */
+/** Previews a command by running it in a transaction that is dropped. */
 import { decodeBody, type Op, type SignedBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { verifyPreview, type Verify } from '../../signing/index.js'
@@ -17,7 +17,7 @@ import type { ChangeRow } from '../state/records.js'
 import { explain, explainRefusal } from './explain.js'
 import type { DiffView, PreviewView } from './views.js'
 
-/** Runs a command on a draft that is dropped once the caller has looked at it. */
+/** Runs a command in a transaction, passes the outcome to `look`, and drops the transaction. */
 export type Attempt = <Seen>(
   command: Command,
   verify: Verify,
@@ -30,7 +30,7 @@ interface Subject {
   readonly binding?: BindingRules
 }
 
-/** What the command would do now: the same checks on the same state, nothing written. */
+/** Returns what the command would do now. It runs the same checks as apply and writes nothing. */
 export function previewOf(context: ReadContext, command: Command, attempt: Attempt): PreviewView {
   const signed = signedBodyOf(context, command)
   const subject = subjectOf(context, command, signed)
@@ -54,7 +54,7 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
   })
 }
 
-/** Undefined when it is none, or when a value is missing. */
+/** Returns undefined if the command is not a proposal, or if a detached value is missing. */
 export function proposalIn(context: ReadContext, command: Command): Proposal | undefined {
   const signed = signedBodyOf(context, command)
   if (signed?.word !== 'propose' || command.kind !== 'submit') return undefined
@@ -67,14 +67,14 @@ export function proposalIn(context: ReadContext, command: Command): Proposal | u
   return isWhole ? { changeId, title, author, ops, planOps, dependsOn, parts } : undefined
 }
 
-/** Undefined for a Tick, and for what the decoder refuses: the checks say why. */
+/** Returns undefined for a Tick or an undecodable message. The checks report the reason. */
 function signedBodyOf({ state }: ReadContext, command: Command): SignedBody | undefined {
   if (command.kind !== 'submit') return undefined
   const decoded = decodeBody(command.envelope, state.governance.featureLevel)
   return decoded.kind === 'ok' ? decoded.signed : undefined
 }
 
-/** The ops of the proposal itself, else those of the change that the message is about. */
+/** Returns the ops of the proposal, or else those of the change that the message names. */
 function subjectOf(
   context: ReadContext,
   command: Command,
@@ -109,7 +109,7 @@ function diffOf({ state }: ReadContext, op: Op, parts: Parts): DiffView {
   }
 }
 
-/** A detached part that did not come along is refused by the checks; the diff leaves it out. */
+/** The diff leaves out a value whose detached part is missing. The checks refuse it. */
 function contentIfKnown(op: Op, parts: Parts): EntryContent | undefined {
   return 'detached' in op && !parts.has(op.detached.digest) ? undefined : contentAfter(op, parts)
 }

@@ -1,4 +1,4 @@
-/** Reading the applied state. Views are plain data; nothing of the state itself is handed out. */
+/** Reads of the applied state. Views are plain data that expose nothing mutable. */
 import {
   isAtOrBelow,
   later,
@@ -59,91 +59,96 @@ import type {
 } from './views.js'
 
 export interface ScannedPaths {
-  /** In code-unit order. Fewer than the limit, or none, do not mean the end: only `next` does. */
+  /** In code-unit order. A short or empty page does not mean the end; only `next` does. */
   readonly paths: readonly Path[]
-  /** `after` of the next portion; null at the end. */
+  /** The `after` of the next call, or null at the end. */
   readonly next: Path | null
 }
 
 export interface MachineReads {
   /**
-   * What the viewer has there: of a change that goes out in stages, those whom it has not reached have the value
-   * from before. Undefined: a reader that names nobody.
+   * Returns the viewer's value at the path. A viewer whom a staged change has not reached gets the previous value.
+   * Without `viewer`, the reader is anonymous.
    */
   get(path: Path, viewer?: Viewer): EntryView | undefined
-  /** The path itself and everything below it, in code-unit order. */
+  /** Returns the path itself and everything under it, in code-unit order. */
   list(
     prefix: Path,
     page: { readonly limit: number; readonly after?: Path },
     viewer?: Viewer,
   ): readonly EntryView[]
-  /** A portion of the paths that `list` would look at. Their values are not read, and the viewer may lack some. */
+  /**
+   * Returns a page of the paths that `list` would consider. Values are not read, and the viewer may have none at some.
+   */
   paths(
     prefix: Path,
     page: { readonly limit: number; readonly after?: Path },
     viewer?: Viewer,
   ): ScannedPaths
-  /** What was written since a mark, and the mark of this moment. */
+  /** Returns what was written since a mark, and a mark for now. */
   touched(since?: TouchMark): Touched
   /** Newest first. */
   history(
     path: Path,
     page: { readonly limit: number; readonly before?: Revision },
   ): readonly HistoryView[]
-  /** `latest`: without its superseded revisions, of which each may be as large as a command. */
+  /** `latest` leaves out superseded revisions, each of which may be as large as a command. */
   change(changeId: Hex16, asker?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
-  /** What any of its revisions would write: all of them are kept as they were signed. None: it is not known. */
+  /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
   milestones(changeId: Hex16): Milestones
   /** Newest first. */
   changes(filter: ChangeQuery): readonly ChangeSummary[]
-  /** A portion of what `changes` would look at, whatever its limit. */
+  /** Returns a bounded part of what `changes` would scan. It ignores `limit`. */
   scanChanges(filter: ChangeQuery & Restricted): ScannedChanges
-  /** Unlike `changes`, it stops after a bounded amount of work and says where to go on. */
+  /** Unlike `changes`, it stops after a bounded amount of work and returns where to continue. */
   search(query: ChangeSearch): FoundChanges
-  /** Open changes and emergencies to ratify, the oldest first. */
+  /** Returns open changes and unratified emergency changes, oldest first. */
   waiting(query: WaitingQuery): WaitingPage
-  /** The latest first. */
+  /** Newest first. */
   rollbacks(query: RollbackQuery): readonly RolledBack[]
-  /** Of a person, by id; revoked ones too. */
+  /** Returns a person's keys sorted by id, including revoked ones. */
   keysOf(person: Id): readonly (KeyStanding & { readonly keyId: Hex32 })[]
-  /** Newest first; a page is longer than `limit` when several began with its last entry. */
+  /** Newest first. A page exceeds `limit` if several incidents began at its last index. */
   incidents(page: {
     readonly limit: number
     readonly before?: Revision
   }): readonly IncidentSummary[]
-  /** Undefined when the change was neither blamed nor rolled back. */
+  /** Returns undefined if the change was neither blamed nor rolled back. */
   incident(changeId: Hex16): IncidentView | undefined
   preview(command: Command): PreviewView
-  /** The refusal of this command, with what helps its sender. */
+  /** Returns the command's refusal with help for its sender added. */
   explained(command: Command, refusal: Refusal): Refusal
-  /** Open changes, the oldest first. */
+  /** Oldest first. */
   openChanges(): readonly OpenListed[]
-  /** Undefined unless the change is open. */
+  /** Returns undefined unless the change is open. */
   reported(changeId: Hex16): Reported | undefined
-  /** What analyses are given of a change. Undefined when all of it is sealed, or a snapshot replaces the state. */
+  /**
+   * Gathers the input of a risk analysis. Undefined if all values are sealed, or if a snapshot replaces the state
+   * meanwhile.
+   */
   subject(changeId: Hex16): Steps<Subject | undefined>
-  /** The same of a change that somebody may propose; undefined for another message. */
+  /** Like `subject`, for a proposal that is not in the log. Undefined for any other message. */
   proposedSubject(command: Command): Steps<Subject | undefined>
-  /** Null in a cluster that was never restored (epoch/epoch-document.ts). */
+  /** Returns the revisions lost in a restore, or null if the cluster was never restored. */
   lost(): ReturnType<typeof lostRevisions>
-  /** What a receipt of this change is made of. */
+  /** Returns the evidence for a receipt of this change. */
   evidence(changeId: Hex16, asksLineage?: boolean): FoundEvidence
-  /** The latest changes that took effect and still stand, for those who watch what they do. */
+  /** Returns the latest changes that are still active, for detectors. */
   live(): readonly LiveChange[]
-  /** The documents below `/sys/services/` as blame may believe them: what is new waits, as a weakening does. */
+  /** Returns the documents under `/sys/services/` that are old enough for blame to rely on. */
   settledServices(): readonly (readonly [Path, Json])[]
-  /** Of the latest changes that detectors have blamed. */
+  /** Covers the latest changes that detectors have blamed. */
   blameRecord(): BlameRecord
-  /** Which nodes are unhealthy, and what may be done about them. */
+  /** Returns the unhealthy nodes and what may be done about them. */
   healing(): HealingView
   isolated(): readonly Id[]
-  /** Why detectors may not do this about such a node; undefined: nothing that was learnt speaks against it. */
+  /** Returns why past experience bars detectors from this action, or undefined. */
   heldFor(action: LearnedAction, symptoms: readonly Id[]): Held | undefined
   status(): MachineStatus
 }
 
-/** `sight` answers again at each read: a snapshot may have replaced the whole state. */
+/** `current` is called at each read, because a snapshot may have replaced the whole state. */
 export function createReads(sight: () => ReadContext, attempt: Attempt): MachineReads {
   return {
     get: (path, viewer) => entryView(sight(), path, viewer),
@@ -271,7 +276,7 @@ function historyOf(
 
 function historyView({ state }: ReadContext, row: WriteRow): HistoryView {
   const change = row.changeId === '' ? undefined : state.changes.get(row.changeId)
-  // Detectors write in the name of the change that allows it, long after it.
+  // Detectors write on behalf of the change that allows it, at a much later index.
   const later = activationRowId(row.modRevision, 0)
   const written = [change?.activation, change?.takenBack, later].flatMap((id) =>
     id === undefined ? [] : (state.activations.get(id) ?? []),
@@ -332,7 +337,7 @@ function statusOf(constants: ClusterConstants, state: State): MachineStatus {
   }
 }
 
-/** What a key may do by now, and from when: what explains KEY_PENDING and KEY_TOO_NEW. */
+/** Returns what a key may do and from when, which explains KEY_PENDING and KEY_TOO_NEW. */
 function keyStanding({ constants, state }: ReadContext, keyId: Hex32): KeyStanding | undefined {
   const row = state.keys.get(keyId)
   const key = state.governance.key(keyId)
@@ -341,7 +346,7 @@ function keyStanding({ constants, state }: ReadContext, keyId: Hex32): KeyStandi
   const countsFrom = registeredAt === undefined ? null : later(registeredAt, constants.coolOffMs)
   return {
     state: wordOf(),
-    // Those of genesis are registered at 0, past every cool-off from the first day.
+    // Keys from genesis are registered at time 0, so they have no cool-off.
     ...(registeredAt === undefined || registeredAt === 0 ? {} : { registeredAt }),
     ...definedFields({ acknowledgedAt }),
     ...(registeredAt === 0 || countsFrom === null ? {} : { countsFrom }),

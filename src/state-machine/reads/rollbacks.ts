@@ -1,4 +1,4 @@
-/** What was rolled back lately, and why. */
+/** Lists recent rollbacks and their causes. */
 import { isAtOrBelow, type Hex16, type Id, type Ms, type Path } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
 import type { ChangeRow } from '../state/records.js'
@@ -9,24 +9,24 @@ export interface RolledBack {
   readonly changeId: Hex16
   readonly title: string
   readonly at: Ms
-  /** The signal that a detector named first; null when none did. */
+  /** The signal that a detector named first, or null if none did. */
   readonly trigger: Id | null
-  /** Who asked for it or approved it. Nobody: it was an emergency that was not ratified in time. */
+  /** The people who requested or approved it. Empty for an emergency change that was not ratified in time. */
   readonly by: readonly Id[]
-  /** A restore of the cluster did it, because the rollout was unfinished. Then `by` is empty too. */
+  /** Set if a restore rolled back the unfinished rollout. `by` is then empty too. */
   readonly byRestore?: true
 }
 
 export interface RollbackQuery extends Restricted {
   readonly limit: number
   readonly since?: Ms
-  /** Only that of this change. */
+  /** Limits the result to this change. */
   readonly changeId?: Hex16
-  /** Only those that restored this path, or one under it. */
+  /** Limits the result to rollbacks that restored this path or one under it. */
   readonly path?: Path
 }
 
-/** Far more than any cluster rolls back in some hours. */
+/** Far more than any cluster rolls back in a few hours. */
 const lookedAtMax = 500
 
 export function latestRollbacks(context: ReadContext, query: RollbackQuery): readonly RolledBack[] {

@@ -1,6 +1,6 @@
 /**
- * Changes by words, people, ids and days. One call does a bounded amount of work and says where it stopped, so a long
- * history neither blocks a node nor hides an old change.
+ * Searches changes by words, people, ids and dates. Each call does a bounded amount of work and returns where it
+ * stopped, so a long history neither blocks a node nor hides an old change.
  */
 import { isAtOrBelow, type ChangeState, type Hex16, type Id } from '../../approval/index.js'
 import type { Ms, Path } from '../../approval/index.js'
@@ -16,33 +16,33 @@ import { milestonesOf, pathsOfAll } from './change-view.js'
 import type { Restricted } from './views.js'
 
 export interface ChangeSearch extends Restricted {
-  /** The latest first, by the opening (the default) or by the decision. `decided` leaves open changes out. */
+  /** Newest first, by opening (the default) or by decision. `decided` leaves out open changes. */
   readonly order?: 'opened' | 'decided'
   /**
-   * Each is part of the title, of a path or of an author's id; or begins the id of the change; or is the id of
-   * somebody who signed anything about it. Case and accents do not count.
+   * Every word must match: part of the title, a path or an author's id, a prefix of the change id, or the id of a
+   * person who signed a message about the change. Case and accents are ignored.
    */
   readonly words?: readonly string[]
-  /** It was opened, activated or closed in this time, `to` not included; or `text` is part of its title. */
+  /** Matches if the change was opened, activated or closed in [from, to), or if `text` is part of its title. */
   readonly during?: { readonly from: Ms; readonly to: Ms; readonly text?: string }
   readonly states?: readonly ChangeState[]
   readonly prefix?: Path
   readonly author?: Id
   readonly limit: number
-  /** `next` of the call before. */
+  /** The `next` of the previous call. */
   readonly behind?: ListPlace
 }
 
 export interface FoundChanges {
-  /** Fewer than `limit`, or none, do not mean the end: only `next` does. */
+  /** A short or empty page does not mean the end; only `next` does. */
   readonly changeIds: readonly Hex16[]
-  /** Null: every change has been looked at. */
+  /** Null once every change has been searched. */
   readonly next: ListPlace | null
-  /** How many changes lie between `behind` and `next`. */
+  /** The number of changes between `behind` and `next`. */
   readonly searched: number
 }
 
-/** For one call. A line of the list takes microseconds; a row is a read of the disk. */
+/** The limits of one call. A list entry takes microseconds; a row needs a disk read. */
 const linesMax = 250
 const rowsMax = 4
 const idDigitsMin = 4
@@ -57,7 +57,7 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
   for (const [place, line] of changeList.inOrder(listFor(query), behind)) {
     if (searched >= linesMax || rowsInVain + changeIds.length >= rowsMax)
       return { changeIds, next, searched }
-    // Access comes first: where a call stops must not tell what a closed change says.
+    // Access is checked first, so that where a call stops reveals nothing about a restricted change.
     const isRead =
       sees === undefined
         ? mayFit(line, wanted)
@@ -75,7 +75,7 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
   return { changeIds, next: null, searched }
 }
 
-/** The shortest one that has every change in these states. */
+/** Returns the shortest list that has every change in these states. */
 function listFor({ order = 'opened', states }: ChangeSearch): ListOrder {
   const isOnly = (...some: readonly ChangeState[]): boolean =>
     states?.every((state) => some.includes(state)) === true
@@ -100,7 +100,7 @@ function wantedBy({ state }: ReadContext, { words = [], ...rest }: ChangeSearch)
   return { ...rest, words: words.map(folded).map(wordOf) }
 }
 
-/** False only if the change does not fit. */
+/** A prefilter on the list entry. It returns false only if the change does not match. */
 function mayFit(line: ListedChange, { states, prefix, author, during, words }: Wanted): boolean {
   if (states?.includes(line.state) === false) return false
   if (author !== undefined && line.author !== author) return false
@@ -113,7 +113,7 @@ function mayFit(line: ListedChange, { states, prefix, author, during, words }: W
   return words.every(({ text, isPerson }) => isPerson || has(text))
 }
 
-/** What the line leaves open. */
+/** Checks on the row what {@link mayFit} could not decide. */
 function fits(context: ReadContext, change: ChangeRow, { prefix, during, words }: Wanted): boolean {
   if (prefix !== undefined && !change.paths.some((path) => isAtOrBelow(path, prefix))) return false
   if (during !== undefined && !names(change.title, during.text)) {
@@ -140,7 +140,7 @@ function finderIn({
 const names = (title: string, text: string | undefined): boolean =>
   text !== undefined && folded(title).includes(folded(text))
 
-/** `zurich` finds `Zürich`. */
+/** Folds case and accents, so that `zurich` finds `Zürich`. */
 function folded(text: string): string {
   const plain = /^[ -~]*$/.test(text)
     ? text

@@ -1,7 +1,9 @@
-/** What was written lately, for reads that take several turns. It is no part of the replicated state. */
+/**
+ * Tracks recent writes, for reads that span several turns of the event loop. It is not part of the replicated state.
+ */
 import type { State } from '../state/state.js'
 
-/** A moment, to ask later what was written since. */
+/** A point in time, from which to list later writes. */
 export interface TouchMark {
   readonly of: object
   readonly count: number
@@ -9,7 +11,10 @@ export interface TouchMark {
 
 export interface Touched {
   readonly mark: TouchMark
-  /** Paths and ids of changes; some may be as they were. Null: too many, or the whole state was replaced. */
+  /**
+   * Paths and change ids, some of which may be unchanged. Null if there are too many, or if the whole state was
+   * replaced.
+   */
   readonly names: readonly string[] | null
 }
 
@@ -35,7 +40,7 @@ export class Touches {
 
 const followed = new WeakMap<State, Touches>()
 
-/** A state is followed from the first question on. */
+/** Tracking starts with the first call for a state. */
 export function touchesOf(state: State): Touches {
   const known = followed.get(state)
   if (known !== undefined) return known
@@ -49,7 +54,7 @@ export function touchesOf(state: State): Touches {
   })
   state.changes.listen((changeId, _before, after) => {
     touches.note(changeId)
-    // A stage changes what readers have at its paths, and writes none of them.
+    // A stage changes what readers get at its paths without writing them.
     if (after?.rollout !== undefined) for (const path of after.paths) touches.note(path)
   })
   return touches

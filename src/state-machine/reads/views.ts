@@ -1,6 +1,6 @@
 /**
- * What readers get to see: plain data, derived from the state, never a part of it. server/ and
- * cli/ show these; the client derives digests from the envelopes in them by itself.
+ * The views that readers get: plain data derived from the state. server/ and cli/ show them. The client does not trust
+ * their digests, and computes its own from the envelopes.
  */
 import type {
   ChangeKind,
@@ -28,42 +28,42 @@ export interface EntryView {
   readonly content: EntryContent
   readonly createRevision: Revision
   readonly modRevision: Revision
-  /** Empty for what genesis wrote. */
+  /** Empty for a value from genesis. */
   readonly changeId: Hex16 | ''
-  /** Of a path `/sys/keys/<keyId>`. */
+  /** Set for a path `/sys/keys/<keyId>`. */
   readonly key?: KeyStanding
-  /** Of a path to which a new value is on its way. */
+  /** Set while a new value for the path is being rolled out. */
   readonly rollout?: EntryRollout
 }
 
-/** Who reads the configuration. `tree`: the latest write, even if it is not fully rolled out. */
+/** The reader of the configuration. `tree` gets the latest write, even if it is not fully rolled out. */
 export type Viewer = Reader | 'tree'
 
-/** Of a read that takes its reader's access into account itself, because it counts what it looks at. */
+/** The access filter of a read that must apply it itself, because it bounds how much it scans. */
 export interface Restricted {
-  /** Absent: every path is open. A change is left out if any of its revisions has a closed one. */
+  /** Absent if every path is readable. A change is left out if any of its revisions has a path that is not. */
   readonly sees?: (path: Path) => boolean
 }
 
-/** A value that goes out in stages. Whoever has it sees its `modRevision` as that of the entry. */
+/** A value in a staged rollout. A reader whom it has reached sees this `modRevision` as the entry's. */
 export interface EntryRollout extends RolloutProgress {
   readonly changeId: Hex16
-  /** The base for a proposal. */
+  /** The base revision for a new proposal. */
   readonly modRevision: Revision
 }
 
 export interface RolloutProgress {
-  /** The one that has begun, from 0. */
+  /** The current stage, counted from 0. */
   readonly stage: number
-  /** How many there are; everybody has the value from the last one on. */
+  /** The number of stages. The last one reaches all readers. */
   readonly stages: number
-  /** Percent of all readers that name themselves; those with the labels of a stage come on top. */
+  /** The percentage of identified readers that it reaches, in addition to those selected by a stage's labels. */
   readonly share: number
 }
 
 /**
- * `planned`: it is not active yet. `held`: the time of the stage is over, and something is in the way of the
- * next one. `everywhere`: everybody has it. `ended`: it was rolled back before.
+ * `planned`: the change is not active yet. `held`: the stage's time is over, and something blocks the next.
+ * `everywhere`: it is fully rolled out. `ended`: it was rolled back before that.
  */
 export type RolloutState = 'planned' | 'running' | 'held' | 'paused' | 'everywhere' | 'ended'
 
@@ -74,22 +74,22 @@ export interface RolloutSummary extends RolloutProgress {
 export interface RolloutView extends RolloutSummary {
   /** The stages as they were signed. */
   readonly plan: readonly Stage[]
-  /** When each began; none while the change is not active. */
+  /** When each stage began. Empty until the change is active. */
   readonly moves: readonly StageMove[]
-  /** The stage is watched until then; absent until the first Tick after it began. */
+  /** The end of the stage's bake. Absent until the first Tick after the stage began. */
   readonly until?: Ms
-  /** Of `paused`. */
+  /** Set in the state `paused`. */
   readonly paused?: {
     readonly at: Ms
     readonly by: readonly Id[]
-    /** It wrote over a path of the change. */
+    /** The emergency change that overwrote one of its paths. */
     readonly emergency?: Hex16
   }
-  /** Those who have asked to pause it, or while it is paused to resume it, and are not enough yet. */
+  /** The people who have requested a pause (while paused, a resume), and are not enough yet. */
   readonly asked: readonly Id[]
 }
 
-/** Of a change that has not reached everybody. */
+/** A change that is not fully rolled out. */
 export interface RunningRollout extends RolloutSummary {
   readonly changeId: Hex16
   readonly title: string
@@ -102,14 +102,14 @@ export interface StageMove {
   readonly at: Ms
 }
 
-/** What the state machine keeps of a key beside its document; times are log time. */
+/** The state of a key, beyond its document. Times are log time. */
 export interface KeyStanding {
-  /** `pending`: it has not acknowledged the log. `waiting`: its cool-off is not over. */
+  /** `pending`: the key has not acknowledged the log. `waiting`: its cool-off is not over. */
   readonly state: 'pending' | 'waiting' | 'active' | 'revoked'
-  /** Absent for a key of genesis, and until the first Tick after the registration. */
+  /** Absent for a key from genesis, and until the first Tick after the registration. */
   readonly registeredAt?: Ms
   readonly acknowledgedAt?: Ms
-  /** Its approvals count in changes opened from then on; absent as `registeredAt` is. */
+  /** The key can approve changes opened from this time on. Absent when `registeredAt` is. */
   readonly countsFrom?: Ms
 }
 
@@ -121,11 +121,11 @@ export interface HistoryView {
   readonly at: Ms
   readonly changeId: Hex16 | ''
   readonly title: string
-  /** Empty for genesis, and where a change was rolled back: `approvers` asked for that, or nobody. */
+  /** Empty for genesis and for a rollback. For a rollback, `approvers` lists the people who requested it, if any. */
   readonly author: Id | ''
   readonly approvers: readonly Id[]
   readonly content: EntryContent | { readonly kind: 'deleted' }
-  /** Of a write that not everybody has yet. */
+  /** Set while the write is not fully rolled out. */
   readonly rollout?: EntryRollout
 }
 
@@ -137,7 +137,7 @@ export interface RevisionView {
   readonly at: Ms
   readonly superseded: boolean
   readonly envelope: Envelope
-  /** Detached parts as they came: canonical JSON `{salt, value}`. */
+  /** The detached parts as received, each the canonical JSON of `{salt, value}`. */
   readonly detached: readonly Uint8Array[]
 }
 
@@ -151,13 +151,13 @@ export interface DecisionView {
   readonly messageDigest: Hex32
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
-  /** It is the person's latest decision and fills, or may fill, a seat now. */
+  /** True if this is the person's latest decision and it counts now. */
   readonly counts: boolean
-  /** Why it does not count. */
+  /** Why the decision does not count. */
   readonly whyNot?: Refusal
 }
 
-/** What a person did to a change without judging its content. */
+/** A person's action on a change that is not a decision about its content. */
 export interface ActionView {
   readonly person: Id
   readonly action: 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
@@ -167,7 +167,7 @@ export interface ActionView {
   readonly detached: readonly Uint8Array[]
 }
 
-/** A report of an analyser, with the bytes that it signed. */
+/** An analyser's report, with the bytes that it signed. */
 export interface RiskReportView {
   readonly person: Id
   readonly revision: number
@@ -176,9 +176,9 @@ export interface RiskReportView {
   readonly at: Ms
   readonly messageDigest: Hex32
   readonly envelope: Envelope
-  /** The report itself, as it came: canonical JSON `{salt, value}`. */
+  /** The report as received: the canonical JSON of `{salt, value}`. */
   readonly detached: readonly Uint8Array[]
-  /** The bar of the change follows this one, and approvals name it. */
+  /** True for the report that sets the change's tier, which approvals must name. */
   readonly counts: boolean
 }
 
@@ -188,35 +188,35 @@ export interface SeatView {
   readonly line: number
   readonly group: Id
   readonly filledBy?: Id
-  /** Who could fill an empty seat now; empty when filled. */
+  /** The people who could give this approval now. Empty once it is given. */
   readonly candidates: readonly Id[]
 }
 
-/** Why a change is where it is, and who can move it. */
+/** Why a change is in its state, and who can advance it. */
 export interface Explanation {
-  /** In the order of the guard; empty when nothing stands in the way. */
+  /** The obstacles, in the order of the guard. */
   readonly blocked: readonly Refusal[]
   readonly seats: readonly SeatView[]
   readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
-  /** Who may veto, withdraw; what happens next by itself and when (log time). */
+  /** The people who may withdraw the change. */
   readonly mayWithdraw: readonly Id[]
   /** The person whose rejection does not count, because the change only takes away their rights. */
   readonly hasNoVeto?: Id
   readonly next?: { readonly at: Ms; readonly what: 'opens' | 'expires' | 'activates' | 'advances' }
 }
 
-/** Whether people stand behind an emergency (docs/protocol.md#approval-model). */
+/** The state of an emergency change's ratification (docs/protocol.md#approval-model). */
 export interface ReviewSummary {
-  /** `overdue`: nobody ratified it in time, and it could not be undone. */
+  /** `overdue`: it was not ratified in time, and could not be rolled back. */
   readonly state: 'open' | 'overdue' | 'ratified'
-  /** Log time; absent until the first Tick after it took effect. */
+  /** The deadline in log time. Absent until the first Tick after the activation. */
   readonly until?: Ms
 }
 
 export interface ReviewView extends ReviewSummary {
-  /** Of `overdue`: what was in the way of undoing it; else empty. */
+  /** What blocked the rollback of an `overdue` change. Otherwise empty. */
   readonly why: string
-  /** To be filled by those who ratify it; none once they have. */
+  /** The ratifications required. Empty once the change is ratified. */
   readonly seats: readonly SeatView[]
   readonly floor: Explanation['floor']
 }
@@ -237,72 +237,75 @@ export interface ChangeSummary {
   readonly contentDigest: Hex32
   readonly paths: readonly Path[]
   readonly openedAt: Ms
-  /** Log index of revision 1; orders and pages the list. */
+  /** The log index of revision 1. The list is ordered and paged by it. */
   readonly openedIndex: Revision
-  /** Log index of the last entry that touched it. */
+  /** The log index of the last entry that touched the change. */
   readonly updatedIndex: Revision
   readonly approvals: number
   readonly activatedIndex?: Revision
-  /** Of an emergency that took effect. */
+  /** Set for an emergency change that was activated. */
   readonly review?: ReviewSummary
-  /** Of a change with stages that took effect. */
+  /** Set for a staged change that was activated. */
   readonly rollout?: RolloutSummary
 }
 
-/** When a change came to what its author waits for. */
+/** The times at which a change reached the states that its author waits for. */
 export interface Milestones {
-  /** Its approvals are enough. */
+  /** When it had enough approvals. */
   readonly approvedAt?: Ms
   readonly activatedAt?: Ms
-  /** It ended without taking effect. */
+  /** When it was closed. */
   readonly closedAt?: Ms
-  /** Of an open change. */
+  /** Set for an open change. */
   readonly expiresAt?: Ms
 }
 
 export interface RollbackStep {
   readonly path: Path
-  /** `restores` what stood there before, `deletes` what was not there, `writes` what the change itself names. */
+  /**
+   * `restores` the previous value, `deletes` a path that did not exist before, or `writes` a value from the change's
+   * own plan.
+   */
   readonly does: 'restores' | 'deletes' | 'writes'
 }
 
 /** How a change can be rolled back without new approvals (docs/protocol.md#approval-model). */
 export interface RollbackView {
-  /** `planned`: once the change is active. `open`: now. `closed`: not any more. */
+  /** `planned`: available once the change is active. `open`: available now. `closed`: no longer available. */
   readonly state: 'none' | 'planned' | 'open' | 'closed'
-  /** Of `none` one word, of `closed` a sentence; else empty. */
+  /** A keyword for `none`, a sentence for `closed`, and otherwise empty. */
   readonly why: string
   readonly steps: readonly RollbackStep[]
-  /** Paths that it leaves as they are. */
+  /** The paths that the rollback leaves alone. */
   readonly stays: readonly Path[]
-  /** A line of each rule has to be filled. */
+  /** The requests needed: one line of each rule must be satisfied. */
   readonly by: readonly GrantRule[]
-  /** Who may ask for it, as the groups are now. */
+  /** The people who may request it, by the current groups. */
   readonly people: readonly Id[]
-  /** Those of them who have. */
+  /** Those of `people` who have requested it. */
   readonly asked: readonly Id[]
   readonly triggers: readonly Id[]
-  /** From the beginning of the bake. */
+  /** How long it is available, from the start of the bake. */
   readonly forMs: Ms
   readonly until?: Ms
-  /** Later changes that build on this one, the newest first. */
+  /** Later changes that build on this one and must be rolled back first, newest first. */
   readonly first: readonly Hex16[]
-  /** Nine of ten rollbacks took no longer; absent while there was none. */
+  /** The 90th percentile of earlier rollbacks' durations. Absent if there were none. */
   readonly expectedMs?: Ms
 }
 
 export interface ChangeView extends ChangeSummary {
   readonly rulesDigest: Hex32
   readonly rules: readonly EffectiveRule[]
-  /** Of the report that counts. */
+  /** The digest of the report that counts. */
   readonly riskDigest: Hex32 | 'none'
-  /** What the rules ask is asked at this tier; `none`: no rule asks for the risk. */
+  /** The tier at which the rules are applied. `none` if no rule depends on risk. */
   readonly tier: Tier | 'none'
-  /** Of all revisions, in log order. */
+  /** The reports on all revisions, in log order. */
   readonly reports: readonly RiskReportView[]
   readonly revisions: readonly RevisionView[]
   readonly decisions: readonly DecisionView[]
-  /** In log order, like the decisions. */
+  /** In log order, like `decisions`. */
   readonly actions: readonly ActionView[]
   readonly openDeadline?: Ms
   readonly useDeadline?: Ms
@@ -310,14 +313,14 @@ export interface ChangeView extends ChangeSummary {
   readonly closed?: { readonly at: Ms; readonly index: Revision; readonly reason?: Refusal }
   readonly activation?: Activation
   readonly explanation: Explanation
-  /** Absent when the change was closed before it took effect. */
+  /** The pre-approved rollback. Absent if the change was closed before activation. */
   readonly wayBack?: RollbackView
   readonly review?: ReviewView
-  /** Of a change with stages, unless it was closed before it took effect. */
+  /** Set for a staged change, unless it was closed before activation. */
   readonly rollout?: RolloutView
-  /** Next `seq` that the asker may use on this change; for the person named in the query. */
+  /** The next `seq` that the person named in the query may use on this change. */
   readonly nextSeq: number
-  /** What a decision on the current revision names in `seen`; from feature level 11 on. */
+  /** The value of `seen` for a decision on the current revision, from feature level 11 on. */
   readonly challenge?: Seen
 }
 
@@ -328,7 +331,7 @@ export interface DiffView {
   readonly after?: EntryContent
 }
 
-/** The same checks without a write (gRPC Preview). */
+/** The result of gRPC Preview, which runs the checks without writing. */
 export interface PreviewView {
   readonly result:
     { readonly kind: 'accepted' } | { readonly kind: 'refused'; readonly refusal: Refusal }
@@ -346,55 +349,57 @@ export interface MachineStatus {
   readonly featureLevel: number
   readonly logTime: Ms
   readonly appliedIndex: Revision
-  /** 32 bytes hex; equal on every node at an equal index. */
+  /** 32 bytes in hex. All nodes have the same digest at the same index. */
   readonly stateDigest: Hex32
   readonly changesByState: Readonly<Record<ChangeState, number>>
   readonly refusals: number
   readonly noise: number
-  /** The index that an acknowledgement has to name: 0 without noise, 1 if all is from before feature level 11. */
+  /**
+   * The index that an acknowledgement must name. 0 without noise, and 1 if all noise is from before feature level 11.
+   */
   readonly lastNoiseIndex: number
-  /** There is noise, and people have acknowledged all of it. */
+  /** True if there is noise and people have acknowledged all of it. */
   readonly noiseAcknowledged: boolean
-  /** Emergencies that have to be ratified, the most urgent first. */
+  /** Emergency changes that must be ratified, most urgent first. */
   readonly unratified: readonly WaitingReview[]
-  /** In the order in which they took effect. */
+  /** In order of activation. */
   readonly rollouts: readonly RunningRollout[]
 }
 
-/** A node as the governed documents have it. */
+/** A node as its document describes it. */
 export interface NodeMember {
   readonly id: Id
-  /** host:port of the peer protocol. */
+  /** The host:port of the peer protocol. */
   readonly address: string
   readonly role: 'voter' | 'learner'
   readonly incarnation: Hex16
-  /** Raw Ed25519 key that signs stamps. */
+  /** The raw Ed25519 key that signs stamps. */
   readonly nodeKey: Uint8Array
 }
 
-/** Who the cluster's nodes are by its approved documents; Raft follows with its configuration. */
+/** The cluster's nodes according to its approved documents. Raft's configuration follows this. */
 export interface Membership {
-  /** Log index of the last change under `/sys/nodes/`, deletions too; 1 for genesis. */
+  /** The log index of the last write or deletion under `/sys/nodes/`. 1 for genesis. */
   readonly revision: Revision
-  /** By id. */
+  /** Sorted by id. */
   readonly nodes: readonly NodeMember[]
-  /** Used ids that are gone, sorted; never given away again. Empty at feature level 1. */
+  /** The sorted ids of removed nodes, which are never reused. Empty at feature level 1. */
   readonly removed: readonly Id[]
   /**
-   * The same as their last documents had them, by id: Raft's configuration holds them for a while
-   * longer, and a node that starts in between must find them.
+   * The last documents of the removed nodes, sorted by id. Raft's configuration holds these nodes a while longer, and a
+   * node that starts meanwhile must find them.
    */
   readonly departed: readonly Pick<NodeMember, 'id' | 'address' | 'incarnation'>[]
 }
 
-/** What the clock needs to know: is anything timed pending, and when is the next deadline. */
+/** Tells the log clock whether anything waits for time, and when the next deadline is. */
 export interface TimedPending {
   readonly pending: boolean
-  /** A new key's age, or a deadline, starts at the next Tick. */
+  /** True if a key's cool-off or a deadline starts at the next Tick. */
   readonly startsWait: boolean
-  /** Only changes that wait for people are pending, and no timer of theirs needs to start promptly. */
+  /** Set if only changes that wait for people are pending, and none of their timers must start promptly. */
   readonly isUnhurried?: true
-  /** From when on a Tick may raise the feature level, if an approved change waits for that. */
+  /** The time from which a Tick may raise the feature level, if an approved change waits for that. */
   readonly raiseAt?: Ms
   readonly next?: Ms
 }

@@ -1,4 +1,4 @@
-/** What each unfinished change waits for, from whom, and until when. */
+/** Lists what each unfinished change waits for, from whom, and until when. */
 import { nextOpening, windowEnd } from '../../approval/index.js'
 import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
@@ -16,28 +16,31 @@ export interface WaitingChange {
   readonly changeId: Hex16
   readonly openedIndex: Revision
   readonly isEmergency: boolean
-  /** `time`: it is approved, and a window, a delay, a freeze or another change holds it back. */
+  /** `time`: the change is approved, but a window, a delay, a freeze or another change blocks it. */
   readonly needs: 'approval' | 'activation' | 'ratification' | 'time'
-  /** Everybody whose signature would move it on. Anybody may activate; its authors and approvers are asked to. */
+  /**
+   * The people whose signature would advance it. Anyone may activate a change, but only its authors and approvers are
+   * listed.
+   */
   readonly from: readonly Id[]
-  /** It expires then, or an emergency is rolled back. Absent until its first Tick. */
+  /** When it expires, or an emergency change is rolled back. Absent until its first Tick. */
   readonly deadline?: Ms
-  /** It cannot become active before; absent when it could now. */
+  /** The earliest time of activation. Absent if that could be now. */
   readonly opensAt?: Ms
   /** The end of the window that is open now. */
   readonly closesAt?: Ms
 }
 
 export interface WaitingQuery extends Restricted {
-  /** Changes to look at. */
+  /** The number of changes to scan. */
   readonly limit: number
-  /** `next` of the call before. */
+  /** The `next` of the previous call. */
   readonly after?: Revision
 }
 
 export interface WaitingPage {
   readonly changes: readonly WaitingChange[]
-  /** Null: there are no more. */
+  /** Null at the end. */
   readonly next: Revision | null
 }
 
@@ -84,7 +87,7 @@ function ratificationOf(context: ReadContext, change: ChangeRow, { until }: Revi
   return { needs: 'ratification', from, ...(until !== undefined && { deadline: until }) }
 }
 
-/** A person who has rejected it is asked again by the next revision. */
+/** A person who has rejected the change is listed again only for the next revision. */
 function approversOf(context: ReadContext, change: ChangeRow, found: Approvals): readonly Id[] {
   const latest = context.state.decisionIndex.latest(change.changeId)
   const candidates = candidatesOf(context, change, found).filter((person) => {
@@ -95,7 +98,10 @@ function approversOf(context: ReadContext, change: ChangeRow, found: Approvals):
   return helping(candidates, seats, found)
 }
 
-/** Where the floor asks for more people than the empty seats do, every candidate helps. */
+/**
+ * Returns the candidates whose approval would help. That is all of them if the minimum needs more people than the rules
+ * still do.
+ */
 function helping(
   candidates: readonly Id[],
   seats: readonly SeatView[],
@@ -113,7 +119,7 @@ function timesOf(context: ReadContext, change: ChangeRow): Omit<Wait, 'needs' | 
   const from = Math.max(logTime, notBefore, frozenUntil(context, change) ?? 0)
   const opensAt = mayActivateAt(context, change) ?? nextOpening(rules, from) ?? logTime
   const closesAt = opensAt > logTime ? null : windowEnd(rules, logTime)
-  // Until the first Tick after a revision only the end of its whole life is known, which is much later.
+  // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.
   const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
   const deadline = own === undefined ? undefined : deadlineOf(change)
   return {

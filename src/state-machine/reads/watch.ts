@@ -1,4 +1,4 @@
-/** What watchers get: the writes of activations and of stages, in log order. */
+/** The batches that watchers receive: the writes of activations and stages, in log order. */
 import {
   isReachedAt,
   type Hex16,
@@ -9,24 +9,24 @@ import {
 import type { MachineEvent, WrittenPath } from '../events.js'
 import type { Viewer } from './views.js'
 
-/** What one activation wrote below a prefix. */
+/** The writes of one activation under a prefix. */
 export interface WrittenBatch {
   readonly revision: Revision
   readonly at: Ms
   readonly changeId: Hex16
   readonly written: readonly WrittenPath[]
-  /** It goes to those readers whom this very stage of the change reaches; absent: to everybody. */
+  /** The stage whose readers get this batch. Absent if all readers do. */
   readonly reaches?: { readonly stages: readonly Stage[]; readonly stage: number }
 }
 
-/** Whether a watcher gets the batch. `tree`: each activation at once, and nothing when a stage begins. */
+/** Reports whether a watcher gets the batch. `tree` gets each activation at once, and nothing when a stage begins. */
 export function isFor({ reaches, changeId }: WrittenBatch, viewer: Viewer | undefined): boolean {
   if (reaches === undefined) return true
   const { stages, stage } = reaches
   return viewer === 'tree' ? stage === 0 : isReachedAt(stages, stage, changeId, viewer)
 }
 
-/** What the events of one entry hand to watchers, in order; {@link isFor} says to whom. */
+/** Returns the batches of one entry's events, in order. {@link isFor} selects their watchers. */
 export function batchesOf(events: readonly MachineEvent[]): readonly WrittenBatch[] {
   return events.flatMap((event): readonly WrittenBatch[] => {
     if (event.kind === 'activated') {

@@ -1,7 +1,6 @@
 /**
- * A signed risk report of an analyser. It is made outside, because no two builds need agree on a model;
- * here it is only counted. Whatever it says, it can make a change harder to approve and never easier
- * (docs/risk.md).
+ * Applies an analyser's signed risk report. Reports are computed outside the state machine, so that builds need not
+ * agree on a model. A report can make a change harder to approve, never easier (docs/risk.md).
  */
 import type { Refusal } from '../../base/errors.js'
 import { refusal } from '../../base/errors.js'
@@ -49,7 +48,7 @@ function checkBasis({ index }: ApplyContext, { basedOn }: RiskBody): Refusal | n
   })
 }
 
-/** An analyser that could speak twice could raise the bar again under each new approval. */
+/** One report for each key and revision. Otherwise an analyser could void each new approval with another report. */
 function checkFirst(
   { state }: ApplyContext,
   { changeId, contentDigest, keyId }: RiskBody,
@@ -82,7 +81,7 @@ function record({ state, index }: ApplyContext, admitted: Admitted, body: RiskBo
   } satisfies RiskRow
 }
 
-/** Who approved before has not seen this report. */
+/** Makes the report current. Earlier approvals stop counting, because their signers have not seen it. */
 function raise(
   context: ApplyContext,
   change: ChangeRow,

@@ -1,4 +1,4 @@
-/** The open and the baking changes that meet a change. They are found by its paths, not by looking at all of them. */
+/** Finds the open and baking changes that overlap a change. They are looked up by path, not by scanning all changes. */
 import type { Hex16, Path } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
@@ -9,14 +9,20 @@ import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { pastMax } from './past-changes.js'
 
-/** Open changes of each kind: those on the same paths, the latest, and those that are waited for. */
+/** The limit for each kind of open change: those on the same paths, the latest ones, and dependencies. */
 const openMax = 100
-/** Detached values of another open change; a larger one is seen when it is checked itself. */
+/**
+ * The limit on another open change's detached values. A larger change is skipped, and the overlap shows when it is
+ * analysed itself.
+ */
 const openBytesMax = 32 * 1024
-/** The weight of the edits of all open changes. Beyond it, each comes with one edit: that is enough to report it. */
+/**
+ * The total weight of the open changes' edits. Beyond it, each change comes with one edit, which is enough to report
+ * it.
+ */
 const openWeightMax = 1_000_000
 
-/** Where a change writes. */
+/** The paths that a change writes, and their ancestors. */
 export class Footprint {
   readonly paths: ReadonlySet<Path>
   readonly above: ReadonlySet<Path>
@@ -26,7 +32,7 @@ export class Footprint {
     this.above = new Set(paths.flatMap(ancestorsOf))
   }
 
-  /** Whether it is one of the paths, or above or below one. */
+  /** Reports whether the path is one of the paths, or above or below one. */
   readonly meets = (path: Path): boolean =>
     this.paths.has(path) ||
     this.above.has(path) ||
@@ -41,7 +47,10 @@ function ancestorsOf(path: Path): readonly Path[] {
   return found
 }
 
-/** Those that meet the change, with the edits that do, and those that it waits for. In the order of opening. */
+/**
+ * Returns the open changes that overlap this one, with the overlapping edits, and its dependencies. In order of
+ * opening.
+ */
 export function* openBeside(
   context: ReadContext,
   own: Pick<OpenChange, 'changeId' | 'dependsOn' | 'edits'>,
@@ -53,7 +62,7 @@ export function* openBeside(
     const row = id === own.changeId ? undefined : state.changes.get(id)
     return row !== undefined && isOpen(row) ? row : undefined
   }
-  // A set is walked in the order of insertion, also through what is added on the way.
+  // Iterating a Set also visits the items added during the loop.
   const awaited = new Set(own.dependsOn)
   for (const id of awaited) {
     const row = openRow(id)
@@ -72,7 +81,7 @@ export function* openBeside(
   const found: OpenChange[] = []
   let left = openWeightMax
   for (const row of [...rows.values()].sort((a, b) => b.openedIndex - a.openedIndex)) {
-    // The reader keeps what it decodes, so it is asked only about a row that is still the current one.
+    // The reader caches what it decodes, so it must only be given a row that is still current.
     if (openRow(row.changeId)?.revision !== row.revision) continue
     const change = yield* readOpen(context, row, { footprint, before, room: left })
     if (change === undefined) continue
@@ -82,7 +91,10 @@ export function* openBeside(
   return found.reverse()
 }
 
-/** The index knows who writes the same paths and those above. Who writes below is looked for among the latest. */
+/**
+ * The index finds the writers of the same paths and their ancestors. Writers of descendants are sought among the latest
+ * changes.
+ */
 function* candidates(state: State, { paths, above }: Footprint): Steps<ReadonlySet<Hex16>> {
   const ids = new Set<Hex16>()
   for (const path of [...paths, ...above]) {
@@ -102,7 +114,7 @@ function* candidates(state: State, { paths, above }: Footprint): Steps<ReadonlyS
 
 interface Reading {
   readonly footprint: Footprint
-  /** Values that were read already. */
+  /** Current values that were already read. */
   readonly before: ReadonlyMap<Path, OpenChange['edits'][number]['before']>
   readonly room: number
 }
@@ -131,7 +143,7 @@ function* readOpen(
   return { changeId, title, edits, dependsOn }
 }
 
-/** Those that last wrote a path that meets the change and are still watched, with these paths. */
+/** Returns the baking changes that last wrote an overlapping path, with those paths. */
 export function* bakingBeside(state: State, footprint: Footprint): Steps<readonly BakingChange[]> {
   const { writeIndex } = state
   const ids = new Set<Hex16 | undefined>()

@@ -1,4 +1,4 @@
-/** The latest activations, as an analysis sees them. Each is read once and remembered, since its rows never change. */
+/** The latest activations, as input for an analysis. Each is read once and cached, because its rows never change. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -16,13 +16,13 @@ import { valueIn } from '../state/config-tree.js'
 import { indexOfActivationRowId, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** Older changes say little about today. */
+/** Older changes say little about the present. */
 export const pastMax = 400
-/** The weight of about 70 small edits. A heavier change is large. */
+/** The weight of about 70 small edits. A heavier change counts as large. */
 const ordinaryWeightMax = 16_000
-/** Each kind has its own budget of weight, so that an import does not push the ordinary changes out. */
+/** Each kind has its own weight budget, so that an import does not crowd out the ordinary changes. */
 const budgets = { ordinary: 1_600_000, large: 1_000_000, excerpts: 500_000 }
-/** Rollbacks happen within days; after that a change counts as good. */
+/** Rollbacks happen within days. After this time a change counts as good. */
 const quietMs = 7 * 24 * 60 * 60 * 1000
 
 interface Remembered {
@@ -30,20 +30,20 @@ interface Remembered {
   readonly changeId: Hex16
   readonly author: Id
   readonly at: Ms
-  /** A lower bound until all of the change was read. */
+  /** A lower bound until the whole change has been read. */
   weight: number
-  /** The same object for as long as the outcome stays, so that the thread is sent it once. */
+  /** Stays the same object while the outcome does, so that it is sent to the analysis thread only once. */
   whole: PastChange | undefined
-  /** Whether it was rolled back; until that is known, the path whose next write may tell. */
+  /** Whether the change was undone. Until that is known, the path whose next write may decide it. */
   isUndone: boolean | Path
 }
 
-/** By the id of the activation. Null for a rollback or a freeze: they show in the outcome of their change. */
+/** Keyed by activation id. Null for a rollback or a freeze, which show in the outcome of their change. */
 const memories = new WeakMap<State, Map<string, Remembered | null>>()
 
 /**
- * In the order of activation. The newest changes come whole. Of those beyond the budgets only the edits of `paths`
- * come, so that a value that failed before is recognised however much was written since.
+ * Returns past changes in order of activation. The newest are complete. Those beyond the budgets have only their edits
+ * of `paths`, so that a value that failed before is recognised however much was written since.
  */
 export function* pastChanges(state: State, paths: ReadonlySet<Path>): Steps<readonly PastChange[]> {
   const latest = yield* latestChanges(state)
@@ -101,7 +101,7 @@ function outlineOf(state: State, id: string): Remembered | null {
   }
 }
 
-/** Undefined when the change weighs more than `room`. */
+/** Returns undefined if the change weighs more than `room`. */
 function* wholeOf(state: State, past: Remembered, room: number): Steps<PastChange | undefined> {
   let edits = past.whole?.edits
   if (edits === undefined && past.weight <= room) {
@@ -118,7 +118,7 @@ function* wholeOf(state: State, past: Remembered, room: number): Steps<PastChang
   return past.whole
 }
 
-/** Those of the changes that wrote one of the paths: first those that were rolled back, then the newest first. */
+/** Returns those of `changes` that wrote one of the paths: rolled-back ones first, and otherwise newest first. */
 function* writersOf(
   state: State,
   paths: ReadonlySet<Path>,
@@ -151,7 +151,7 @@ function writtenBy(state: State, { id }: Remembered): Activation['written'] {
   return state.activations.get(id)?.written ?? []
 }
 
-/** Stops after the edit with which the weight exceeds `room`. */
+/** Stops after the edit that takes the weight above `room`. */
 function* readEdits(
   state: State,
   written: Activation['written'],
@@ -186,7 +186,7 @@ function* outcomeOf(state: State, past: Remembered): Steps<Outcome> {
   return state.logTime >= past.at + quietMs ? 'quiet' : 'open'
 }
 
-/** A change was rolled back when the next write of each of its paths came soon and restored the value from before. */
+/** A change counts as undone if the next write of each of its paths came soon and restored the previous value. */
 function* findUndone(state: State, past: Remembered): Steps<Remembered['isUndone']> {
   for (const { path, modRevision, previousModRevision } of writtenBy(state, past)) {
     const next = state.writeIndex.revisionAfter(path, modRevision)

@@ -1,4 +1,4 @@
-/** What an analyser has to know to choose its work. It costs far less than the view of a change. */
+/** What an analyser needs to choose its next change. It is far cheaper than the full view. */
 import type { Hex16, Hex32 } from '../../approval/index.js'
 import { isOpen } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
@@ -11,11 +11,11 @@ export interface Reported extends Pick<ChangeRow, 'changeId' | 'revision' | 'con
 
 export interface OpenListed {
   readonly changeId: Hex16
-  /** A report on its current revision counts. */
+  /** True if a report on the current revision counts. */
   readonly isRated: boolean
 }
 
-/** The oldest first. Their rows are in memory. */
+/** Returns the open changes, oldest first. Their rows are in memory. */
 export function listOpen({ changeIndex, changes }: State): readonly OpenListed[] {
   return [...changeIndex.open]
     .flatMap((changeId) => changes.get(changeId) ?? [])

@@ -1,6 +1,6 @@
 /**
- * What an analysis is given of a change: plain data, read out of the state in steps. Entries may be applied between
- * two steps. That does no harm: nobody replays a report, and a write to a path of the change closes the change.
+ * Gathers the input of a risk analysis: plain data, read from the state in steps. Entries may be applied between steps.
+ * That is harmless, because reports are never replayed, and a write to one of the change's paths closes the change.
  */
 import {
   decodeDocuments,
@@ -22,13 +22,13 @@ import { bakingBeside, Footprint, openBeside } from './other-changes.js'
 import { pastChanges } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
 
-/** A change as it was proposed, or will be. */
+/** A change that was proposed, or is about to be. */
 export interface Proposal {
   readonly changeId: Hex16
   readonly title: string
   readonly author: Id
   readonly ops: readonly Op[]
-  /** What it names for its own rollback. */
+  /** The ops of its own rollback plan. */
   readonly planOps: readonly Op[]
   readonly dependsOn: readonly Hex16[]
   readonly parts: Parts
@@ -41,7 +41,7 @@ export function proposalOf({ reader }: ReadContext, change: ChangeRow): Proposal
   return { changeId, title, author, ops, planOps, dependsOn, parts: reader.parts(change) }
 }
 
-/** Gives up when a snapshot replaces the state, because the store of the old one is closed then. */
+/** Gives up if a snapshot replaces the state, because the old state's store is then closed. */
 export function* gatherSubject(
   sight: () => ReadContext,
   find: (context: ReadContext) => Proposal | undefined,
@@ -58,8 +58,8 @@ export function* gatherSubject(
 }
 
 /**
- * Undefined when every value is sealed: there is nothing to check, and no report means the top tier in the end. One
- * sealed value among others does not keep their findings from the approvers.
+ * Returns undefined if every value is sealed: there is nothing to analyse, and without a report the top tier applies.
+ * If only some are sealed, the others are still analysed.
  */
 function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | undefined> {
   const { state } = context
@@ -93,7 +93,7 @@ function sealedAmong(ops: readonly Op[]): Pick<Subject, 'sealed'> {
 }
 
 function* planOf(context: ReadContext, { ops, planOps, parts }: Proposal): Steps<Plan> {
-  // Where the plan names nothing, the value of the change stays.
+  // A path that the plan does not name keeps the change's value.
   const left = new Map([...ops, ...planOps].map((op) => [op.path, op]))
   return {
     edits: yield* editsOf(context.state, planOps, parts),
@@ -105,7 +105,7 @@ function* planOf(context: ReadContext, { ops, planOps, parts }: Proposal): Steps
 function* editsOf(state: State, ops: readonly Op[], parts: Parts): Steps<readonly Edit[]> {
   const edits: Edit[] = []
   for (const op of ops) {
-    // What is sealed nobody can check.
+    // A sealed value cannot be analysed.
     if ('sealed' in op) continue
     const before = valueIn(state.entries.get(op.path)?.content)
     edits.push({ path: op.path, before, after: valueIn(contentAfter(op, parts)) })
@@ -114,7 +114,7 @@ function* editsOf(state: State, ops: readonly Op[], parts: Parts): Steps<readonl
   return edits
 }
 
-/** What these ops do to the approvals of later changes; nothing of a change that cannot alter them. */
+/** Returns how these ops affect the approval of later changes. Empty for a change that cannot affect it. */
 function approvalsAfter(
   { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   ops: readonly Op[],

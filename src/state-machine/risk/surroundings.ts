@@ -1,4 +1,7 @@
-/** The part of the configuration that an analysis of one change reads. Its size does not depend on that of the whole. */
+/**
+ * Collects the part of the configuration that the analysis of one change reads. Its size is bounded, however large the
+ * configuration is.
+ */
 import type { Path, Revision } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
@@ -11,20 +14,23 @@ import type { State } from '../state/state.js'
 const servicesPrefix = '/sys/services/'
 const schemasPrefix = '/sys/schemas/'
 
-/** Values of one folder or environment, and documents of one kind. */
+/** The most values from one folder or environment, and the most documents of one kind. */
 const valuesMax = 2000
-/** Values from all folders of a change together; they get equal shares. */
+/** The most values from all folders of a change together. Each folder gets an equal share. */
 const inFoldersMax = 6000
-/** Values from a folder that is larger than its share: the paths next to the written ones, where a mistyped name sorts. */
+/**
+ * The most values from a folder that exceeds its share. They are the neighbours of the written paths, where a mistyped
+ * name sorts.
+ */
 const nearestMax = 400
-/** The number of paths that services name, and again of those that used to change together with the written ones. */
+/** The most paths that services name, and separately the most that have changed together with the written ones. */
 const relatedMax = 4000
-/** A heavier value of another path is passed on as null: its name counts, its content does not. */
+/** A heavier value of another path is passed as null, so that only its name counts. */
 const valueWeightMax = 16_000
-/** For each kind of surroundings. */
+/** The weight limit for each kind of related value. */
 const weightMax = 2_000_000
 
-/** By path. `edits`: of the change and of its rollback plan. */
+/** Returns the values by path. `edits` are those of the change and of its rollback plan. */
 export function* surroundingsOf(
   state: State,
   edits: readonly Edit[],
@@ -39,7 +45,7 @@ export function* surroundingsOf(
   yield* values.take(first(relatedMax, yield* amountsOfServices(values, services, edits)))
   yield* values.take(first(relatedMax, companionsOf(new Set(paths), history)))
 
-  // Documents below /sys/ are checked by their own schemas, not against their neighbours.
+  // Documents under /sys/ are checked by their own schemas, not against their neighbours.
   const plain = paths.filter((path) => !path.startsWith('/sys/'))
   const folders = groupedBy(plain, parentOf)
   for (const [folder, written] of folders) {
@@ -55,7 +61,7 @@ export function* surroundingsOf(
   return values.byPath
 }
 
-/** The paths of the numbers that the load model needs. It runs only when a service or such a number changes. */
+/** Returns the paths of the numbers that the load model needs. It runs only if a service or such a number changes. */
 function* amountsOfServices(
   values: Values,
   services: readonly Path[],
@@ -76,13 +82,13 @@ function pathsIn(value: Json | undefined): readonly Path[] {
   return Object.values(value).flatMap(pathsIn)
 }
 
-/** What changed together with these paths may have to change now; the newest first. */
+/** Returns the paths that have changed together with these, and so may have to change now. Newest first. */
 function companionsOf(paths: ReadonlySet<Path>, history: readonly PastChange[]): Iterable<Path> {
   const together = history.filter(({ edits }) => edits.some(({ path }) => paths.has(path)))
   return new Set(together.reverse().flatMap(({ edits }) => edits.map(({ path }) => path)))
 }
 
-/** The paths directly in a folder. Null when it has more than `most` of them and of subfolders. */
+/** Returns the paths directly in a folder, or null if it has more than `most` paths and subfolders. */
 function* childrenOf(state: State, folder: string, most: number): Steps<readonly Path[] | null> {
   const children: Path[] = []
   let paths = state.writeIndex.paths(folder)[Symbol.iterator]()
@@ -91,7 +97,7 @@ function* childrenOf(state: State, folder: string, most: number): Steps<readonly
     if (next.done === true) return children
     const slash = next.value.indexOf('/', folder.length)
     if (slash < 0) children.push(next.value)
-    // `0` follows the slash, so this skips the subfolder.
+    // `0` is the character after `/`, so this skips the subfolder.
     else paths = state.writeIndex.paths(folder, `${next.value.slice(0, slash)}0`)[Symbol.iterator]()
     yield 0
   }
@@ -129,7 +135,9 @@ interface Known {
   readonly bytes: number
 }
 
-/** One change after the other has the same surroundings, and a large value is not read again only to be left out. */
+/**
+ * Consecutive changes often have the same surroundings. The cache also avoids rereading a large value only to drop it.
+ */
 const caches = new WeakMap<State, Cache<Path, Known>>()
 const cacheBytes = 8 * 1024 * 1024
 
@@ -150,7 +158,7 @@ class Values {
     }
   }
 
-  /** Stops when they weigh more than `room`. */
+  /** Adds the values at these paths until they weigh more than `room`. */
   *take(paths: Iterable<Path>, room = weightMax): Steps<void> {
     let left = room
     for (const path of paths) {

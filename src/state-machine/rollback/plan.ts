@@ -1,7 +1,6 @@
 /**
- * The grant that a change brings with it when it becomes active: its rollback, approved by the same
- * signatures. What it writes is not kept twice: the history has the values from before, the signed
- * revision those that the change itself names.
+ * The grant of a change: a rollback that its approvers signed together with it. The values to restore are not stored
+ * twice. The history has the previous values, and the signed revision has those of the change's own plan.
  */
 import {
   decodeDocuments,
@@ -29,9 +28,8 @@ import { writeRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
 /**
- * `one-way`: nothing that it wrote can go back. `delay`: what it names itself loosens rules, and such a thing
- * has to wait. `revocation`: undoing it would give back an approval or somebody's rights. `level`: the cluster
- * grants none yet.
+ * `one-way`: none of its paths can be rolled back. `delay`: its own plan weakens the rules, which needs a delay.
+ * `revocation`: undoing it would restore an approval or a person's rights. `level`: the feature level has no grants.
  */
 type WhyNoRollback = WhyNoGrant | 'one-way' | 'revocation' | 'delay' | 'level'
 
@@ -39,12 +37,12 @@ type GrantOf =
   | { readonly kind: 'granted'; readonly grant: Grant }
   | { readonly kind: 'none'; readonly why: WhyNoRollback }
 
-/** By the rules in force now: approvers are shown it before they sign. */
+/** Returns the grant under the current rules, which approvers see before they sign. */
 export function grantOf(context: ReadContext, change: ChangeRow): GrantOf {
   return grantFor(context, context.reader.body(change), context.reader.binding(change))
 }
 
-/** The same of what is not kept yet. */
+/** Like {@link grantOf}, for a proposal that is not stored yet. */
 function grantFor(
   context: ReadContext,
   body: ProposeBody,
@@ -58,7 +56,7 @@ function grantFor(
   const verdict = grantTermsOf(rules, body, terms)
   if (verdict.kind === 'none') return verdict
   const ops = body.rollback?.ops
-  // Nobody had to wait before for what stands there now, so going back to it needs no delay.
+  // Only a plan with its own values can need the delay. Restoring the previous values does not.
   if (ops !== undefined && terms.weakeningDelayMs > 0 && weakens(context, { kind, ops })) {
     return { kind: 'none', why: 'delay' }
   }
@@ -73,8 +71,8 @@ function grantFor(
 }
 
 /**
- * The paths that a grant leaves alone from feature level 11 on. One person can often use a grant, so it never writes
- * the approval of a deployment, and never gives back rights that the change took away.
+ * Returns the paths that a grant leaves alone from feature level 11 on. One person can often use a grant, so it never
+ * writes the approval of a deployment, and never restores rights that the change took away.
  */
 function revocationsIn(context: ReadContext, { kind, ops, base, rollback }: ProposeBody): Path[] {
   const { governance } = context.state
@@ -91,7 +89,7 @@ function revocationsIn(context: ReadContext, { kind, ops, base, rollback }: Prop
   ].map(({ path }) => path)
 }
 
-/** Whether the document says who may read, which other cluster is believed, or what an agent may propose. */
+/** Reports whether the document controls who may read, which other cluster is trusted, or what an agent may propose. */
 function grantsAccess({ governance }: State, path: Path): boolean {
   const [, top, folder, name = ''] = path.split('/')
   if (top !== 'sys') return false
@@ -100,8 +98,8 @@ function grantsAccess({ governance }: State, path: Path): boolean {
 }
 
 /**
- * The values of a change's own plan pass what its other values must pass. Else approvers would count on a rollback
- * that is refused when it is needed, and a change could go out in stages without a way back.
+ * Checks the values of a change's rollback plan like its other values. Otherwise approvers would count on a rollback
+ * that is refused when it is needed, and a staged change could have no working rollback.
  */
 export function checkPlan(
   context: Pick<ReadContext, 'state'>,
@@ -111,7 +109,7 @@ export function checkPlan(
   const { featureLevel } = context.state.governance
   const ops = rollback?.ops
   if (ops === undefined || !hasFeature(featureLevel, 'safeguards')) return null
-  // A rollback may need fewer people than other changes, so it must not bring new values by a plan either.
+  // A rollback may need fewer approvals than other changes, so it must not introduce new values through a plan.
   if (kind === 'rollback') {
     const message = 'A rollback cannot have a plan with values of its own.'
     return refusal('BODY_INVALID', message, { field: 'rollback.plan' })
@@ -125,7 +123,7 @@ export function checkPlan(
   return fault && { ...fault, message: `In the rollback plan: ${fault.message}` }
 }
 
-/** What the grant writes, in the order of the paths. */
+/** Returns the writes of the grant, in path order. */
 export function restoredBy(
   { state, reader }: ReadContext,
   change: ChangeRow,
@@ -147,7 +145,7 @@ export function restoredBy(
     })
 }
 
-/** What a write left at its path; undefined: nothing stood there. */
+/** Returns the content that a write left at its path, or undefined if it left none. */
 function contentAt({ writes }: State, path: Path, modRevision: number): EntryContent | undefined {
   const content = writes.get(writeRowId(path, modRevision))?.content
   return content?.kind === 'deleted' ? undefined : content
@@ -171,8 +169,8 @@ function opOf(path: Path, content: EntryContent | undefined): Op {
 }
 
 /**
- * A change goes out in stages so that it can be stopped before everybody has it. So it has to have a rollback,
- * and one that covers all of it: a path that stays would have gone to some readers for good.
+ * The purpose of stages is to stop a change before all readers have it. So a staged change needs a rollback of all its
+ * paths: a path that is left out would stay changed for some readers for good.
  */
 export function checkStaged(
   context: ReadContext,
@@ -186,7 +184,10 @@ export function checkStaged(
   return stays.length === 0 ? null : unfit(`${stays.join(', ')} would not go back`)
 }
 
-/** What the rollback deletes as well would be gone for some, and nothing would tell the others. */
+/**
+ * A path that both the change and its rollback delete would be gone for some readers, and the others would never be
+ * told.
+ */
 function deletedTwice({ ops, rollback }: ProposeBody): readonly Path[] {
   const gone = ops.filter(({ action }) => action === 'delete').map(({ path }) => path)
   const back = rollback?.ops?.filter(({ action }) => action === 'delete') ?? []
@@ -200,7 +201,7 @@ const whyNot: Readonly<Record<WhyNoRollback, string>> = {
   'one-way': 'what it writes never goes back, since a service calls it one-way',
   revocation: 'a rollback never undoes a revocation',
   delay: 'its own plan for the way back loosens rules',
-  // Not for changes of configuration, and not at this level.
+  // These two cannot occur: only config changes have stages, and stages need a later level than grants.
   node: 'nodes come and go at once',
   level: 'the cluster grants no way back yet',
 }
@@ -212,7 +213,10 @@ function unfit(why: string): Refusal {
 
 type FoundActivation = { readonly kind: 'active'; readonly activation: Activation } | Refused
 
-/** Of a change that took effect and was not rolled back. `used`: details of the refusal where it was. */
+/**
+ * Returns the activation of a change that is active and not rolled back. `used` are the refusal's details if it was
+ * rolled back.
+ */
 export function activationToUndo(
   state: State,
   change: ChangeRow,
@@ -230,9 +234,9 @@ export function activationToUndo(
 }
 
 /**
- * Of a change of kind `rollback`: an ordinary change whose ops undo another one. It needs no grant, and the approvals
- * that its rules ask for. Whether the ops restore what stood before the target, all of it,
- * and nothing that came later.
+ * Checks a change of kind `rollback`, an ordinary change whose ops undo another one. It needs no grant, only the
+ * approvals that its rules require. Its ops must restore all values from before the target, and must not undo a later
+ * write.
  */
 export function checkTarget(
   { state }: { readonly state: State },
@@ -296,7 +300,7 @@ function notInverse(why: string, path: Path): Refusal {
   })
 }
 
-/** The same value, however it travelled. */
+/** Compares values, whether they are inline or detached. */
 function isSame(a: EntryContent | undefined, b: EntryContent | undefined): boolean {
   if (a === undefined || b === undefined) return a === b
   return canonicalText(meaning(a)) === canonicalText(meaning(b))
@@ -309,8 +313,8 @@ function meaning(content: EntryContent): Json {
 }
 
 /**
- * Paths of a change that has not reached everybody, where another value stands by now. Only an emergency writes
- * there, and everybody has what it wrote: it stays when the change is rolled back.
+ * Returns the paths of an unfinished rollout that have been overwritten. Only an emergency change can do that, and all
+ * readers have its value, so a rollback leaves these paths alone.
  */
 export function writtenOver(state: State, change: ChangeRow): readonly Path[] {
   if (!isUnfinished(change)) return []
@@ -318,7 +322,9 @@ export function writtenOver(state: State, change: ChangeRow): readonly Path[] {
   return change.paths.filter((path) => state.writeIndex.lastRevision(path) !== first?.index)
 }
 
-/** Whether what stood there before these writes had reached everybody: else nobody gets it by a rollback. */
+/**
+ * Refuses to restore a value that was itself not fully rolled out, because the rollback would give it to all readers.
+ */
 export function checkBelow(
   state: State,
   written: Activation['written'],

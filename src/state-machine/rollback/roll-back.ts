@@ -1,7 +1,4 @@
-/**
- * Rolling a change back by its grant: a new write of what stood there before. Who may ask for it is for the
- * caller to check; whether it is still possible is checked here.
- */
+/** Rolls a change back under its grant, by writing the previous values again. */
 import {
   hasFeature,
   isActiveHuman,
@@ -31,7 +28,7 @@ import { lastWriter, type Write } from '../state/config-tree.js'
 import type { Accepted, ChangeRow, DecisionRow } from '../state/records.js'
 import { activationToUndo, checkBelow, restoredBy, writtenOver } from './plan.js'
 
-/** What would be written if the change were rolled back now. */
+/** The writes that would roll the change back now. */
 export interface Inverse {
   readonly activation: Activation
   readonly restored: readonly Write[]
@@ -57,7 +54,7 @@ export function findRollback(context: ReadContext, change: ChangeRow): FoundRoll
   return { kind: 'open', rollback: { activation, grant, restored } }
 }
 
-/** What is in the way of writing this, whoever may want it. */
+/** Returns what blocks these writes, whoever requests them. */
 export function checkRestored(
   context: ReadContext,
   { kind }: ChangeRow,
@@ -79,7 +76,7 @@ export function checkRestored(
 export type FoundGrant =
   { readonly kind: 'granted'; readonly activation: Activation; readonly grant: Grant } | Refused
 
-/** The grant while its time runs, whatever stands in its way. */
+/** Returns the grant if it has not expired, even if something blocks it. */
 export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGrant {
   const { closed } = change
   const found = activationToUndo(state, change, closed && { index: closed.index })
@@ -101,12 +98,12 @@ export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGr
   return { kind: 'granted', activation, grant }
 }
 
-/** Undefined until the first Tick after the activation: the bake begins with it. */
+/** Returns when the grant expires. Undefined until the first Tick after the activation, which starts the bake. */
 export function grantUntil({ bake }: ChangeRow, { forMs }: Pick<Grant, 'forMs'>): Ms | undefined {
   return bake?.until === undefined ? undefined : later(bake.until - bake.forMs, forMs)
 }
 
-/** `by`: whose word fired it; `reason`: why it happens where that was nobody's. */
+/** `by` lists the requests that triggered the rollback. `reason` explains one that no request triggered. */
 export function rollBack(
   context: ApplyContext,
   change: ChangeRow,
@@ -114,7 +111,7 @@ export function rollBack(
   by: readonly CountedApproval[],
   reason?: Refusal,
 ): void {
-  // Deleting what is not there would be a write that moves no revision.
+  // Skips deletions of paths that do not exist, which would be writes without a new revision.
   const moving = restored.filter(({ op, content }) => content ?? context.state.entries.has(op.path))
   const done = writeFor(context, activation, { mode: 'rollback', counted: by }, moving)
   markRolledBack(context, change, done.id, reason)
@@ -122,7 +119,7 @@ export function rollBack(
   activateReady(context, waitingFor(context, change), 'auto')
 }
 
-/** Nobody has written there since: what is restored would else undo more than this change. */
+/** Refuses if a path was written since, because the rollback would undo that write too. */
 function checkUntouched(
   { state }: ReadContext,
   { index }: Activation,
@@ -136,8 +133,8 @@ function checkUntouched(
 }
 
 /**
- * People ask for the rollback that was approved with a change. Once a line of each rule of the grant is
- * filled the change is rolled back at that very index.
+ * Records a person's request for the pre-approved rollback. Once one line of each rule of the grant is satisfied, the
+ * change is rolled back at the same index.
  */
 export function askForRollback(
   context: ApplyContext,
@@ -196,17 +193,14 @@ function checkOwnRemoval(
   return refusal('ROLLBACK_CONFLICT', message, { changeId: removal })
 }
 
-/** Whether the person could fill a line of the grant. */
+/** Checks that the person is in one of the grant's groups. */
 export function checkAsker({ state }: ReadContext, grant: Grant, person: Id): Refusal | null {
   const groups = groupsOf(grant)
   if (groups.some((group) => isMember(state.governance, group, person))) return null
   return refusal('NOT_IN_GROUP', `${person} is in none of ${groups.join(', ')}.`, { groups })
 }
 
-/**
- * Whoever has asked for it and may still do so, by person: once each, however often they asked. `from`: words of
- * an earlier log index do not count.
- */
+/** Returns the valid requests from index `from` on, one for each person. */
 export function askersOf(
   { state }: ReadContext,
   changeId: Hex16,
@@ -223,7 +217,7 @@ export function askersOf(
   return askers
 }
 
-/** Those who fill a line of each rule, with the lines; null while one is missing. */
+/** Returns the requests that satisfy one line of each rule, with those lines. Null if some rule is not satisfied. */
 export function filledBy(
   { state }: ReadContext,
   { by }: Pick<Grant, 'by'>,

@@ -1,4 +1,4 @@
-/** The rollback of a change for people: what approvers sign with it, and later who may still use it. */
+/** The view of a change's rollback: what approvers sign with it, and later who may still use it. */
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import { isMember, possibleApprovers } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -13,7 +13,7 @@ import { grantOf, writtenOver } from './plan.js'
 import type { RollbackStep, RollbackView } from '../reads/views.js'
 import { askersOf, grantUntil, groupsOf, findRollback } from './roll-back.js'
 
-/** Undefined for a change that was closed before it took effect. */
+/** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
   if (isOpen(change)) {
     const found = grantOf(context, change)
@@ -98,12 +98,12 @@ function mayAsk({ state }: ReadContext, grant: Grant): readonly Id[] {
     .sort(compareCodeUnits)
 }
 
-/** They are read while the leader has other work. */
+/** Bounds the rows read, because the leader has other work meanwhile. */
 const laterMax = 200
 
 /**
- * What became active later on its paths, or on those of such a change in turn, the newest first: whoever
- * takes these back in this order can take back all of it.
+ * Returns the active changes that later wrote its paths, or the paths of such a change in turn, newest first. Rolling
+ * them back in this order clears the way.
  */
 function buildingOn(
   { state }: ReadContext,
@@ -127,11 +127,11 @@ function buildingOn(
   return [...found].reverse()
 }
 
-/** Nine of ten of the latest rollbacks took no longer, from the first who asked to the effect. */
+/** Returns the 90th percentile of the latest rollbacks' durations, from the first request to the effect. */
 function expected({ state }: ReadContext): Ms | undefined {
   const [oldest = ''] = state.writeIndex.latestActivations(laterMax)
   const tookMs: Ms[] = []
-  // Only the rollbacks among them are read: the row of an import is large.
+  // Reads only the rollbacks among them, because the row of an import is large.
   for (const [[index = 0], listed] of state.changeList.inOrder('rolledBack')) {
     if (index < indexOfActivationRowId(oldest)) break
     const took = timeOfRollback(state, listed.changeId)
@@ -140,7 +140,7 @@ function expected({ state }: ReadContext): Ms | undefined {
   return tookMs.sort((a, b) => a - b)[Math.ceil(0.9 * tookMs.length) - 1]
 }
 
-/** A change is rolled back once, and for good. */
+/** A cache. A change is rolled back only once. */
 const knownTimes = new WeakMap<State, Map<Hex16, Ms | undefined>>()
 
 function timeOfRollback(state: State, changeId: Hex16): Ms | undefined {
@@ -155,7 +155,7 @@ function timeOfRollback(state: State, changeId: Hex16): Ms | undefined {
       : state.changes.get(activation.changeId)?.openedAt
   const took = askedAt === undefined ? undefined : activation.at - askedAt
   if (known.size > 2 * laterMax) known.clear()
-  // A later one belongs to the draft of a preview, which is dropped.
+  // A later index belongs to a preview's transaction, which will be dropped.
   if (activation.index <= state.stored.appliedIndex) known.set(changeId, took)
   return took
 }

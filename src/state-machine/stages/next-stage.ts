@@ -1,4 +1,4 @@
-/** The stages of a change begin one after the other, each at a Tick: when, what is in the way, who may stop them. */
+/** Advances staged rollouts. Each later stage begins at a Tick, unless something blocks it or people have paused it. */
 import { later, nextOpening, type Ms, type StageBody } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -15,14 +15,14 @@ import { isGoingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
 import { stagedActivationOf, bakeOf, pause, resume, writtenByStage } from './rollout.js'
 
-/** Its time is over, and nothing is in the way. */
+/** Reports whether the current stage's time is over and nothing blocks the next. */
 function isNextDue(context: ReadContext, change: Staged): boolean {
   const { until } = change.rollout
   if (until === undefined || until > context.state.logTime) return false
   return holdsOn(context, change).length === 0
 }
 
-/** What holds the next stage back when the time of this one is over. Only shown, never recorded. */
+/** Returns what would block the next stage. These refusals are only shown, never recorded. */
 export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[] {
   const { logTime } = context.state
   const { paused } = change.rollout
@@ -53,7 +53,10 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
   return holds
 }
 
-/** As far as it is known now; undefined where it waits for people, or for the next Tick to begin its time. */
+/**
+ * Returns when the next stage begins, as far as is known now. Undefined if it waits for people, or for a Tick to start
+ * the current stage's time.
+ */
 export function nextStageAt(context: ReadContext, change: Staged): Ms | undefined {
   const { until, paused } = change.rollout
   if (until === undefined || paused !== undefined) return undefined
@@ -66,7 +69,10 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
   return nextOpening(context.reader.binding(change).rules, from) ?? undefined
 }
 
-/** At a Tick, by changeId; before anything is written, so that no path gets two values in a strange order. */
+/**
+ * Begins the due stages in changeId order. A Tick runs this before any write, so that readers get a path's values in
+ * order.
+ */
 export function beginDueStages(context: ApplyContext): void {
   const { state } = context
   for (const changeId of [...state.stageIndex.goingOut].sort(compareCodeUnits)) {
@@ -75,7 +81,7 @@ export function beginDueStages(context: ApplyContext): void {
   }
 }
 
-/** The time of a stage that began between two Ticks counts from this one. */
+/** Starts the time of a stage that began since the previous Tick. */
 export function startStageTime({ state }: ApplyContext, change: Staged): Staged {
   const { rollout } = change
   const { stages } = stagedActivationOf(state, change)
@@ -104,7 +110,7 @@ function beginNext(context: ApplyContext, change: Staged): void {
   context.events.push({ kind: 'staged', changeId, index, at, stage, stages, written })
 }
 
-/** Everybody has it: from now on it bakes like any other. */
+/** The change is fully rolled out, and now bakes like any other. */
 function baking(change: Staged, now: number): Staged {
   const { bake } = change
   return bake === undefined
@@ -113,8 +119,8 @@ function baking(change: Staged, now: number): Staged {
 }
 
 /**
- * People stop the next stages of a change, or let them come again: those who may roll it back, and as many of
- * them. What has been reached stays so.
+ * Records a request to pause or resume a rollout. It takes the same quorum as the pre-approved rollback. Readers who
+ * have the new value keep it.
  */
 export function pauseOrResume(
   context: ApplyContext,

@@ -1,4 +1,4 @@
-/** The stages of an active change, as they were signed, and how far they have come. */
+/** The stages of an active change, and their progress. */
 import { durationMs, later, type Ms, type Revision, type Stage } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -9,7 +9,7 @@ import { isGoingOut } from '../state/change-index.js'
 import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** The activation of a change with stages, and these as they were signed. */
+/** Returns the activation of a staged change, with its signed stages. */
 export function stagedActivationOf(
   state: State,
   change: ChangeRow,
@@ -32,7 +32,7 @@ export function progressOf(stages: readonly Stage[], stage: number): RolloutProg
   return { stage, stages: stages.length, share: Math.max(...shares) }
 }
 
-/** With the activation the first stage has begun. */
+/** Returns the rollout of a change that is being activated, which begins its first stage. */
 export function rolloutOf(
   { state, index, isTick }: ApplyContext,
   stages: readonly Stage[],
@@ -48,8 +48,8 @@ export function rolloutOf(
 }
 
 /**
- * An emergency has written over paths of changes that are on their way: whoever approved their stages did not
- * know of it, so none goes further without people.
+ * Pauses the rollouts whose paths an emergency change has overwritten. Their approvers did not know of it, so people
+ * must resume them.
  */
 export function pauseWrittenOver(
   context: ApplyContext,
@@ -65,7 +65,7 @@ export function pauseWrittenOver(
   }
 }
 
-/** No further stage begins until people resume it. What has been reached stays so. */
+/** Blocks further stages until people resume the rollout. Readers who have the new value keep it. */
 export function pause(
   context: ApplyContext,
   change: Staged,
@@ -94,8 +94,8 @@ export function resume(
 }
 
 /**
- * What a stage that begins at this log index gives to the readers that it reaches: all that the activation
- * wrote, but for what an emergency had written over before.
+ * Returns what a stage that begins at this index delivers: the activation's writes, except those that an emergency
+ * change has overwritten by then.
  */
 export function writtenByStage(
   state: State,

@@ -1,4 +1,4 @@
-/** How far a change with stages has come, for people. */
+/** The views of staged rollouts, and the value that each reader gets during one. */
 import { isReached, type Path } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
@@ -22,7 +22,7 @@ import {
 import type { State } from '../state/state.js'
 import { stagedActivationOf, progressOf } from './rollout.js'
 
-/** Undefined for a change without stages, and for one that has not been active. */
+/** Returns undefined for a change that has no stages or was never active. */
 export function rolloutSummary(
   { state }: Pick<ReadContext, 'state'>,
   change: ChangeRow,
@@ -36,7 +36,7 @@ export function rolloutSummary(
   }
 }
 
-/** Undefined also where it was closed before it took effect. */
+/** Returns undefined for a change without stages, or one that was closed before activation. */
 export function rolloutView(context: ReadContext, change: ChangeRow): RolloutView | undefined {
   const summary = rolloutSummary(context, change)
   if (summary === undefined || change.rollout === undefined) return plannedView(context, change)
@@ -54,10 +54,10 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   }
 }
 
-/** The status of a node names no more than these; `countersign changes` lists all. */
+/** A node's status lists at most this many. `countersign changes` lists all. */
 const shownMax = 100
 
-/** Those that have not reached everybody, in the order in which they took effect. */
+/** Returns the unfinished rollouts in order of activation. */
 export function runningRollouts(state: State): readonly RunningRollout[] {
   const running = [...state.stageIndex.goingOut].flatMap((id) => state.changes.get(id) ?? [])
   const begunAt = ({ rollout }: ChangeRow): number => rollout?.moves[0]?.index ?? 0
@@ -91,7 +91,7 @@ function stateOf(
 
 type SeenEntry = EntryRow & { readonly rollout?: EntryRollout }
 
-/** What stands at a path for whoever reads it: a value that goes out in stages is not everybody's yet. */
+/** Returns the viewer's entry at a path. During a rollout that may still be the previous value. */
 export function entryFor(
   state: State,
   path: Path,
@@ -112,7 +112,7 @@ export function entryFor(
   return { path, content, createRevision, modRevision, changeId, rollout }
 }
 
-/** Of a write that not everybody has yet. */
+/** Returns the rollout of a write that has not reached all readers. */
 export function rolloutOfWrite(
   state: State,
   { path, modRevision }: Pick<WriteRow, 'path' | 'modRevision'>,
@@ -121,7 +121,7 @@ export function rolloutOfWrite(
   return found?.write.modRevision === modRevision ? rolloutAt(state, found) : undefined
 }
 
-/** Paths that are gone from the tree, and where some readers still have what stood there. */
+/** Returns the paths that a running rollout deletes, and that some readers therefore still have. */
 export function leavingPaths(
   { stageIndex, changes, entries }: State,
   isWanted: (path: Path) => boolean,
@@ -135,14 +135,14 @@ interface OnItsWay {
   readonly write: WriteRow
 }
 
-/** The last write of the path, if a change made it that has not reached everybody. */
+/** Returns the last write of the path, if it belongs to a running rollout. */
 function writeOnItsWay(state: State, path: Path): OnItsWay | undefined {
   if (state.stageIndex.goingOut.size === 0) return undefined
   const last = state.writeIndex.lastRevision(path)
   const write = last === undefined ? undefined : state.writes.get(writeRowId(path, last))
   const change = write && state.changes.get(write.changeId)
   if (write === undefined || !isGoingOut(change)) return undefined
-  // A freeze that detectors set because of the change is for everybody.
+  // A freeze that detectors set because of the change applies to all readers at once.
   return change.rollout.moves[0]?.index === last ? { change, write } : undefined
 }
 

@@ -1,30 +1,33 @@
 /**
- * What is in memory of something that lies in the state store: what has changed, until the store has it, and
- * what was read recently. The latter is kept in two generations, so that a hit costs one lookup and no bookkeeping.
+ * Caches values of the state store: changed ones until the store has them, and recently read ones. The latter are kept
+ * in two generations, so that a hit costs one lookup and no bookkeeping.
  */
 
 export interface Weighed {
-  /** As it is stored. */
+  /** The stored size. */
   readonly bytes: number
 }
 
-/** What has changed since it was asked for last. */
+/** The values that have changed since the last call of `takeChanged`. */
 export interface Changed<Key, Value> {
   readonly values: ReadonlyMap<Key, Value>
-  /** The store has them: they may be forgotten. In the order in which they were taken. */
+  /**
+   * Call this once the store has them, so that they can be evicted. Call it for batches in the order in which they were
+   * taken.
+   */
   readonly saved: () => void
 }
 
 export class Cache<Key, Value extends Weighed> {
   readonly #generationBytes: number
   #changed = new Map<Key, Value>()
-  /** The newest first. */
+  /** The batches that are being saved, newest first. */
   #onTheirWay: readonly Map<Key, Value>[] = []
   #recent = new Map<Key, Value>()
   #older = new Map<Key, Value>()
   #recentBytes = 0
 
-  /** Of what the store has, about so many bytes are kept at most. */
+  /** `bytesMax` roughly limits the values that the store already has. */
   constructor(bytesMax: number) {
     this.#generationBytes = bytesMax / 2
   }
@@ -37,7 +40,7 @@ export class Cache<Key, Value extends Weighed> {
     return older
   }
 
-  /** Only a value that the store may not have. */
+  /** Returns the value only if the store may not have it yet. */
   unsaved(key: Key): Value | undefined {
     let value = this.#changed.get(key)
     for (let at = 0; value === undefined && at < this.#onTheirWay.length; at++) {
@@ -46,7 +49,7 @@ export class Cache<Key, Value extends Weighed> {
     return value
   }
 
-  /** A value that the store has. */
+  /** Caches a value that the store has. */
   add(key: Key, value: Value): void {
     if (this.#recentBytes > this.#generationBytes) {
       this.#older = this.#recent
@@ -57,7 +60,7 @@ export class Cache<Key, Value extends Weighed> {
     this.#recent.set(key, value)
   }
 
-  /** A value that the store does not have yet. */
+  /** Holds a value that the store does not have yet. */
   change(key: Key, value: Value): void {
     this.#changed.set(key, value)
   }
@@ -69,7 +72,7 @@ export class Cache<Key, Value extends Weighed> {
     this.#older.delete(key)
   }
 
-  /** `isKept`: they stay in the cache once they are saved. */
+  /** With `isKept`, the values stay cached after they are saved. */
   takeChanged(isKept = false): Changed<Key, Value> {
     const values = this.#changed
     if (values.size === 0) return nothingChanged
@@ -77,7 +80,7 @@ export class Cache<Key, Value extends Weighed> {
     this.#onTheirWay = [values, ...this.#onTheirWay]
     const saved = (): void => {
       this.#onTheirWay = this.#onTheirWay.filter((other) => other !== values)
-      // Most are never read again, and as they were made they hold on to the message that they came with.
+      // Most values are never read again, and new ones keep their whole message alive in memory.
       for (const [key, value] of values) {
         if (isKept || this.#recent.has(key) || this.#older.has(key)) this.add(key, value)
       }

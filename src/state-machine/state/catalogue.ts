@@ -1,10 +1,9 @@
 /**
- * The catalogue of a state: a sorted map of short texts, as a B+ tree whose pages lie in the state store. It names
- * every record with its checksum and holds the indexes, so it says what there is, and in which order, without a scan
- * of the store. Each page has the checksums of those below it: what is wrong, old or missing shows when it is read.
+ * A sorted map of short strings, kept as a B+ tree with its pages in the state store. It lists every record with its
+ * checksum and holds the secondary indexes, so the store is never scanned. Each page has the checksums of its children,
+ * so a damaged, stale or missing page is detected when it is read.
  *
- * Pages are split when they are full and removed when they are empty. They are not merged: little is ever deleted,
- * and that in runs.
+ * Pages are split when full and removed when empty. They are not merged, because deletions are rare and come in runs.
  */
 import { atOnce, type Steps } from '../../base/steps.js'
 import { sha256Hex } from '../../signing/index.js'
@@ -16,19 +15,19 @@ export interface Listed {
   readonly value: string
 }
 
-/** What it takes to open a stored catalogue. */
+/** The data needed to open a stored index. */
 export interface CatalogueTop {
   readonly root: number
   readonly checksum: string
-  /** Numbers that were given to pages. */
+  /** The highest page number used so far. */
   readonly pages: number
 }
 
 interface Page {
   readonly number: number
-  /** In a leaf its keys; above, `keys[i]` is the least that may stand below `children[i + 1]`. */
+  /** In a leaf, its keys. In an inner page, `keys[i]` is the lowest key that `children[i + 1]` may hold. */
   readonly keys: string[]
-  /** In a leaf its values; above, the checksums of the children as they were saved last. */
+  /** In a leaf, its values. In an inner page, the checksums of the children as last saved. */
   readonly values: string[]
   /** Null in a leaf. */
   readonly children: number[] | null
@@ -37,17 +36,17 @@ interface Page {
 
 interface Span {
   readonly from: string
-  /** Not included. */
+  /** Exclusive. */
   readonly to: string
   readonly limit: number
   readonly isBackwards: boolean
 }
 
-/** A change rewrites a page on each level, so they are small: one or two KiB. */
+/** Each update rewrites a page on every level, so pages are small: one or two KiB. */
 const usualWidth = 40
 const cacheBytes = 3 * 1024 * 1024
 const portionMax = 256
-/** Above every character of a key. */
+/** Sorts after every character of a key. */
 const last = '\uffff'
 
 export class Catalogue {
@@ -59,7 +58,10 @@ export class Catalogue {
   #pages = 0
   #removed: number[] = []
 
-  /** `top`: null for an empty one. `width`: keys of a page. Throws STORE_DAMAGED, as every method may. */
+  /**
+   * `top` is null for an empty index. `width` is the number of keys in a page. Throws STORE_DAMAGED, as may every
+   * method.
+   */
   constructor(shelf: Shelf, top: CatalogueTop | null = null, width = usualWidth) {
     this.#shelf = shelf
     this.#cache = new Cache(shelf.cacheBytes(cacheBytes))
@@ -73,7 +75,7 @@ export class Catalogue {
     this.#root = this.#read(top.root, top.checksum)
   }
 
-  /** As of the last {@link unsaved}. */
+  /** As of the last call of {@link unsaved}. */
   get top(): CatalogueTop {
     return { root: this.#root.number, checksum: this.#checksum, pages: this.#pages }
   }
@@ -97,23 +99,23 @@ export class Catalogue {
     while (this.#root.children?.length === 1) {
       const only = this.#child(this.#root, 0)
       this.#remove(this.#root)
-      // Its checksum has to reach the top.
+      // Mark the new root as changed, so that its checksum is stored in `top`.
       this.#cache.change(only.number, only)
       this.#root = only
     }
   }
 
-  /** The first so many whose keys begin with the prefix. */
+  /** Returns the first `limit` items whose keys have the prefix. */
   first(prefix: string, limit = Infinity): readonly Listed[] {
     return this.#within({ from: prefix, to: prefix + last, limit, isBackwards: false })
   }
 
-  /** The last so many, the very last first. */
+  /** Returns the last `limit` items with the prefix, in descending order. */
   last(prefix: string, limit: number): readonly Listed[] {
     return this.#within({ from: prefix, to: prefix + last, limit, isBackwards: true })
   }
 
-  /** Those with the prefix, from a key on. The catalogue may be changed between two steps. */
+  /** Yields the items with the prefix, from `start` on. The index may change between steps. */
   *ascending(prefix: string, start = prefix): Generator<Listed, void, undefined> {
     let from = start > prefix ? start : prefix
     for (let limit = 2; ; limit = Math.min(4 * limit, portionMax)) {
@@ -124,7 +126,7 @@ export class Catalogue {
     }
   }
 
-  /** The same backwards, from below a key on. */
+  /** Like {@link ascending}, backwards from just under `below`. */
   *descending(prefix: string, below = prefix + last): Generator<Listed, void, undefined> {
     let to = below < prefix + last ? below : prefix + last
     for (let limit = 2; ; limit = Math.min(4 * limit, portionMax)) {
@@ -135,12 +137,12 @@ export class Catalogue {
     }
   }
 
-  /** The pages that have changed. */
+  /** Returns the writes of the changed pages. */
   unsaved(): Unsaved {
     return atOnce(this.unsavedInSteps())
   }
 
-  /** The same, a page a step. The catalogue must not change meanwhile. */
+  /** Like {@link unsaved}, one page a step. The index must not change meanwhile. */
   *unsavedInSteps(): Steps<Unsaved> {
     const changed = this.#cache.takeChanged()
     const writes: StateWrite[] = this.#removed.map((number) => ({
@@ -164,7 +166,7 @@ export class Catalogue {
     return { writes, saved: changed.saved }
   }
 
-  /** Whether anything has changed. A child that is too wide afterwards is split. */
+  /** Returns whether anything changed. Splits a child that has become too wide. */
   #setBelow(page: Page, key: string, value: string): boolean {
     const { keys, values } = page
     const at = countUpTo(keys, key)
@@ -192,7 +194,7 @@ export class Catalogue {
     parent.children?.splice(at + 1, 0, right.number)
   }
 
-  /** Whether it was there. A child that is empty afterwards is removed. */
+  /** Returns whether the key existed. Removes a child that has become empty. */
   #deleteBelow(page: Page, key: string): boolean {
     const { keys, values, children } = page
     const at = countUpTo(keys, key)
@@ -282,12 +284,12 @@ function countBelow(keys: readonly string[], key: string): number {
   return count > 0 && keys[count - 1] === key ? count - 1 : count
 }
 
-/** The shortest text above `left` that is not above `right`. */
+/** Returns the shortest string above `left` that is not above `right`. */
 function between(left: string, right: string): string {
   return right.slice(0, commonLength(left, right) + 1)
 }
 
-/** Of the beginning that two texts share. */
+/** Returns the length of the common prefix. */
 export function commonLength(one: string, other: string): number {
   let length = 0
   while (length < one.length && one.charCodeAt(length) === other.charCodeAt(length)) length++

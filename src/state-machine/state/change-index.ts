@@ -1,4 +1,4 @@
-/** Indexes over the rows about changes: in memory of those that still move, else in the catalogue. */
+/** Indexes over the rows about changes. Unfinished changes are indexed in memory, all others in the record index. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { Catalogue } from './catalogue.js'
 import {
@@ -15,32 +15,31 @@ import {
 } from './records.js'
 import type { Table } from './table.js'
 
-/** A change that may still become active. */
 export function isOpen(change: ChangeRow): boolean {
   return change.state === 'OPEN' || change.state === 'APPROVED'
 }
 
-/** An emergency that is active and has not been ratified. */
+/** Reports whether this is an active emergency change that has not been ratified. */
 export function isUnderReview(
   change: ChangeRow,
 ): change is ChangeRow & { readonly review: Review } {
   return change.state === 'ACTIVE' && change.review !== undefined && !change.review.ratified
 }
 
-/** Open changes by author and touched path, and what waits for a Tick. */
+/** Indexes the open changes by author and path, and the changes that wait for a Tick. */
 export class ChangeIndex {
-  /** Open changes; no defined order. */
+  /** In no defined order. */
   readonly open = new Set<Hex16>()
-  /** Those of them that are APPROVED. */
+  /** The open changes that are APPROVED. */
   readonly approved = new Set<Hex16>()
-  /** Open changes, bakes, stages and reviews with a start that is taken from the next Tick. */
+  /** The changes with a deadline, bake, stage or review that starts at the next Tick. */
   readonly waiting = new Set<Hex16>()
-  /** Emergencies that have to be ratified; no defined order. */
+  /** The emergency changes that must be ratified, in no defined order. */
   readonly underReview = new Set<Hex16>()
   private readonly openByAuthor = new Map<Id, number>()
   private readonly openByPath = new Map<Path, Set<Hex16>>()
 
-  /** `moving`: the rows that are there already and that it is about. */
+  /** `moving` are the existing rows of unfinished changes. */
   constructor(table: Table<ChangeRow>, moving: readonly ChangeRow[]) {
     for (const row of moving) this.add(row)
     for (const row of moving.filter(isOpen)) this.watch(row)
@@ -58,7 +57,7 @@ export class ChangeIndex {
     return this.openByAuthor.get(author) ?? 0
   }
 
-  /** Open changes that write or assert one of these paths. */
+  /** Returns the open changes that write or assert one of these paths. */
   openOn(paths: Iterable<Path>): ReadonlySet<Hex16> {
     const found = new Set<Hex16>()
     for (const path of paths) for (const id of this.openByPath.get(path) ?? []) found.add(id)
@@ -102,12 +101,12 @@ export class ChangeIndex {
   }
 }
 
-/** Paths whose next write makes the change STALE: written and asserted ones. */
+/** Returns the paths whose next write makes the change STALE: those that it writes or asserts. */
 function watchedPaths(row: ChangeRow): readonly Path[] {
   return row.asserted === undefined ? row.paths : [...row.paths, ...row.asserted]
 }
 
-/** A start of it is taken from the next Tick. */
+/** Reports whether one of the change's timers starts at the next Tick. */
 export function waits(row: ChangeRow): boolean {
   if (row.state === 'OPEN') return row.openFrom === undefined
   if (row.state === 'APPROVED') return row.openFrom === undefined || row.useFrom === undefined
@@ -116,18 +115,18 @@ export function waits(row: ChangeRow): boolean {
   return row.bake !== undefined && row.bake.until === undefined
 }
 
-/** There are readers whom it never reached, also where it was rolled back since. */
+/** Reports whether the change's last stage never began, even if it was rolled back since. */
 export function isUnfinished(change: ChangeRow | undefined): change is Staged {
   const { rollout } = change ?? {}
   return rollout !== undefined && rollout.moves.length < rollout.stages
 }
 
-/** It is active, and not everybody has it. */
+/** Reports whether the change is active and has not reached all readers. */
 export function isGoingOut(change: ChangeRow | undefined): change is Staged {
   return change?.state === 'ACTIVE' && isUnfinished(change)
 }
 
-/** The stage that has begun, from 0. */
+/** Returns the current stage, counted from 0. */
 export const stageOf = ({ moves }: Pick<Rollout, 'moves'>): number => moves.length - 1
 
 export interface StageStart {
@@ -137,9 +136,9 @@ export interface StageStart {
   readonly at: Ms
 }
 
-/** Changes that not everybody has yet, and the log indexes at which stages began after an activation. */
+/** Indexes the running rollouts, and the log indexes at which later stages began. */
 export class StageIndex {
-  /** No defined order. */
+  /** In no defined order. */
   readonly goingOut = new Set<Hex16>()
   private readonly catalogue: Catalogue
 
@@ -151,7 +150,7 @@ export class StageIndex {
       else this.goingOut.delete(changeId)
       const was = startsOf(before)
       const is = startsOf(after)
-      // Stages only follow on each other, so one of the two lists begins with the other.
+      // Stages are only appended, so one list is a prefix of the other.
       for (const start of was.slice(is.length)) catalogue.delete(keyOfStart(start))
       for (const start of is.slice(was.length)) {
         catalogue.set(keyOfStart(start), JSON.stringify(start))
@@ -159,7 +158,7 @@ export class StageIndex {
     })
   }
 
-  /** In log order; those of one index as they began. */
+  /** Yields the stages that began after a revision, in log order and then by changeId. */
   *startsSince(revision: Revision): Generator<StageStart, undefined, undefined> {
     for (const { value } of this.catalogue.ascending(stages, stages + padded(revision + 1, 16))) {
       yield JSON.parse(value) as StageStart
@@ -172,20 +171,20 @@ const stages = 'stages/'
 const keyOfStart = ({ index, changeId, stage }: StageStart): string =>
   `${stages}${padded(index, 16)} ${changeId} ${padded(stage, 4)}`
 
-/** Without the first stage, which begins with the activation. */
+/** Leaves out the first stage, which begins with the activation. */
 function startsOf(change: ChangeRow | undefined): readonly StageStart[] {
   if (change?.rollout === undefined) return []
   const { changeId, rollout } = change
   return rollout.moves.slice(1).map((move, i) => ({ changeId, stage: i + 1, ...move }))
 }
 
-/** An incident, by the log index at which it began. */
+/** An incident, with the log index at which it began. */
 interface Begun {
   readonly changeId: Hex16
   readonly index: Revision
 }
 
-/** Changes that were blamed by a detector or rolled back. */
+/** Indexes the changes that a detector blamed or that were rolled back. */
 export class IncidentIndex {
   private readonly catalogue: Catalogue
 
@@ -202,7 +201,7 @@ export class IncidentIndex {
     })
   }
 
-  /** Of each incident that began before a log index where it did, newest first. */
+  /** Yields the incidents that began before a log index, newest first. */
   *begun(before: Revision): Generator<Begun> {
     const from = keyOfBegun({ index: Math.min(before - 1, Number.MAX_SAFE_INTEGER), changeId: '' })
     for (const { key, value } of this.catalogue.ascending(incidents, from)) {
@@ -230,19 +229,19 @@ export class IncidentIndex {
 
 const incidents = 'incidents/'
 
-/** Before the log indexes of what was said or done about a change. */
+/** The key prefix of the log indexes of a change's detections and rollback. */
 const signsOf = (changeId: Hex16): string => `signs/${changeId} `
 
-/** Counted down, so that the newest come first, and those of one index by their ids. */
+/** The index is inverted, so that keys sort newest first, and then by changeId. */
 const keyOfBegun = ({ index, changeId }: Begun): string =>
   `${incidents}${padded(Number.MAX_SAFE_INTEGER - index, 16)} ${changeId}`
 
-/** Its values went back at one index: the entry that closed it. */
+/** Returns the index of the rollback, which is the entry that closed the change. */
 function rolledBackAt(change: ChangeRow | undefined): Revision | undefined {
   return change?.takenBack === undefined ? undefined : change.closed?.index
 }
 
-/** The rows about each change, in log order. */
+/** Looks up the rows about a change, in log order. */
 export class RowsByChange<Row extends object> {
   private readonly table: Table<Row>
 
@@ -250,7 +249,7 @@ export class RowsByChange<Row extends object> {
     this.table = table
   }
 
-  /** `limit`: only so many, the oldest. */
+  /** With `limit`, returns only that many of the oldest. */
   of(changeId: Hex16, limit?: number): readonly Row[] {
     return this.table.firstIds(`${changeId}@`, limit).map((id) => this.table.get(id) as Row)
   }
@@ -260,9 +259,9 @@ export class RowsByChange<Row extends object> {
   }
 }
 
-/** Decisions and actions of each change, in log order. */
+/** Looks up the decisions and actions on a change, in log order. */
 export class DecisionIndex extends RowsByChange<DecisionRow> {
-  /** Approve, reject or revoke: the last one of each person, across revisions. */
+  /** Returns each person's last decision across all revisions, ignoring actions. */
   latest(changeId: Hex16): ReadonlyMap<Id, DecisionRow> {
     const latest = new Map<Id, DecisionRow>()
     for (const row of this.of(changeId)) {
@@ -271,7 +270,7 @@ export class DecisionIndex extends RowsByChange<DecisionRow> {
     return latest
   }
 
-  /** Highest sequence number that the person has used on this change; undefined: none. */
+  /** Returns the highest sequence number that the person has used on this change, if any. */
   lastSeq(changeId: Hex16, person: Id): number | undefined {
     let last: number | undefined
     for (const row of this.of(changeId)) {

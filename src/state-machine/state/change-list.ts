@@ -1,6 +1,6 @@
 /**
- * All changes in the catalogue, in the order of opening and in that of their decisions. Each stands there with what
- * lists are filtered by, so that a search reads only the rows that it may find.
+ * Lists all changes in the record index, in order of opening and in order of decision. Each entry has the fields that
+ * lists filter by, so a search reads only the rows that may match.
  */
 import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import { commonLength, type Catalogue } from './catalogue.js'
@@ -12,26 +12,26 @@ export interface ListedChange {
   readonly changeId: Hex16
   readonly state: ChangeState
   readonly author: Id
-  /** Each of its paths begins so. */
+  /** A prefix of all its paths. */
   readonly pathsBegin: string
-  /** It is open, or has a bake, a review or stages: something in it is counted from log time. */
+  /** True if it is open or has a bake, a review or stages, all of which depend on log time. */
   readonly isTimed: boolean
   readonly title: string
-  /** Proposers of all revisions, and their sponsors. */
+  /** The proposers of all revisions, and their sponsors. */
   readonly authorSet: readonly Id[]
-  /** Of all its revisions; null when only its rows can say. */
+  /** The paths of all revisions. Null if they must be read from its rows. */
   readonly paths: readonly Path[] | null
   readonly openedAt: Ms
-  /** It was neither activated nor closed after this time. */
+  /** An upper bound on the time of its activation or closing. */
   readonly settledBy: Ms
 }
 
-/** Where a change stands in a list: log indexes, the most significant first. */
+/** A position in a list: log indexes, the most significant first. */
 export type ListPlace = readonly Revision[]
 
 /**
- * `moving`: as `opened`, of open changes and few others. `decided`: by the activation, or by what closed it.
- * `rolledBack`: the same, of those changes alone.
+ * `moving`: like `opened`, but only unfinished changes. `decided`: by the index of activation or closing. `rolledBack`:
+ * like `decided`, but only rolled-back changes.
  */
 export type ListOrder = 'opened' | 'moving' | 'decided' | 'rolledBack'
 
@@ -39,7 +39,7 @@ const listed = 'listed/'
 const moving = 'moving/'
 const counted = 'count/'
 const pathLengthMax = 96
-/** Of what follows the common beginning, in all paths of a change together. */
+/** The limit on the total length of a change's paths after their common prefix. */
 const pathEndsLengthMax = 256
 
 export class ChangeList {
@@ -60,13 +60,13 @@ export class ChangeList {
     return this.counts.get(state) ?? 0
   }
 
-  /** Those that were opened before a log index. */
+  /** Yields the changes that were opened before a log index. */
   *newestFirst(before = Number.MAX_SAFE_INTEGER): Generator<ListedChange> {
     const below = listed + padded(Math.min(before, Number.MAX_SAFE_INTEGER), 16)
     for (const { value } of this.catalogue.descending(listed, below)) yield listedIn(value)
   }
 
-  /** The latest first, from behind a place on. */
+  /** Yields the list newest first, starting after the position `behind`. */
   *inOrder(order: ListOrder, behind?: ListPlace): Generator<readonly [ListPlace, ListedChange]> {
     const { catalogue } = this
     const prefix = order === 'opened' ? listed : `${order}/`
@@ -78,12 +78,12 @@ export class ChangeList {
     }
   }
 
-  /** Those that the indexes in memory are about, which a start has to read. */
+  /** Returns the unfinished changes, which a start must read to fill the indexes in memory. */
   moving(): readonly Hex16[] {
     return this.catalogue.first(moving).map(({ value }) => value)
   }
 
-  /** The same with their log indexes of opening, the oldest first, from after one on. */
+  /** Yields the unfinished changes opened after an index, oldest first, each with its `openedIndex`. */
   *movingAfter(openedIndex: Revision): Generator<readonly [Revision, Hex16]> {
     for (const { key, value } of this.catalogue.ascending(
       moving,
@@ -118,7 +118,7 @@ export class ChangeList {
   }
 }
 
-/** False only if none of its paths is `prefix` or below it. */
+/** Returns false only if none of its paths is `prefix` or under it. */
 export function mayTouch({ pathsBegin }: ListedChange, prefix: Path): boolean {
   return pathsBegin.startsWith(prefix) || prefix.startsWith(pathsBegin)
 }
@@ -151,7 +151,7 @@ function lineOf(change: ChangeRow): string {
   return `${head.join(' ')}\n${title}`
 }
 
-/** Ids and paths have no space, comma or asterisk. */
+/** Parses a list entry. Ids and paths contain no space, comma or asterisk. */
 function listedIn(line: string): ListedChange {
   const cut = line.indexOf('\n')
   const [changeId = '', state, author = '', timed, pathsBegin = '', ends = '', authors, at, took] =
@@ -170,7 +170,7 @@ function listedIn(line: string): ListedChange {
   }
 }
 
-/** The row names the index of its activation, but not the time. */
+/** Returns an upper bound, because the row has the index of its activation but not the time. */
 function settledByOf(change: ChangeRow): Ms {
   const { closed, openedAt, approvedAt = openedAt, approvedIndex, useDeadline } = change
   if (closed !== undefined) return Math.max(approvedAt, closed.at)
@@ -182,7 +182,7 @@ function decidedIndexOf({ closed, activation }: ChangeRow): Revision | undefined
   return closed?.index ?? (activation === undefined ? undefined : Number.parseInt(activation, 10))
 }
 
-/** One entry may decide many changes. */
+/** The key includes `openedIndex`, because one entry may decide many changes. */
 function decisionKeysOf(change: ChangeRow | undefined): readonly string[] {
   const index = change && decidedIndexOf(change)
   if (change === undefined || index === undefined) return []

@@ -1,4 +1,4 @@
-/** The config tree, and how one op writes to it. */
+/** Writes to the config tree. */
 import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'
@@ -7,16 +7,16 @@ import { encodeAhead } from './content-rows.js'
 import { writeRowId } from './records.js'
 import type { State } from './state.js'
 
-/** Values of detached parts by digest. */
+/** The values of detached parts, by digest. */
 export type Parts = ReadonlyMap<Hex32, Json>
 
-/** An op with what stands at its path afterwards; undefined where it deletes. */
+/** An op with the resulting content of its path, which is undefined for a deletion. */
 export interface Write {
   readonly op: Op
   readonly content: EntryContent | undefined
 }
 
-/** What stands at the path after this op; undefined after a delete. */
+/** Returns the content of the path after this op, or undefined for a deletion. */
 export function contentAfter(op: Op, parts: Parts): EntryContent | undefined {
   if (op.action === 'delete') return undefined
   if ('value' in op) return { kind: 'value', value: op.value }
@@ -26,14 +26,14 @@ export function contentAfter(op: Op, parts: Parts): EntryContent | undefined {
   return { kind: 'detached', ...op.detached, value }
 }
 
-/** Undefined where nothing stands, and where nobody can read what does. */
+/** Returns undefined for a missing, deleted or sealed value. */
 export function valueIn(content: WrittenPath['content'] | undefined): Json | undefined {
   return content === undefined || !('value' in content) ? undefined : content.value
 }
 
 /**
- * Writes one op at this log index. `modRevision` of all paths of one activation is its index;
- * a path that comes back after a delete starts a new life with a new `createRevision`.
+ * Writes one op. The log index becomes the path's `modRevision`. A path that is created again after a deletion gets a
+ * new `createRevision`.
  */
 export function writeOp(
   state: State,
@@ -66,13 +66,13 @@ export function writeOp(
   return write
 }
 
-/** The change that wrote the path last, deletions too; empty for genesis, undefined for nobody. */
+/** Returns the change that last wrote or deleted the path. Empty for genesis, and undefined if it was never written. */
 export function lastWriter(state: State, path: string): Hex16 | '' | undefined {
   const last = state.writeIndex.lastRevision(path)
   return last === undefined ? undefined : state.writes.get(writeRowId(path, last))?.changeId
 }
 
-/** Policies and people decide who may approve; after such a change everything is checked again. */
+/** Policies and identities decide who may approve, so such a change has all open changes evaluated again. */
 export function changesGovernance(kind: ChangeKind): boolean {
   return kind === 'policy' || kind === 'identity'
 }

@@ -1,4 +1,7 @@
-/** Encodes the rows that hold a value. A large value is in two of them, and is encoded once, before the draft ends. */
+/**
+ * Encodes the rows that hold a value. A large value appears in two rows, and is encoded once, before the transaction
+ * ends.
+ */
 import { spend } from '../../base/pacing.js'
 import { encodeCanonical } from '../../signing/index.js'
 import type { WrittenPath } from '../events.js'
@@ -8,7 +11,7 @@ type Content = WrittenPath['content']
 const encoded = new WeakMap<object, Uint8Array>()
 const valueName = Buffer.from('"value":')
 
-/** So that paced work can spread the encoding of many large values over several turns. */
+/** Encodes a large value early, so that paced work can spread many of them over several turns. */
 export function encodeAhead(content: Content | undefined): void {
   if (content?.kind !== 'detached') return
   const { value, digest, size } = content
@@ -17,14 +20,14 @@ export function encodeAhead(content: Content | undefined): void {
   spend(`encoded ${digest}`, size)
 }
 
-/** The canonical JSON of the row. */
+/** Returns the canonical JSON of the row. */
 export function encodeContentRow(row: { readonly content: Content }): Uint8Array {
   const { content } = row
   const value = content.kind === 'detached' ? content.value : null
   const bytes = typeof value === 'object' && value !== null ? encoded.get(value) : undefined
   if (bytes === undefined) return encodeCanonical(row)
   const outline = encodeCanonical({ ...row, content: { ...content, value: 0 } })
-  // Only numbers and hex digits stand before the value, so its name is not found earlier.
+  // Only numbers and hex digits precede the value, so the first match is the right one.
   const at = Buffer.from(outline).indexOf(valueName) + valueName.length
   const whole = new Uint8Array(outline.length - 1 + bytes.length)
   whole.set(outline.subarray(0, at))

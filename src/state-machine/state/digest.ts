@@ -1,10 +1,10 @@
-/** The state digest, and the hashes of records that it is the sum of. */
+/** The state digest, and the record hashes that it sums. */
 import type { Hex32 } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 
 const digestBits = 256
 
-/** The hash of a record as a number. */
+/** Returns the hash of a record as a number. */
 export function recordHash(key: string, value: Uint8Array): bigint {
   return numberOf(recordHashHex(key, value))
 }
@@ -14,15 +14,14 @@ export function numberOf(hash: Hex32): bigint {
 }
 
 /**
- * The state digest: an additive multiset hash, the sum modulo 2^256 of one SHA-256 for each
- * record. It does not depend on the order of records, and a write costs two additions instead of
- * a walk over the state (Bellare and Micciancio 1997, "AdHASH"). It compares honest nodes; it is
- * no commitment against an attacker who chooses records, for which the audit log has a tree.
+ * An additive multiset hash: the sum modulo 2^256 of one SHA-256 for each record (Bellare and Micciancio 1997,
+ * "AdHASH"). It does not depend on the order of records, and a write costs two additions instead of a pass over the
+ * state. It compares honest nodes. It does not resist an attacker who chooses records; the audit log's tree does that.
  */
 export class MultisetDigest {
   private sum = 0n
 
-  /** As `hex` gave it. */
+  /** Restores a value that {@link hex} returned. */
   startFrom(hex: string): void {
     this.sum = BigInt(`0x${hex}`)
   }
@@ -35,7 +34,7 @@ export class MultisetDigest {
     this.sum = BigInt.asUintN(digestBits, this.sum - hash)
   }
 
-  /** 32 bytes in lower-case hex. */
+  /** Returns 32 bytes in lower-case hex. */
   hex(): string {
     return this.sum.toString(16).padStart(64, '0')
   }

@@ -1,24 +1,24 @@
 /**
- * Under which key the rows of a table stand in the catalogue. Rows that are written together stand together there, so
- * that an entry changes few of its pages.
+ * Maps the row ids of a table to keys in the record index. Rows that are written together get adjacent keys, so that an
+ * entry changes few pages.
  */
 import { digestOfSeenRowId, seenRowId, type SeenRow } from './records.js'
 
 export interface Filing<Row> {
   /** Every key of the table begins with one of these. */
   readonly prefixes: readonly string[]
-  /** Also of the beginning of an id, where rows are looked for by it. */
+  /** Also accepts the prefix of an id, for a lookup by prefix. */
   keyOf(id: string): string
-  /** Undefined for a key of another table. */
+  /** Returns undefined for a key of another table. */
   idOf(key: string): string | undefined
-  /** Where the id of a row says more than the key of its record. */
+  /** Set if a row's id holds more than the key of its record. */
   readonly record?: {
     nameOf(id: string): string
     idOf(name: string, row: Row): string
   }
 }
 
-/** In the order of the ids. */
+/** Orders rows by id. */
 export function byId(table: string): Filing<unknown> {
   const prefix = `${table}/`
   return {
@@ -28,7 +28,10 @@ export function byId(table: string): Filing<unknown> {
   }
 }
 
-/** For ids that are that of a change, or begin with it and `@`: beside all else about it. `tag`: a letter a table. */
+/**
+ * Groups all rows about one change, for ids of the form `<changeId>` or `<changeId>@...`. `tag` is one letter that
+ * identifies the table.
+ */
 export function byChange(tag: string): Filing<unknown> {
   const mark = ` ${tag}`
   return {
@@ -44,7 +47,7 @@ export function byChange(tag: string): Filing<unknown> {
   }
 }
 
-/** Most subjects are changes. */
+/** Most subjects are changes, and are grouped with their change. */
 export function bySubject(): Filing<unknown> {
   const [changes, others] = [byChange('s'), byId('subject')]
   const change = 'change/'
@@ -59,7 +62,7 @@ export function bySubject(): Filing<unknown> {
   }
 }
 
-/** The replay set in the order in which it is forgotten, which is nearly that in which it is written. */
+/** Orders the replay set by expiry, which is nearly the order of writing. */
 export function byNotAfter(): Filing<SeenRow> {
   return {
     ...byId('seen'),

@@ -1,4 +1,4 @@
-/** The state at index 0: genesis as config tree, so that everything in it is governed from then on. */
+/** The state at index 0. Genesis is written into the config tree, so that all of it is governed from then on. */
 import { genesisDocuments, type Genesis } from '../../approval/index.js'
 import { admitNodes } from '../activation.js'
 import { writeOp } from './config-tree.js'
@@ -7,7 +7,7 @@ import { beginLog, commitWithLeaves, type Leaf } from '../audit/leaves.js'
 import { State } from './state.js'
 import type { StateWrite } from './table.js'
 
-/** Index 1 is always the founding no-op, never an activation; 0 means "does not exist". */
+/** Index 1 is always the cluster's first no-op, never an activation. Revision 0 means "does not exist". */
 const genesisRevision = 1
 
 export interface FoundedState {
@@ -48,7 +48,7 @@ function writeGenesis(state: State, genesis: Genesis): void {
     state.people.put(person.id, { registeredAt: genesis.createdAt })
   }
   for (const key of genesis.keys) {
-    // Registered at 0: past every cool-off from the first day.
+    // Registered at time 0, so that the key has no cool-off.
     state.keys.put(key.keyId, {
       person: key.person,
       registeredAt: 0,

@@ -22,9 +22,8 @@ import type { Table } from './table.js'
 type Documents<Kind extends DocumentName> = Map<string, Exclude<HeldBy<Kind>, 'deleted'>>
 
 /**
- * The governed documents under `/sys/`, typed and by name. They were decoded and checked before
- * they were written, so they are taken as they stand. Every kind of the registry is held; one that others ask
- * for has a member here.
+ * The documents under `/sys/`, typed and indexed by name. They were validated before they were written, and are not
+ * validated again. Every kind in the registry is held; those that other code looks up have a member here.
  */
 export class GovernanceIndex implements Governed {
   private readonly byKind = new Map<DocumentName, Map<string, unknown>>()
@@ -34,16 +33,16 @@ export class GovernanceIndex implements Governed {
   readonly readers = this.documents('readers')
   readonly signals = this.documents('signal')
   readonly federation = this.documents('federation')
-  /** Keys whose `registeredAt` is taken from the next Tick. */
+  /** The keys whose `registeredAt` is set by the next Tick. */
   readonly waitingKeys = new Set<Hex32>()
   featureLevel = 0
-  /** Grows with each write of a policy; never goes back, so what it labels can be cached. */
+  /** Increases with each write of a policy and never decreases, so it can key a cache. */
   policiesVersion = 0
-  /** Grows with each write of a schema, in the same way. */
+  /** Like `policiesVersion`, for schemas. */
   schemasVersion = 0
-  /** Grows with each write of a node document, in the same way. */
+  /** Like `policiesVersion`, for node documents. */
   nodesVersion = 0
-  /** Names of the last written policies, the newest last. */
+  /** The names of the latest written policies, newest last. */
   private recentPolicies: Id[] = []
   private readonly peopleById = this.documents('person')
   private readonly keysById = this.documents('key')
@@ -108,8 +107,8 @@ export class GovernanceIndex implements Governed {
   }
 
   /**
-   * Policies written after `version` of {@link policiesVersion}, once each, put back ones among
-   * them; undefined: too long ago to say.
+   * Returns the policies written since a {@link policiesVersion}, including those that a dropped transaction restored.
+   * Undefined if that version is too old.
    */
   policiesWrittenSince(version: number): ReadonlySet<Id> | undefined {
     const count = this.policiesVersion - version
@@ -117,7 +116,7 @@ export class GovernanceIndex implements Governed {
     return new Set(this.recentPolicies.slice(this.recentPolicies.length - count))
   }
 
-  /** Decoded once: the id covers all that goes into it. */
+  /** Cached by key id, which is a hash of everything that is decoded. */
   publicKey(keyId: Hex32): PublicKey {
     const known = this.publicKeys.get(keyId)
     if (known !== undefined) return known
@@ -137,7 +136,7 @@ export class GovernanceIndex implements Governed {
 
   private take(path: Path, row: EntryRow | undefined): void {
     const place = placeOf(path)
-    // Such as the record of a restore: nobody proposes it.
+    // The path has no document kind, like the record of a restore, which cannot be proposed.
     if (place === null) return
     const { kind, name } = place
     const documents = this.documents(kind) as Map<string, unknown>
@@ -172,7 +171,7 @@ export class GovernanceIndex implements Governed {
   }
 }
 
-/** Who looks less often than this matches all policies again. */
+/** A caller that falls further behind must match all policies again. */
 const recentPoliciesKept = 256
 
 const nothing: ReadonlySet<string> = new Set()

@@ -1,4 +1,6 @@
-/** The state map of a state, whose pages may lie on its shelf: damage to them counts as any other there. */
+/**
+ * Wraps the state map, whose pages may be in the state store, so that damage to them is handled like any other there.
+ */
 import type { Hex32 } from '../../approval/index.js'
 import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
 import { derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
@@ -16,14 +18,14 @@ export class GuardedMap {
     return new GuardedMap(new StateMap(shelf.isStored ? pagesOn(shelf) : undefined), shelf)
   }
 
-  /** The one that was stored with the state of this digest. Throws STORE_DAMAGED, as every method may. */
+  /** Opens the map that was stored with the state of this digest. Throws STORE_DAMAGED, as may every method. */
   static open(shelf: Shelf, digest: Hex32): GuardedMap {
     const map = StateMap.open(pagesOn(shelf), digest)
     if (map === null) throw shelf.damaged(derivedKeys.map(''), 'is not the map of this state')
     return new GuardedMap(map, shelf)
   }
 
-  /** Null: the record is gone. */
+  /** A null hash deletes the record. */
   follow(key: string, hash: Hex32 | null): void {
     this.#guarded((map) => (hash === null ? map.delete(key) : map.set(key, bytesOf(hash))))
   }
@@ -40,7 +42,7 @@ export class GuardedMap {
     return this.#guarded((map) => map.extract(keys))
   }
 
-  /** The root is signed by other nodes, so this finds a record that was altered together with its checksum. */
+  /** Other nodes sign the root, so this detects a record that was altered together with its checksum. */
   verify(key: string, hash: Hex32): void {
     if (this.#guarded((map) => map.has(key, bytesOf(hash)))) return
     throw this.#shelf.damaged(key, 'is not what the state map has')
@@ -66,5 +68,5 @@ export function writeOfMap({ key, value }: MapWrite): StateWrite {
   return { key: derivedKeys.map(key), value }
 }
 
-/** It was made here: no other spelling to refuse. */
+/** The hash was computed here, so it needs no validation. */
 export const bytesOf = (hash: Hex32): Uint8Array => Buffer.from(hash, 'hex')

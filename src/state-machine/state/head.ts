@@ -1,4 +1,7 @@
-/** Where a start begins: which state the derived data in a store is of, and the top of its catalogue. */
+/**
+ * The record that a start reads first. It names the state to which the store's derived data belongs, and the top of the
+ * record index. Its field names are stored.
+ */
 import type { Hex32 } from '../../approval/index.js'
 import { checksumOf, type CatalogueTop } from './catalogue.js'
 import { checksumDigits, derivedKeys, type StateWrite } from './shelf.js'
@@ -8,7 +11,7 @@ export interface Head {
   readonly catalogue: CatalogueTop
 }
 
-/** To be raised with every change of what is derived, or of how it is stored: a start then derives it again. */
+/** Raise this whenever the derived data or its layout changes. A start then rebuilds it. */
 const format = 2
 
 export function encodeHead(head: Head): StateWrite {
@@ -16,7 +19,7 @@ export function encodeHead(head: Head): StateWrite {
   return { key: derivedKeys.head, value: Buffer.from(checksumOf(Buffer.from(content)) + content) }
 }
 
-/** Null when it is damaged, or of another format. */
+/** Returns null if the record is damaged or has another format. */
 export function decodeHead(bytes: Uint8Array): Head | null {
   const text = new TextDecoder().decode(bytes)
   if (!text.startsWith(checksumOf(bytes.subarray(checksumDigits)))) return null

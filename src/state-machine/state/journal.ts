@@ -1,7 +1,7 @@
 /**
- * One journal over all tables. A command writes straight into the tables while the journal remembers what stood there
- * before; commit turns the journal into state writes and moves the digest, drop puts everything back. Preview, the
- * leader's check and apply are therefore the same code, and an exception in the middle of a command leaves no trace.
+ * Transactions over all tables. A command writes directly to the tables, while the journal remembers the previous rows.
+ * `commit` turns the journal into state writes and updates the digest; `drop` restores the rows. So preview, the
+ * leader's check and apply run the same code, and an exception in a command leaves no trace.
  */
 import type { Hex32 } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
@@ -14,7 +14,7 @@ interface AnyTable {
   finishRow(id: string, before: unknown): StateWrite | undefined
 }
 
-/** Called for each record that a draft changed, when it is committed; null: the record is gone. */
+/** Called at commit for each changed record. A null hash means that it was deleted. */
 type RecordListener = (table: string, key: string, hash: Hex32 | null) => void
 
 export class Journal {
@@ -32,7 +32,7 @@ export class Journal {
     this.listener = listener
   }
 
-  /** Whether a draft is under way. */
+  /** True during a transaction. */
   get isOpen(): boolean {
     return this.open
   }
@@ -43,7 +43,7 @@ export class Journal {
     this.open = true
   }
 
-  /** Remembers the row that stood at `id` when the draft began. */
+  /** Remembers the row that `id` had when the transaction began. */
   note(table: AnyTable, id: string, before: unknown): void {
     invariant(this.open, 'The state is written outside a draft.', { table: table.name, id })
     let rows = this.touched.get(table)
@@ -54,13 +54,13 @@ export class Journal {
     if (!rows.has(id)) rows.set(id, before)
   }
 
-  /** Whether the draft has written to a table of such a name. */
+  /** Reports whether the transaction has written to a table whose name matches. */
   hasTouched(isMeant: (table: string) => boolean): boolean {
     for (const [table, rows] of this.touched) if (rows.size > 0 && isMeant(table.name)) return true
     return false
   }
 
-  /** A record is about to be handed out by {@link commit}. */
+  /** A table calls this during {@link commit} for each record that changed. */
   changed(table: AnyTable, key: string, hash: Hex32 | null): void {
     this.listener(table.name, key, hash)
   }

@@ -1,7 +1,7 @@
 /**
- * Which ranges of paths have passed a check, and how much work that took. A schema is checked against all values under
- * it when it is proposed, whenever it is shown and when it takes effect. With this, only the ranges that were written
- * in between are read again. Derived; never stored.
+ * Remembers which ranges of paths have passed a check, and how much work that took. A schema is checked against all
+ * values under it when it is proposed, shown and activated. With this cache, only the ranges written in between are
+ * read again. It is never stored.
  */
 import type { Path, Work } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -9,33 +9,33 @@ import { spend, unpaced } from '../../base/pacing.js'
 import type { EntryRow } from './records.js'
 import type { Table } from './table.js'
 
-/** It ends where the next one begins. */
+/** A range ends where the next one begins. */
 interface Range {
   readonly from: Path
-  /** Steps of work. Undefined: not checked yet, failed, or written since. */
+  /** The work that the check took. Undefined if the range is unchecked, failed, or was written since. */
   steps: number | undefined
 }
 
 interface Ranges {
-  /** What all their paths begin with. */
+  /** The prefix of all their paths. */
   readonly start: string
   readonly all: Range[]
 }
 
-/** A range is checked in one go, so it ends at so many paths, or characters of large values. */
+/** A range is checked without a pause, so it is limited in paths and in bytes. */
 const rangePathsMax = 32
 const rangeBytesMax = 256 * 1024
-/** What a path and a step of the check count as, beside the bytes of a large value. */
+/** The cost of a path and of a step of the check, in the same unit as the bytes of a large value. */
 const pathBytes = 4096
 const stepBytes = 16
-/** Twice the globs that the schemas of a cluster may have. */
+/** Twice the number of globs that the schemas of a cluster may have. */
 const checksMax = 2000
-/** Ranges kept for all checks together; a schema that uses up its work has 3,000. */
+/** The limit for all checks together. A schema that uses all its allowed work has 3,000 ranges. */
 const rangesMax = 50_000
 
 export class PassedRanges {
   readonly #entries: Table<EntryRow>
-  /** The least recently used first. */
+  /** Ordered from least to most recently used. */
   readonly #byCheck = new Map<string, Ranges>()
   #count = 0
 
@@ -49,8 +49,9 @@ export class PassedRanges {
   }
 
   /**
-   * The first fault among the paths that begin with `start`, and the same use of `work`, as if `check` were called for
-   * each in order. `name` stands for all that `check` depends on beside the path and its value.
+   * Returns the first fault among the paths that begin with `start`. The result and the use of `work` are the same as
+   * if `check` were called for each path in order. `name` must identify all that `check` depends on besides the path
+   * and its value.
    */
   firstFault(
     { name, start }: { readonly name: string; readonly start: string },
@@ -78,7 +79,7 @@ export class PassedRanges {
     return null
   }
 
-  /** `rest`: the first path before `end` that there was no room for. */
+  /** `rest` is the first path before `end` that did not fit into the range. */
   #checkFrom(
     start: string,
     from: Path,
@@ -115,7 +116,7 @@ export class PassedRanges {
   }
 }
 
-/** The first range begins before every path. */
+/** Returns the range that contains the path. The first range begins before every path. */
 function rangeOf(all: readonly Range[], path: Path): Range {
   let low = 0
   let high = all.length - 1

@@ -1,6 +1,6 @@
 /**
- * The rows of the replicated state. Each is stored as canonical JSON under `table/id`; absent
- * fields are left out. Times are log time in milliseconds, indexes are log indexes.
+ * The rows of the replicated state. Each is stored as canonical JSON under `table/id`, without its absent fields, so no
+ * field may be renamed. Times are log time in milliseconds, and indexes are log indexes.
  */
 import type {
   ChangeKind,
@@ -31,17 +31,17 @@ import {
 import type { CountedApproval, EntryContent } from '../events.js'
 import type { Refused } from '../refused.js'
 
-/** `meta/state`: what belongs to the machine as a whole. */
+/** `meta/state`: the position and counters of the machine. */
 export interface MetaRow {
   readonly appliedIndex: Revision
   readonly logTime: Ms
   /** 0 before the first Tick. */
   readonly lastTickIndex: Revision
-  /** Authenticated attempts that were refused. */
+  /** The number of authenticated messages that were refused. */
   readonly refusals: number
-  /** Entries that are noise (checks 1 to 6 of docs/protocol.md#approval-model) and yet stood in the log. */
+  /** The number of entries that failed authentication (checks 1 to 6 of docs/protocol.md#approval-model). */
   readonly noise: number
-  /** The index of the last noise, from feature level 11 on. */
+  /** The index of the last such entry, from feature level 11 on. */
   readonly lastNoiseIndex?: Revision
 }
 
@@ -51,11 +51,11 @@ export interface EntryRow {
   readonly content: EntryContent
   readonly createRevision: Revision
   readonly modRevision: Revision
-  /** Empty for what genesis wrote. */
+  /** Empty for a value from genesis. */
   readonly changeId: Hex16 | ''
 }
 
-/** `write/<path>@<modRevision>`: one past write, kept for history and watch. */
+/** `write/<path>@<modRevision>`: one past write, kept for history and watches. */
 export interface WriteRow {
   readonly path: Path
   readonly modRevision: Revision
@@ -66,7 +66,7 @@ export interface WriteRow {
   readonly content: EntryContent | { readonly kind: 'deleted' }
 }
 
-/** `change/<changeId>`: where a change stands; its signed bytes are in revision rows. */
+/** `change/<changeId>`: the state of a change. Its signed bytes are in revision rows. */
 export interface ChangeRow {
   readonly changeId: Hex16
   readonly kind: ChangeKind
@@ -74,82 +74,82 @@ export interface ChangeRow {
   readonly revision: number
   readonly contentDigest: Hex32
   readonly title: string
-  /** Proposer of the current revision. */
+  /** The proposer of the current revision. */
   readonly author: Id
   readonly sponsor?: Id
-  /** Proposers of all revisions with their sponsors and those who requested them; sorted. */
+  /** The proposers of all revisions, their sponsors and the people who requested them, sorted. */
   readonly authorSet: readonly Id[]
-  /** What a passkey's approval of the current revision must name (feature level 11). */
+  /** The value that a passkey's approval of the current revision must name (feature level 11). */
   readonly challenge?: Seen
   /** The report that counts for the current revision: the first one with the highest tier. */
   readonly risk?: { readonly digest: Hex32; readonly tier: Tier }
   readonly paths: readonly Path[]
-  /** It came with proof from another cluster, where it took effect at this log index (feature level 8). */
+  /** Set for a change with proof from another cluster. `index` is its activation there (feature level 8). */
   readonly origin?: { readonly from: Id; readonly changeId: Hex16; readonly index: Revision }
-  /** Paths that were read, not written. */
+  /** The paths that it asserts without writing them. */
   readonly asserted?: readonly Path[]
-  /** Log time at revision 1's entry; never moves. The cool-off is checked against it. */
+  /** The log time of revision 1. Cool-offs are checked against it. Later revisions keep it. */
   readonly openedAt: Ms
   readonly openedIndex: Revision
   readonly updatedIndex: Revision
-  /** `lifeMax` after the first Tick at or after revision 1's entry. */
+  /** `lifeMax` after the first Tick at or after revision 1. */
   readonly lifeDeadline?: Ms
-  /** First Tick at or after the current revision's entry: `open` and riskTimeout count from it. */
+  /** The first Tick at or after the current revision. `open` and `riskTimeout` count from it. */
   readonly openFrom?: Ms
   readonly openDeadline?: Ms
   readonly approvedIndex?: Revision
   readonly approvedAt?: Ms
-  /** First Tick at or after APPROVED was reached: delay and `use` count from it. */
+  /** The first Tick at or after APPROVED. The delay and `use` count from it. */
   readonly useFrom?: Ms
   readonly useDeadline?: Ms
   readonly closed?: { readonly at: Ms; readonly index: Revision; readonly reason?: Refusal }
-  /** Key of the activation row. */
+  /** The key of its activation row. */
   readonly activation?: string
   readonly bake?: { readonly forMs: number; readonly until?: Ms }
-  /** Key of the activation row by which its values went back (feature level 5). */
+  /** The key of the activation row that rolled it back (feature level 5). */
   readonly takenBack?: string
-  /** Of an emergency, from its activation on (feature level 6). */
+  /** Set when an emergency change is activated (feature level 6). */
   readonly review?: Review
-  /** Of one with stages, from its activation on; stays when all have begun (feature level 7). */
+  /** Set when a staged change is activated, and kept after its last stage (feature level 7). */
   readonly rollout?: Rollout
 }
 
 export type Staged = ChangeRow & { readonly rollout: Rollout }
 
-/** How far a change has come that goes out in stages. */
+/** The progress of a staged change. */
 export interface Rollout {
-  /** How many there are; the activation has them as they were signed. */
+  /** The number of stages. The activation has their signed definitions. */
   readonly stages: number
-  /** When each that has begun did so; the first one with the activation. */
+  /** When each stage so far began. The first begins with the activation. */
   readonly moves: readonly { readonly index: Revision; readonly at: Ms }[]
-  /** Of the one that began last. Absent until the next Tick, and with the last of all: then `bake` counts. */
+  /** The end of the current stage. Absent until the next Tick, and in the last stage, where `bake` applies. */
   readonly until?: Ms
-  /** Words of people to pause or to resume it count from this log index on; those before were used. */
+  /** Requests to pause or resume count from this log index on. Earlier ones are used up. */
   readonly wordsFrom: Revision
   readonly paused?: {
     readonly at: Ms
-    /** Nobody, where an emergency wrote over a path of it. */
+    /** Empty if an emergency change paused it by overwriting one of its paths. */
     readonly by: readonly Id[]
     readonly emergency?: Hex16
   }
 }
 
-/** Whether people who were not in a hurry stand behind an emergency. */
+/** The ratification of an emergency change. */
 export interface Review {
   readonly withinMs: Ms
-  /** Counted from the first Tick at or after the activation. */
+  /** The deadline, counted from the first Tick at or after the activation. */
   readonly until?: Ms
-  /** Enough have ratified it, and it is as good as any other change. */
+  /** Set once enough people have ratified it. It is then like any other change. */
   readonly ratified?: {
     readonly at: Ms
     readonly index: Revision
     readonly by: readonly CountedApproval[]
   }
-  /** Nobody did in time, and this kept it from being undone. */
+  /** Set if it was not ratified in time. It says what blocked the rollback. */
   readonly overdue?: Refusal
 }
 
-/** The answer that the first copy of a message got; retries get the same. */
+/** The answer to the first copy of a message. Retries get the same. */
 export type FirstResult = Accepted | (Refused & { readonly index: Revision })
 
 export interface Accepted {
@@ -161,7 +161,7 @@ export interface Accepted {
   readonly activatedAt?: Revision
 }
 
-/** `revision/<changeId>@<n>`: immutable. */
+/** `revision/<changeId>@<n>`: a signed proposal. Immutable. */
 export interface RevisionRow {
   readonly changeId: Hex16
   readonly revision: number
@@ -174,7 +174,7 @@ export interface RevisionRow {
   readonly result: Accepted
 }
 
-/** What a person does to a change without judging its content. */
+/** A person's action on a change that is not a decision about its content. */
 type ActionWord = (typeof actionWords)[number]
 
 const actionWords = ['withdraw', 'activate', 'rollback', 'pause', 'resume'] as const
@@ -183,7 +183,7 @@ export function isAction(word: DecisionRow['word']): word is ActionWord {
   return (actionWords as readonly string[]).includes(word)
 }
 
-/** `decision/<changeId>@<index>`: immutable; actions stand here too. */
+/** `decision/<changeId>@<index>`: a decision or an action. Immutable. */
 export interface DecisionRow {
   readonly changeId: Hex16
   readonly revision: number
@@ -200,11 +200,11 @@ export interface DecisionRow {
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
   readonly result: Accepted
-  /** Of the word by which stages stopped or went on: everybody whose words did that. */
+  /** Set on the request that paused or resumed a rollout: all people whose requests counted. */
   readonly enough?: readonly Id[]
 }
 
-/** `risk/<changeId>@<index>`: a report of an analyser (feature level 4); immutable. */
+/** `risk/<changeId>@<index>`: an analyser's report (feature level 4). Immutable. */
 export interface RiskRow {
   readonly changeId: Hex16
   readonly revision: number
@@ -220,12 +220,12 @@ export interface RiskRow {
   readonly result: Accepted
 }
 
-/** `detection/<changeId>@<index>`: the word of a detector (feature level 6); immutable. */
+/** `detection/<changeId>@<index>`: a detector's report on a change (feature level 6). Immutable. */
 export interface DetectionRow {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
   readonly person: Id
-  /** The node that it runs beside. */
+  /** The node to which the detector is assigned. */
   readonly node: Id
   readonly keyId: Hex32
   readonly trigger: Id
@@ -243,7 +243,7 @@ export interface DetectionRow {
   readonly result: Accepted
 }
 
-/** `word/<node>@<speaker>`: the latest word of each detector about each node (feature level 7). */
+/** `word/<node>@<speaker>`: the latest report of each detector about each node (feature level 7). */
 export interface NodeWordRow extends Pick<
   NodeDetectBody,
   | 'person'
@@ -256,14 +256,14 @@ export interface NodeWordRow extends Pick<
   | 'outcome'
   | 'scorePpm'
 > {
-  /** The node that the detector runs beside. */
+  /** The node to which the detector is assigned. */
   readonly speaker: Id
   readonly index: Revision
   readonly at: Ms
   readonly messageDigest: Hex32
 }
 
-/** `episode/<node>`: what was done last because the node was unhealthy (feature level 7). */
+/** `episode/<node>`: the latest action taken because the node was unhealthy (feature level 7). */
 export interface EpisodeRow {
   readonly node: Id
   readonly action: LearnedAction
@@ -271,35 +271,35 @@ export interface EpisodeRow {
   readonly by: 'detectors' | 'people'
   readonly index: Revision
   readonly at: Ms
-  /** Since then enough detectors hear nothing of it. */
+  /** When enough detectors reported the node as silent. */
   readonly silentAt?: Ms
-  /** By detectors. */
+  /** Set when detectors released the node. */
   readonly released?: { readonly index: Revision; readonly at: Ms }
-  /** Of `replace`: who took its place. */
+  /** For `replace`: the node that took its place. */
   readonly standby?: Id
-  /** Set once. */
+  /** Set only once. */
   readonly outcome?: Outcome
 }
 
-/** `experience/<action>@<symptom>`: how often that has helped here (feature level 7). */
+/** `experience/<action>@<symptom>`: how often the action has worked in this cluster (feature level 7). */
 export interface ExperienceRow {
   readonly action: LearnedAction
   readonly symptom: Id
   readonly worked: number
   readonly failed: number
-  /** Of the latest failure: detectors may not do it until people have written the autopilot again. */
+  /** The index of the latest failure. Detectors may not take the action until the autopilot is written again. */
   readonly failedIndex?: Revision
 }
 
-/** `seen/<messageDigest>`: the replay set; forgotten once log time is past `notAfter`. */
+/** `seen/<messageDigest>`: the replay set. A row is deleted once log time passes `notAfter`. */
 export interface SeenRow {
   readonly notAfter: Ms
   readonly result: FirstResult
-  /** Not forgotten then, but when enough later ones are kept (feature level 9, replay.ts). */
+  /** The row outlives `notAfter`, until enough later ones are kept (feature level 9, replay-protection.ts). */
   readonly isKept?: true
 }
 
-/** `key/<keyId>`: what apply knows of a key beside its signed document. */
+/** `key/<keyId>`: the state of a key, beyond its signed document. */
 export interface KeyRow {
   readonly person: Id
   /** Absent until the first Tick after the registration was activated. */
@@ -307,7 +307,7 @@ export interface KeyRow {
   /** Absent while the key is pending. */
   readonly acknowledgedAt?: Ms
   readonly revokedAt?: Ms
-  /** The highest that its authenticator has signed with; absent until one is above 0 (feature level 10). */
+  /** The authenticator's highest signature counter. Absent until one is above 0 (feature level 10). */
   readonly counter?: number
 }
 
@@ -316,16 +316,16 @@ export interface PersonRow {
   readonly registeredAt: Ms
 }
 
-/** `node/<id>`: every node id that was ever given away (feature level 2). */
+/** `node/<id>`: every node id that was ever used (feature level 2). */
 export type NodeRow = UsedNode
 
-/** `taken/<cluster><path>`: what this path has last got from another cluster (feature level 8). */
+/** `taken/<cluster><path>`: the latest change from another cluster that wrote this path (feature level 8). */
 export interface TakenRow {
-  /** Log index there. Nothing older comes any more, also when this cluster has taken it back. */
+  /** Its log index there. Older changes are refused, even if this cluster has rolled it back. */
   readonly index: Revision
 }
 
-/** `quota/<agent>`: proposals on one day of log time. */
+/** `quota/<agent>`: the proposals in one day of log time. */
 export interface QuotaRow {
   /** Days since the Unix epoch. */
   readonly day: number
@@ -334,33 +334,33 @@ export interface QuotaRow {
 
 export const dayMs = 86_400_000
 
-/** Days since the Unix epoch. */
+/** Returns the days since the Unix epoch. */
 export const dayOf = (at: Ms): number => Math.floor(at / dayMs)
 
-/** `tree/state`: the audit log as it stands (feature level 3). Not in the state map. */
+/** `tree/state`: the current tree of the audit log (feature level 3). Not in the state map. */
 export interface TreeRow {
-  /** Leaves. */
+  /** The number of leaves. */
   readonly size: number
-  /** Roots of the perfect subtrees, the largest first. */
+  /** The roots of the perfect subtrees, largest first. */
   readonly frontier: readonly Hex32[]
-  /** Size with the last leaf that is no checkpoint. */
+  /** The size of the tree after its last leaf that is not a checkpoint. */
   readonly news: number
   /** The largest checkpoint that enough nodes have cosigned. */
   readonly certified?: {
     readonly size: number
     readonly root: Hex32
-    /** How many there have been, with this one. */
+    /** The number of certified checkpoints, including this one. */
     readonly number: number
   }
 }
 
-/** `epoch/state`: the latest restore. Not in the state map, which it names itself. */
+/** `epoch/state`: the latest restore. Not in the state map, because it names that map's root. */
 export interface EpochRow {
   /** The document with its signatures, as a DSSE JSON envelope. */
   readonly signed: JsonObject
 }
 
-/** `checkpoint/<size>`: the latest certified ones. Not in the state map, which is below them. */
+/** `checkpoint/<size>`: the latest certified checkpoints. Not in the state map, because they commit to it. */
 export interface CheckpointRow {
   readonly size: number
   readonly root: Hex32
@@ -369,35 +369,35 @@ export interface CheckpointRow {
   readonly index: Revision
 }
 
-/** `subject/<subject>`: that no leaf of a subject is missing can be proved with this record. */
+/** `subject/<subject>`: the leaves about one subject. It proves that none of them is missing. */
 export interface SubjectRow {
-  /** How many leaves are about it. */
+  /** The number of leaves. */
   readonly leaves: number
-  /** Index of the last of them. */
+  /** The index of the last leaf. */
   readonly last: number
-  /** Of a change: index of the leaf of its activation. */
+  /** For a change: the index of its activation's leaf. */
   readonly activated?: number
-  /** Index of the leaf by which the change was rolled back. */
+  /** For a change: the index of the leaf that rolled it back. */
   readonly takenBack?: number
-  /** Of a node: index of the leaf by which another one took its place. */
+  /** For a node: the index of the leaf that replaced it. */
   readonly replaced?: number
 }
 
-/** `logKey/<node>`: keys of a node for the audit log. */
+/** `logKey/<node>`: a node's keys for the audit log. */
 export interface LogKeyRow {
   readonly node: Id
-  /** SPKI DER in base64, both. */
+  /** Both keys are SPKI DER in base64. */
   readonly logKey: string
   readonly cosignerKey: string
-  /** The keys count for sizes above this one ... */
+  /** The keys are valid for tree sizes above this one. */
   readonly fromSize: number
-  /** ... and up to this one; absent while the node is one. */
+  /** The last size for which they are valid. Absent while the node is a member. */
   readonly toSize?: number
 }
 
-/** `rules/<digest>`: the text of rules that a change was activated by. */
+/** `rules/<digest>`: the text of the rules under which a change was activated. */
 export interface RulesRow {
-  /** Its PAE under the type `rules` has the digest. */
+  /** The digest is the hash of this text's DSSE pre-authentication encoding, with the type `rules`. */
   readonly text: string
 }
 
@@ -409,13 +409,13 @@ function bytesFromJson(json: Json | undefined): Uint8Array {
   return bytes
 }
 
-/** For rows that are not JSON as they stand. */
+/** Converts rows that are not plain JSON. */
 export interface RowCodec<Row> {
   encode(row: Row): Json
   decode(json: Json): Row
 }
 
-/** Rows with an envelope and detached parts: bytes become base64 in the stored record. */
+/** The codec for rows with an envelope and detached parts. Bytes are stored as base64. */
 export function signedRows<
   Row extends { readonly envelope: Envelope; readonly detached: readonly Uint8Array[] },
 >(): RowCodec<Row> {
@@ -450,7 +450,7 @@ export function signedRows<
 export const revisionRowId = (changeId: Hex16, revision: number): string =>
   `${changeId}@${padded(revision, 4)}`
 
-/** Of a decision, a risk report or a detection. Those of one change sort in log order. */
+/** The id of a decision, a risk report or a detection. Those of one change sort in log order. */
 export const entryOfChangeRowId = (changeId: Hex16, index: Revision): string =>
   `${changeId}@${padded(index, 16)}`
 
@@ -461,13 +461,13 @@ export const indexOfRowId = (id: string): Revision => Number(id.slice(id.indexOf
 export const writeRowId = (path: Path, modRevision: Revision): string =>
   `${path}@${padded(modRevision, 16)}`
 
-/** The other way. */
+/** The inverse of {@link writeRowId}. */
 export function writeOfRowId(id: string): { readonly path: Path; readonly modRevision: Revision } {
   const at = id.lastIndexOf('@')
   return { path: id.slice(0, at), modRevision: Number(id.slice(at + 1)) }
 }
 
-/** The key of its record has the digest alone, which fixes `notAfter`. */
+/** The stored record's key has only the digest, which determines `notAfter`. */
 export const seenRowId = (notAfter: Ms, messageDigest: Hex32): string =>
   `${padded(notAfter, 16)}@${messageDigest}`
 
@@ -481,13 +481,13 @@ export const epochRowId = 'state'
 
 export const checkpointRowId = (size: number): string => padded(size, 16)
 
-/** Several changes may activate at one Tick; the changeId keeps them apart. */
+/** One entry may activate several changes, and `order` numbers them. */
 export const activationRowId = (index: Revision, order: number): string =>
   `${padded(index, 16)}@${padded(order, 4)}`
 
 export const indexOfActivationRowId = (id: string): Revision => Number.parseInt(id, 10)
 
-/** Zeros in front, so that code-unit order is numeric order. */
+/** Pads with leading zeros, so that code-unit order is numeric order. */
 export function padded(value: number, width: number): string {
   return String(value).padStart(width, '0')
 }

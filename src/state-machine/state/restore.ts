@@ -1,4 +1,4 @@
-/** A state from stored records: of the state store at a start, or of a snapshot. */
+/** Builds a state from stored records: those of the state store at a start, or of a snapshot. */
 import type { Hex32, Revision } from '../../approval/index.js'
 import {
   frontierOf,
@@ -19,7 +19,7 @@ import { isProven, State } from './state.js'
 
 type StoredRecord = readonly [key: string, value: Uint8Array]
 
-/** All in memory. Records in any order; the digest is worked out. Throws STORE_DAMAGED. */
+/** Builds a state in memory from records in any order, and computes its digest. Throws STORE_DAMAGED. */
 export function stateFrom(records: Iterable<StoredRecord>): State {
   const state = new State()
   const load = loaderOf(state)
@@ -30,8 +30,8 @@ export function stateFrom(records: Iterable<StoredRecord>): State {
 }
 
 /**
- * The state of this digest as it lies in a store; only what is in force is read. Null when the derived data there is
- * not of this state ({@link StateIndexer} makes it). Throws STORE_DAMAGED.
+ * Opens the stored state with this digest, and reads only the current documents and unfinished changes. Returns null if
+ * the derived data belongs to another state; {@link StateIndexer} rebuilds it. Throws STORE_DAMAGED.
  */
 export function stateIn(source: RecordSource, digest: Hex32, cacheShare?: number): State | null {
   const bytes = source.get(derivedKeys.head)
@@ -39,15 +39,15 @@ export function stateIn(source: RecordSource, digest: Hex32, cacheShare?: number
   return head?.digest === digest ? new State(new Shelf(source, cacheShare), head) : null
 }
 
-/** Derives from the records of a state, which it does not keep, what a state store has to hold beside them. */
+/** Builds the derived data of a state store from its records, without keeping the records in memory. */
 export class StateIndexer {
-  /** To be written first: what an earlier state has left is overwritten from then on. */
+  /** Write this first. It invalidates the earlier derived data, which is then overwritten. */
   static readonly begin: StateWrite = { key: derivedKeys.head, value: null }
   readonly #state: State
   readonly #load: ReturnType<typeof loaderOf>
   readonly #map = new MapBuilder()
 
-  /** `source`: the store that the writes go to. */
+  /** `source` is the store that receives the writes. */
   constructor(source: RecordSource) {
     this.#state = new State(new Shelf(source))
     this.#load = loaderOf(this.#state)
@@ -57,31 +57,34 @@ export class StateIndexer {
     return this.#state.journal.digest.hex()
   }
 
-  /** In any order. Throws STORE_DAMAGED. */
+  /** Takes records in any order. Throws STORE_DAMAGED. */
   add(key: string, value: Uint8Array): void {
     const hash = this.#load(key, value)
     if (isProven(tableOf(key))) this.#map.add(key, bytesOf(hash))
   }
 
-  /** To be written from time to time, so that it need not be held. */
+  /** Write the result from time to time, to free its memory. */
   unsaved(): Steps<Unsaved> {
     return this.#state.catalogue.unsavedInSteps()
   }
 
-  /** After the last record and {@link unsaved}: the remaining batches, of which some are empty. Throws STORE_DAMAGED. */
+  /**
+   * Yields the remaining batches, some of them empty. Call it after the last record and {@link unsaved}. Throws
+   * STORE_DAMAGED.
+   */
   *rest(): Generator<readonly StateWrite[]> {
     requireMeta(this.#state)
     if (!this.#state.isAudited) return
     for (const batch of this.#map.batches(this.digest)) yield batch.map(writeOfMap)
   }
 
-  /** To be written when all else is durable: with it a start takes what is there. */
+  /** Write this once everything else is durable. It marks the derived data as complete. */
   end(): StateWrite {
     return encodeHead({ digest: this.digest, catalogue: this.#state.catalogue.top })
   }
 }
 
-/** It gives the hash of the record. */
+/** Returns a function that loads one record and returns its hash. */
 function loaderOf(state: State): (key: string, value: Uint8Array) => Hex32 {
   const tables = new Map(state.tables().map((table) => [table.name, table]))
   return (key, value) => {
@@ -100,7 +103,7 @@ function requireMeta(state: State): void {
   if (!state.isInitialised()) throw damaged('The state store holds no meta record.')
 }
 
-/** Throws STORE_DAMAGED when the state is not the one of this index and digest. */
+/** Throws STORE_DAMAGED unless the state has this index and digest. */
 export function checkState(
   state: State | null,
   expected: { readonly index: Revision; readonly digest: Hex32 },
@@ -123,8 +126,8 @@ function damaged(message: string): CountersignError {
 }
 
 /**
- * What the records of a state come to, read one after the other and not kept: its digest, and where it
- * stands in the audit log. For the state of another node, before anything here gives way to it.
+ * Computes the digest and the audit tree of a state from a stream of its records, without keeping them. It verifies
+ * another node's state before that replaces the local one.
  */
 export class StateSum {
   readonly #digest = new MultisetDigest()
@@ -144,19 +147,19 @@ export class StateSum {
     return this.#digest.hex()
   }
 
-  /** The signed document with which its epoch began; null in a cluster that was never restored. */
+  /** The signed restore with which its epoch began. Null if the cluster was never restored. */
   get epoch(): Json {
     return this.#epochRow && readEpoch(this.#epochRow)
   }
 
-  /** To be asked once. Null when the state names no tree: below the feature level of the audit log, or in a forged one. */
+  /** Call this only once. Returns null if the state has no tree, because it has no audit log yet or is forged. */
   *tree(): Steps<StatedTree | null> {
     const named = this.#treeRow && readTree(this.#treeRow)
     return named && { ...named, post: yield* this.#map.root() }
   }
 }
 
-/** The bytes may be anything. */
+/** The bytes are untrusted. */
 function readEpoch(bytes: Uint8Array): Json {
   const decoded = decodeCanonical(bytes)
   const row = decoded.kind === 'ok' ? decoded.value : null

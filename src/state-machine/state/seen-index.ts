@@ -1,6 +1,6 @@
 /**
- * What of the replay set is to be forgotten. Its rows stand in the order of their `notAfter`; those that no Tick
- * forgets are listed by log index too, of which each has its own.
+ * Finds the rows of the replay set to delete. Rows are ordered by `notAfter`. Those that outlive it are also listed by
+ * their log index, which is unique.
  */
 import type { Ms } from '../../approval/index.js'
 import type { Catalogue } from './catalogue.js'
@@ -26,7 +26,7 @@ export class SeenIndex {
     })
   }
 
-  /** Ids of the rows whose `notAfter` lies before `now`, given that none did at `previous`. */
+  /** Returns the ids of the rows that expired between `previous` and `now`. */
   expired(previous: Ms, now: Ms): readonly string[] {
     const end = seenRowId(now, '')
     const expired: string[] = []
@@ -37,7 +37,7 @@ export class SeenIndex {
     return expired
   }
 
-  /** Id of the oldest row that no Tick forgets, when there are more than so many. */
+  /** Returns the id of the oldest row that outlives its `notAfter`, if there are more than `most` of them. */
   oldestKept(most: number): string | undefined {
     return this.kept <= most ? undefined : this.catalogue.first(keptInOrder, 1)[0]?.value
   }

@@ -1,40 +1,40 @@
 /**
- * Where the records of a state lie that are not in memory. Reading them is synchronous and gives what was written,
- * or throws: so `apply` stays a function of state and entry.
+ * Reads the records that are not in memory. A read is synchronous, and either returns what was written or throws, so
+ * `apply` stays a function of state and entry.
  */
 import { CountersignError } from '../../base/errors.js'
 
-/** Port: the state store, as the state machine reads it. */
+/** The state store, as the state machine reads it. */
 export interface RecordSource {
-  /** By the key of a record, or of derived data. */
+  /** Takes the key of a record or of derived data. */
   get(key: string): Uint8Array | undefined
-  /** What was read is not what was written. The error is thrown as well, at whoever asked. */
+  /** Reports that a read did not return what was written. The error is also thrown to the caller. */
   damaged(error: CountersignError): void
-  /** Another state has taken the place of this one. */
+  /** Called when another state has replaced this one. */
   close(): void
 }
 
-/** One changed record for the state store; null deletes. */
+/** One changed record for the state store. A null value deletes it. */
 export interface StateWrite {
   readonly key: string
   readonly value: Uint8Array | null
 }
 
-/** What has to go into one batch of the state store, beside the records that have changed. */
+/** Derived data that must go into the same batch as the changed records. */
 export interface Unsaved {
   readonly writes: readonly StateWrite[]
-  /** To be called once the store has the batch; until then all of it stays in memory. */
+  /** Call this once the store has the batch. Until then all of it stays in memory. */
   readonly saved: () => void
 }
 
-/** Keys of what is derived from the records: outside of the digest and of snapshots. No table begins so. */
+/** The keys of derived data, which is outside the digest and snapshots. No table name begins with `~`. */
 export const derivedKeys = {
   head: '~head',
   page: (number: number): string => `~page/${number}`,
   map: (name: string): string => `~map/${name}`,
 } as const
 
-/** Hex digits of a SHA-256 that are enough to notice damage. */
+/** The hex digits of a SHA-256 that are enough to detect damage. */
 export const checksumDigits = 12
 
 export class Shelf {
@@ -42,7 +42,7 @@ export class Shelf {
   readonly #cacheShare: number
   #failure: Error | null = null
 
-  /** Without a source everything stays in memory. `cacheShare`: of the usual sizes of the caches. */
+  /** Without a source, everything stays in memory. `cacheShare` scales the cache sizes. */
   constructor(source: RecordSource | null = null, cacheShare = 1) {
     this.#source = source
     this.#cacheShare = source === null ? Infinity : cacheShare
@@ -64,7 +64,7 @@ export class Shelf {
     }
   }
 
-  /** To be thrown. */
+  /** Records the damage, and returns the error to throw. */
   damaged(key: string, problem: string): Error {
     const message =
       `The record ${key} of the state store ${problem}. ` +
@@ -72,7 +72,10 @@ export class Shelf {
     return this.failed(new CountersignError('STORE_DAMAGED', message, { details: { key } }))
   }
 
-  /** To be thrown. A read may fail in the middle of a write, so nothing is written from here on. */
+  /**
+   * Records the failure, and returns the error to throw. A read may fail in the middle of a write, so all later writes
+   * are refused.
+   */
   failed(thrown: unknown): Error {
     const error = thrown instanceof Error ? thrown : CountersignError.from(thrown)
     if (this.#failure !== null) return error
@@ -83,7 +86,7 @@ export class Shelf {
     return error
   }
 
-  /** Throws what a read has failed with. */
+  /** Throws the error of an earlier failed read, if any. */
   requireSound(): void {
     if (this.#failure !== null) throw this.#failure
   }

@@ -1,7 +1,6 @@
 /**
- * Distinct strings (by code units) or numbers in rising order; appending at the end is cheap. What
- * comes out of order waits until somebody looks or there is much of it, so that filling the list in
- * any order costs little.
+ * A sorted set of numbers, or of strings by code units. Appending is cheap. Items that arrive out of order are merged
+ * in at the next read, or once there are many, so filling the list in any order is cheap too.
  */
 export class SortedList<Item extends string | number> {
   private sorted: Item[] = []
@@ -24,7 +23,7 @@ export class SortedList<Item extends string | number> {
     if (this.sorted[at] === item) this.sorted.splice(at, 1)
   }
 
-  /** Position of the first item that is not below `item`; the length when all are. */
+  /** Returns the position of the first item that is not below `item`, or the length if there is none. */
   firstAtOrAfter(item: Item): number {
     if (this.late.size > 0) this.settle()
     return this.positionOf(item)
@@ -44,7 +43,7 @@ export class SortedList<Item extends string | number> {
     return low
   }
 
-  /** Only what is late is sorted; one pass merges it in. */
+  /** Sorts only the late items, and merges them in one pass. */
   private settle(): void {
     const late = [...this.late].sort((a, b) => (a < b ? -1 : 1))
     this.late.clear()
@@ -66,7 +65,7 @@ export class SortedList<Item extends string | number> {
   }
 }
 
-/** A list of any length is sooner copied than opened up so often. */
+/** Above this many items, copying the list is faster than inserting each. */
 const insertedOneByOneMax = 64
-/** Sorting so many takes a few milliseconds. */
+/** Sorting this many takes a few milliseconds. */
 const lateMax = 4096

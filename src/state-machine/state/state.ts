@@ -1,6 +1,6 @@
 /**
- * The replicated state: typed tables, and indexes that are derived from them. Everything a command reads or writes
- * goes through here. On a node most of it lies in the state store (docs/decisions/075-history-lies-on-the-disk.md).
+ * The replicated state: typed tables, and the indexes derived from them. Every read and write of a command goes through
+ * it. On a node, most of it is in the state store (docs/decisions/075-history-lies-on-the-disk.md).
  */
 import { epochPath, type Hex32, type Path } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
@@ -110,7 +110,7 @@ export class State {
   private readonly allTables: Table<never>[] = []
   private stateMap: GuardedMap | null = null
 
-  /** The one that lies on the shelf with this head, of which it reads what is in force; else an empty one. */
+  /** Opens the stored state with this head, or creates an empty one without a head. */
   constructor(shelf = new Shelf(), head: Head | null = null) {
     const catalogue = new Catalogue(shelf, head?.catalogue)
     const journal = new Journal(shelf)
@@ -137,7 +137,7 @@ export class State {
       filing: byChange('c'),
       cacheBytes: 2 * mebibyte,
       isReadSoon: true,
-      // Each Tick looks at them.
+      // Every Tick reads the open changes.
       isResident: isOpen,
     })
     this.revisions = table('revision', signed('r'))
@@ -168,7 +168,7 @@ export class State {
     this.epochs = table('epoch')
     this.taken = table('taken')
 
-    // Before the first row is read, which is held against it.
+    // The map must be open first, because every row that is read is checked against it.
     if (head !== null && this.isAudited) this.followWith(GuardedMap.open(shelf, head.digest))
 
     this.governance = new GovernanceIndex(this.entries, this.keys)
@@ -190,7 +190,7 @@ export class State {
     this.keys.announce('')
   }
 
-  /** The audit log has begun. */
+  /** True once the audit log has begun. */
   get isAudited(): boolean {
     return this.trees.has(treeRowId)
   }
@@ -205,7 +205,7 @@ export class State {
     this.trees.put(treeRowId, row)
   }
 
-  /** How often the cluster was restored. */
+  /** The number of times that the cluster was restored. */
   get epoch(): number {
     return Number(this.valueAt(epochPath) ?? 0)
   }
@@ -219,7 +219,7 @@ export class State {
     return this.stateMap
   }
 
-  /** From now on the map follows the records. Outside of a draft. */
+  /** Builds the state map, which then follows every commit. Call it outside a transaction. */
   beginMap(): void {
     const map = GuardedMap.empty(this.shelf)
     for (const table of this.tables()) {
@@ -236,7 +236,7 @@ export class State {
     })
   }
 
-  /** What is derived from the records that have changed. Outside of a draft. */
+  /** Returns the derived data of the changed records. Call it outside a transaction. */
   unsaved(): Unsaved {
     if (!this.shelf.isStored) return { writes: [], saved: () => undefined }
     this.shelf.requireSound()
@@ -255,7 +255,7 @@ export class State {
     }
   }
 
-  /** Reads all that lies on the shelf, a record a step. Throws STORE_DAMAGED. */
+  /** Verifies every stored record, one a step. Throws STORE_DAMAGED. */
   *verify(): Generator<void, void, undefined> {
     if (!this.shelf.isStored) return
     for (const listed of this.catalogue.ascending('')) {
@@ -264,7 +264,7 @@ export class State {
     }
   }
 
-  /** Id of the oldest certified checkpoint when more than so many are kept. */
+  /** Returns the id of the oldest certified checkpoint, if there are more than `kept`. */
   oldestCheckpoint(kept: number): string | undefined {
     const all = this.catalogue.first(`${this.checkpoints.name}/`, kept + 1)
     return all.length <= kept ? undefined : this.checkpoints.firstIds('', 1)[0]
@@ -292,18 +292,18 @@ export class State {
     return this.stored.logTime
   }
 
-  /** Log index of the last write of a path; 0: it does not exist. */
+  /** Returns the log index of the path's last write, or 0 if it does not exist. */
   modRevision(path: string): number {
     return this.entries.get(path)?.modRevision ?? 0
   }
 
-  /** What stands at a path where it is a plain value, as all below `/sys/` are. */
+  /** Returns the value at a path if it is inline, as all values under `/sys/` are. */
   valueAt(path: Path): Json | undefined {
     const content = this.entries.get(path)?.content
     return content?.kind === 'value' ? content.value : undefined
   }
 
-  /** By which the change took effect; undefined while it has not. */
+  /** Returns undefined if the change was never activated. */
   activationOf(change: Pick<ChangeRow, 'activation'> | undefined): Activation | undefined {
     return change?.activation === undefined ? undefined : this.activations.get(change.activation)
   }
@@ -314,9 +314,9 @@ export class State {
 }
 
 /**
- * Tables whose records are in the state map: those that follow from the leaves. The tree and its
- * checkpoints lie above the map; the index of the last entry, counters of noise and the replay set
- * move with entries that leave no leaf. The document that began the epoch names the root of the map.
+ * Reports whether a table's records are in the state map, which holds what follows from the leaves. The tree, its
+ * checkpoints and the restore document commit to the map, so they cannot be in it. The meta row and the replay set
+ * change with entries that have no leaf.
  */
 export function isProven(table: string): boolean {
   return !unproven.has(table)

@@ -1,9 +1,9 @@
 /**
- * A typed table of the state. The catalogue says which rows there are; a row that is not in memory is read from the
- * state store when it is asked for, and checked against the catalogue and the state map.
+ * A typed table of the state. The record index lists its rows. A row that is not in memory is read from the state store
+ * on demand, and checked against the record index and the state map.
  *
- * Rows are immutable: a change of a row is a new row. One that is read again may be another object. Nothing may depend
- * on the order of a scan.
+ * Rows are immutable: an update stores a new row. A row that is read again may be another object. Nothing may depend on
+ * the order of a scan.
  */
 import type { Hex32 } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
@@ -20,43 +20,48 @@ import { checksumDigits, type Shelf, type StateWrite } from './shelf.js'
 
 export type { StateWrite }
 
-/** Keeps a derived index in step; called for each write, also when a draft is dropped. */
+/** Updates a derived index. It is called for each write, and also when a transaction is dropped. */
 type RowListener<Row> = (id: string, before: Row | undefined, after: Row | undefined) => void
 
-/** What the tables of one state share. */
+/** The parts that all tables of a state share. */
 export interface TableParts {
   readonly journal: Journal
   readonly catalogue: Catalogue
   readonly shelf: Shelf
-  /** Of each record that was read and fits the catalogue. Throws STORE_DAMAGED. */
+  /** Checks a record that was read and matches the record index. Throws STORE_DAMAGED. */
   readonly confirm: (key: string, hash: Hex32) => void
 }
 
 export interface TableOptions<Row> {
   readonly codec?: RowCodec<Row>
-  /** A faster way to the canonical JSON of a row. */
+  /** A faster encoder for the canonical JSON of a row. */
   readonly encode?: (row: Row) => Uint8Array
-  /** Such rows stay in memory once they were read or written. */
+  /** Matching rows stay in memory once they are read or written. */
   readonly isResident?: (row: Row) => boolean
   readonly filing?: Filing<Row>
-  /** Of rows as they are stored; decoded they take about three times as much. */
+  /** Measured in stored bytes. Decoded rows take about three times as much. */
   readonly cacheBytes?: number
-  /** Rows are deleted by the thousand: the catalogue has their whole hashes, so that they need not be read for it. */
+  /**
+   * Set if rows are deleted by the thousand. The record index then has their full hashes, so a deletion needs no read.
+   */
   readonly isDeletedUnread?: boolean
-  /** A row that was written is soon read again, and holds no part of a message: it stays in the cache. */
+  /** Keeps written rows cached. Set it if they are soon read again and hold no part of a message. */
   readonly isReadSoon?: boolean
 }
 
 interface Held<Row> {
-  /** Undefined until it is read; as it was stored until somebody asks for it. */
+  /** Undefined until the row is read, and bytes until it is decoded. */
   row: Row | Uint8Array | undefined
-  /** Of the record. Until it is read, as much as the catalogue has; empty within the draft that wrote it. */
+  /**
+   * The record's hash. Until the row is read, only the digits in the record index. Empty during the transaction that
+   * wrote it.
+   */
   hash: string
   bytes: number
 }
 
 const usualCacheBytes = 1024 * 1024
-/** To find a row in the store and to check it takes as long as to parse so many bytes. */
+/** Looking up and checking a row takes as long as parsing this many bytes. */
 const lookupBytes = 4096
 
 export class Table<Row extends object> {
@@ -90,7 +95,7 @@ export class Table<Row extends object> {
     this.cache = new Cache(this.shelf.cacheBytes(options.cacheBytes ?? usualCacheBytes))
   }
 
-  /** Where rows are deleted unread, a listener is not told what stood before. */
+  /** With `isDeletedUnread`, a listener does not get the previous row. */
   listen(listener: RowListener<Row>): void {
     this.listeners.push(listener)
   }
@@ -103,12 +108,12 @@ export class Table<Row extends object> {
     return this.held(id) !== undefined
   }
 
-  /** Counts them: for a table that is small. */
+  /** Scans all ids, so use it only on a small table. */
   get size(): number {
     return [...this.ids()].length
   }
 
-  /** In no defined order. `start`: only ids that begin so, of a table whose keys have one prefix. */
+  /** Yields ids in no defined order. `start` filters by prefix, in a table with a single key prefix. */
   *ids(start = ''): Generator<string, void, undefined> {
     for (const prefix of this.filing.prefixes) {
       for (const { key } of this.catalogue.ascending(prefix + start)) {
@@ -118,7 +123,7 @@ export class Table<Row extends object> {
     }
   }
 
-  /** In no defined order. */
+  /** Yields rows in no defined order. */
   *entries(): IterableIterator<[string, Row]> {
     for (const id of this.ids()) {
       const row = this.get(id)
@@ -126,17 +131,17 @@ export class Table<Row extends object> {
     }
   }
 
-  /** The first so many ids that begin so, in code-unit order. */
+  /** Returns the first `limit` ids with the prefix, in code-unit order. */
   firstIds(prefix: string, limit?: number): string[] {
     return this.catalogue.first(this.filing.keyOf(prefix), limit).map(this.idOf)
   }
 
-  /** The last so many, the very last first. */
+  /** Returns the last `limit` ids with the prefix, in descending order. */
   lastIds(prefix: string, limit: number): string[] {
     return this.catalogue.last(this.filing.keyOf(prefix), limit).map(this.idOf)
   }
 
-  /** Ids that begin so, in code-unit order, from one on. */
+  /** Yields the ids with the prefix in code-unit order, starting at `from`. */
   *idsFrom(prefix: string, from = prefix): Generator<string, void, undefined> {
     const { catalogue, filing } = this
     for (const listed of catalogue.ascending(filing.keyOf(prefix), filing.keyOf(from))) {
@@ -144,7 +149,7 @@ export class Table<Row extends object> {
     }
   }
 
-  /** The same backwards, from below one on. */
+  /** Like {@link idsFrom}, backwards from just under `below`. */
   *idsBelow(prefix: string, below: string): Generator<string, void, undefined> {
     const { catalogue, filing } = this
     for (const listed of catalogue.descending(filing.keyOf(prefix), filing.keyOf(below))) {
@@ -168,8 +173,8 @@ export class Table<Row extends object> {
   }
 
   /**
-   * Takes in a stored record that is not here yet: no draft, no write. `name` is its key behind that of the table.
-   * Without a store the bytes are kept. The digest is the caller's business.
+   * Loads a stored record, without a transaction or a write. `name` is its key without the table's prefix. Without a
+   * store, the bytes are kept in memory. The caller updates the digest.
    */
   load(name: string, bytes: Uint8Array, hash: Hex32): void {
     const { record } = this.filing
@@ -181,7 +186,7 @@ export class Table<Row extends object> {
     for (const listener of this.listeners) listener(id, undefined, row)
   }
 
-  /** Tells the listeners of rows that are there, as a start needs it. */
+  /** Passes the existing rows with this prefix to the listeners, to fill their indexes at a start. */
   announce(prefix: string): void {
     for (const id of this.idsFrom(prefix)) {
       const row = this.get(id)
@@ -189,7 +194,7 @@ export class Table<Row extends object> {
     }
   }
 
-  /** Every record as it is stored, in no defined order. */
+  /** Yields every record as it is stored, in no defined order. */
   *records(): IterableIterator<readonly [key: string, value: Uint8Array]> {
     for (const id of this.ids()) {
       const held = this.held(id)
@@ -199,7 +204,7 @@ export class Table<Row extends object> {
     }
   }
 
-  /** To find damage: reads what the catalogue has at this key, if that is a row of this table and in the store. */
+  /** Reads the record for this key of the record index to detect damage, if it is a saved row of this table. */
   verify(listedAs: string): void {
     const id = this.filing.idOf(listedAs)
     if (id === undefined || this.cache.unsaved(id) !== undefined) return
@@ -207,7 +212,7 @@ export class Table<Row extends object> {
     if (held !== undefined) this.read(id, held)
   }
 
-  /** Brings the checksums in the catalogue up to date. What it returns says that the store has the rows. */
+  /** Updates the checksums in the record index. Call the returned function once the store has the rows. */
   listChanged(): () => void {
     const { values, saved } = this.cache.takeChanged(this.isReadSoon)
     for (const [id, { hash }] of values) this.list(id, hash)
@@ -263,7 +268,7 @@ export class Table<Row extends object> {
     return held.row
   }
 
-  /** Paced work may be broken off here. Its next attempt does not read the row again, unless it has changed. */
+  /** Paced work may be interrupted here. Its next attempt reuses the row unless it has changed. */
   private fetch(id: string, held: Held<Row>): void {
     const key = this.keyOf(id)
     const kept = keptResult(key) as Held<Row> | undefined
@@ -284,7 +289,7 @@ export class Table<Row extends object> {
     else this.resident.delete(id)
   }
 
-  /** Completes the hash and the size of `held`. */
+  /** Reads and checks the record, and fills in the hash and size of `held`. */
   private read(id: string, held: Held<Row>): Uint8Array {
     const key = this.keyOf(id)
     const bytes = this.shelf.get(key)
@@ -305,7 +310,7 @@ export class Table<Row extends object> {
       this.catalogue.delete(this.filing.keyOf(id))
     } else {
       this.cache.change(id, after)
-      // Its checksum follows when it is saved: some rows change with every entry.
+      // The checksum is set only when the row is saved, because some rows change with every entry.
       if (before === undefined) this.list(id, '')
     }
     this.reside(id, after)

@@ -1,4 +1,4 @@
-/** Paths in order, the writes of each path, and activations in log order: as the catalogue has their rows. */
+/** Ordered lookups in the record index: paths, the writes of each path, and activations. */
 import type { Path, Revision } from '../../approval/index.js'
 import type { Activation } from '../events.js'
 import { writeOfRowId, writeRowId, type EntryRow, type WriteRow } from './records.js'
@@ -15,50 +15,52 @@ export class WriteIndex {
     this.activations = activations
   }
 
-  /** Paths that exist and begin so, in code-unit order, from one on. */
+  /** Returns the existing paths that begin with `start`, in code-unit order, starting at `from`. */
   paths(start: string, from?: string): Iterable<Path> {
     return this.entries.idsFrom(start, from)
   }
 
-  /** The same backwards, from before one on. */
+  /** Like {@link paths}, backwards from just under `before`. */
   pathsBefore(start: string, before: string): Iterable<Path> {
     return this.entries.idsBelow(start, before)
   }
 
-  /** Whether any path below this one was ever written. */
+  /** Reports whether any path under this one was ever written. */
   isWrittenBelow(path: Path): boolean {
     return this.writes.firstIds(`${path}/`, 1).length > 0
   }
 
-  /** Revisions at which a path was written, deletions too, oldest first. All of them: for paths that are rarely written. */
+  /**
+   * Returns all revisions at which the path was written or deleted, oldest first. Use it only for rarely written paths.
+   */
   revisions(path: Path): readonly Revision[] {
     return this.writes.firstIds(`${path}@`).map(revisionIn)
   }
 
-  /** The same, newest first. */
+  /** Yields the path's revisions under `before`, newest first. */
   *revisionsBefore(path: Path, before = Number.MAX_SAFE_INTEGER): Generator<Revision> {
     const below = writeRowId(path, Math.min(before, Number.MAX_SAFE_INTEGER))
     for (const id of this.writes.idsBelow(`${path}@`, below)) yield revisionIn(id)
   }
 
-  /** Undefined: it was never written. */
+  /** Returns undefined if the path was never written. */
   lastRevision(path: Path): Revision | undefined {
     const [id] = this.writes.lastIds(`${path}@`, 1)
     return id === undefined ? undefined : revisionIn(id)
   }
 
-  /** Of the next write of the path; undefined: this one was the last. */
+  /** Returns the revision of the path's next write, or undefined if there is none. */
   revisionAfter(path: Path, revision: Revision): Revision | undefined {
     const [id] = this.writes.idsFrom(`${path}@`, writeRowId(path, revision + 1))
     return id === undefined ? undefined : revisionIn(id)
   }
 
-  /** Ids of the latest activation rows, in log order. */
+  /** Returns the ids of the latest activation rows, in log order. */
   latestActivations(count: number): readonly string[] {
     return this.activations.lastIds('', count).reverse()
   }
 
-  /** Ids of activation rows in log order, from one on. */
+  /** Returns the ids of activation rows in log order, starting at `id`. */
   activationsFrom(id: string): Iterable<string> {
     return this.activations.idsFrom('', id)
   }
