@@ -26,7 +26,7 @@ export interface Clock {
 /** Calls back soon, but never synchronously: setImmediate, or a simulator's queue. */
 export type Defer = (callback: () => void) => void
 
-/** How far the wall clock of a node is believed (jump-guarded-clock.ts). */
+/** The jump guard of a node's wall clock (jump-guarded-clock.ts). */
 export interface ClockTrust {
   facts(): OwnClockFacts
   /** Called with a log time that a majority has signed. */

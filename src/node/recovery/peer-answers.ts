@@ -1,6 +1,6 @@
 /**
- * What a peer may fetch from this node: snapshots, durable entries, whether an entry was ever held, and
- * the audit log. It hands out only what is verified here, and the peer verifies all of it again.
+ * Answers a peer's fetch: snapshots, durable entries, whether an entry was ever held, and the audit log. Only locally
+ * verified data is sent, and the peer verifies it again.
  */
 import {
   decodeBundle,
@@ -25,12 +25,12 @@ import {
 } from '../../wire/index.js'
 import { unprovenBytesMax } from '../limits.js'
 
-/** Read at once from the log, so that a long range does not hold up the loop. */
+/** Bytes read from the log at once, so that a long range does not block the event loop. */
 const portionBytesMax = 1024 * 1024
 
-/** The log of the answering node, or what is sound of it. */
+/** The answering node's log, or its undamaged part. */
 export interface HeldLog {
-  /** Sound durable entries from `first` on, at least one when it is held; else none. */
+  /** Returns intact durable entries from `first` on; empty only if `first` is not available. */
   entries(first: LogIndex, bytesMax: number): Promise<readonly Entry[]>
   holding(index: LogIndex, term: Term | null): Holding
 }
@@ -38,7 +38,7 @@ export interface HeldLog {
 interface HeldSources {
   readonly snapshots: SnapshotStore
   readonly log: HeldLog
-  /** Null while it cannot be read. */
+  /** Null while the audit log cannot be read. */
   readonly audit: HeldAuditLog | null
 }
 
@@ -99,7 +99,7 @@ async function* entryAnswers(
   }
 }
 
-/** An unbroken run from `first` on, as many as fit into `bytesMax`, at least one when it is there. */
+/** Returns consecutive entries from `first` on, up to `bytesMax`, but at least one if `first` exists. */
 export function heldEntries(
   entryAt: (index: LogIndex) => Entry | null,
   first: LogIndex,
@@ -116,13 +116,13 @@ export function heldEntries(
   return entries
 }
 
-/** The log of a node that runs: each entry was verified when it was written, or is when it is read. */
+/** The log of a running node. Each entry is verified when it is written or read. */
 export function heldLogOf(raft: Raft): HeldLog {
   return {
     entries: (first, bytesMax) => Promise.resolve(raft.durableEntries(first, bytesMax)),
     /**
-     * A place that another entry took, or that was never reached, cannot have been committed with
-     * this entry on this node's word: what a sound log gave up was never committed.
+     * `never` is safe for an index that holds another entry or was never reached: an intact log never drops a committed
+     * entry, so this node cannot have helped to commit this one.
      */
     holding: (index, term) => {
       const held = raft.termAt(index)
@@ -136,19 +136,16 @@ function gone(what: string): CountersignError {
   return new CountersignError('FETCH_GONE', `This node no longer has ${what}.`)
 }
 
-/**
- * What a node shows its peers of its audit log: leaves that they lack, and what stands behind a tree that
- * they were handed with a snapshot.
- */
+/** The audit log as served to peers: leaves that they lack, and evidence for the tree of a snapshot. */
 export interface HeldAuditLog {
   readonly store: AuditLogStore
   /** The latest certified checkpoint; null before the first. */
   readonly certified: () => { readonly size: number; readonly note: string } | null
-  /** What this node lacks at the end comes with the log: it is a member, hears a leader, and waits for no snapshot. */
+  /** True if this node's log will keep growing: it is a member, has a leader, and is not waiting for a snapshot. */
   readonly follows: () => boolean
 }
 
-/** Leaves, and a proof behind each bundle and behind what is much for one. Throws FETCH_GONE. */
+/** Yields leaves, with a proof after each bundle and after every `unprovenBytesMax`. Throws FETCH_GONE. */
 export async function* leafAnswers(
   { store }: HeldAuditLog,
   { from, size, withKept }: Omit<Extract<Wanted, { kind: 'leaves' }>, 'kind'>,
@@ -181,22 +178,22 @@ export async function* leafAnswers(
   }
 }
 
-/** Null when this node's log has not grown so far yet. Throws FETCH_GONE when it cannot tell. */
+/** Returns null if this node's log has not reached `size` yet. Throws FETCH_GONE if it will not be able to answer. */
 export async function treeAnswer(
   auditLog: HeldAuditLog,
   size: number,
 ): Promise<TreeEvidence | null> {
   const { store } = auditLog
   const checkpoint = auditLog.certified()
-  // A checkpoint may be applied a moment before the leaves of the same portion are kept.
+  // A checkpoint may be applied just before the leaves of the same batch are stored.
   if (Math.max(size, checkpoint?.size ?? 0) > store.size) {
     if (auditLog.follows()) return null
     throw lacking()
   }
   const root = held(await store.rootAt(size))
   const last = await lastLeafOf(store, size)
-  // A log with a gap gives no consistency proof, and the nodes that had the missing leaves may all be gone. If this
-  // one said nothing of its own tree either, nodes that wait for a second word would never cosign again.
+  // A log with a gap has no consistency proof, and the nodes with the missing leaves may all be gone. Still report the
+  // own tree, or nodes that wait for a second confirmation would never cosign again.
   if (checkpoint === null || store.gap !== null) return { root, last, certified: null }
   const [first, second] = [size, checkpoint.size].sort((a, b) => a - b) as [number, number]
   const certified = {
@@ -210,14 +207,14 @@ export async function treeAnswer(
 async function lastLeafOf(store: AuditLogStore, size: number): Promise<ProvedLeaf> {
   const bytes = await store.entry(size - 1)
   if (bytes === null && size <= store.entriesFrom) return { bytes: new Uint8Array(), inclusion: [] }
-  // The path of a last leaf is the frontier before it, which a node has even while it lacks older leaves.
+  // The inclusion proof of a last leaf is the frontier before it, which is known even without older leaves.
   return { bytes: held(bytes), inclusion: held(await store.frontierAt(size - 1)).toReversed() }
 }
 
 export const bytesOf = ({ bytes, parts }: FetchedLeaf): number =>
   parts.reduce((sum, part) => sum + part.length, bytes.length)
 
-/** To the end of their bundle; null when that was removed. */
+/** Returns the leaves from `from` to the end of their bundle; null if the bundle was pruned. */
 async function entriesFrom(
   store: AuditLogStore,
   from: number,
@@ -231,7 +228,7 @@ async function entriesFrom(
   return entries.value.slice(from % tileWidthMax)
 }
 
-/** The same of their hashes. */
+/** Returns the leaf hashes from `from` to the end of their tile. */
 async function hashesFrom(store: AuditLogStore, from: number, size: number): Promise<Uint8Array> {
   const tile = tileWith(from, size)
   const hashes = held(await store.resource(pathOf({ kind: 'hashes', tile })))

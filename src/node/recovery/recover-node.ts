@@ -1,6 +1,6 @@
 /**
- * Everything that a start reads from the disk, brought together: log, snapshot, state. What a crash
- * left between two stores is finished here, before the core sees any of it.
+ * Recovers log, snapshot and state at startup. Work that a crash left unfinished between two stores is completed here,
+ * before Raft sees any of it.
  */
 import { featureLevelMax, type Genesis } from '../../approval/index.js'
 import {
@@ -37,13 +37,13 @@ import { recoverState } from './recover-state.js'
 
 export interface RecoveredNode {
   readonly machine: Machine
-  /** Why the stored state was thrown away; null when it was used, or there was none. */
+  /** Why the stored state was discarded; null if it was used, or there was none. */
   readonly rebuilt: string | null
-  /** Why what was held of the audit log was set aside; null when it was not. */
+  /** Why the stored audit log was set aside; null if it was kept. */
   readonly setAside: string | null
-  /** The configuration that was committed last, as of the applied index. */
+  /** The committed Raft configuration at the applied index. */
   readonly configuration: ConfigurationInForce
-  /** What is applied beyond the newest snapshot, as far as the log still holds it. */
+  /** Entries and bytes applied since the newest snapshot, as far as the log still holds them. */
   readonly appliedBefore: AppliedSince
   readonly raft: Pick<
     RaftOptions,
@@ -55,7 +55,7 @@ interface Founders {
   readonly nodes: readonly { readonly id: string; readonly role: 'voter' | 'learner' }[]
 }
 
-/** Throws STORE_DAMAGED when the snapshot that the log rests on cannot be used, and VERSION_UNKNOWN. */
+/** Throws STORE_DAMAGED if the snapshot before the log is unusable, and VERSION_UNKNOWN. */
 export async function recoverNode(options: {
   readonly genesis: Genesis
   readonly clusterId: string
@@ -97,7 +97,7 @@ export async function recoverNode(options: {
   }
 }
 
-/** Genesis is the snapshot at index 0. */
+/** Returns genesis as the snapshot at index 0. */
 export function foundingOf({ nodes }: Founders): SnapshotMeta {
   const ids = (role: 'voter' | 'learner'): readonly string[] =>
     nodes.filter((node) => node.role === role).map(({ id }) => id)
@@ -105,8 +105,8 @@ export function foundingOf({ nodes }: Founders): SnapshotMeta {
 }
 
 /**
- * A snapshot of a peer stands in the store before the log is cut for it. When the process ended in
- * between, the cut is made now: the snapshot holds committed state only, whoever leads today.
+ * Completes the install of a peer's snapshot, if the process stopped after storing it and before cutting the log. This
+ * is safe under any leader, because a snapshot holds only committed state.
  */
 async function finishInstall(
   recovered: RecoveredLog,
@@ -149,7 +149,7 @@ function appliedSince(
   return { entries: Math.max(0, appliedIndex - snapshot.index), bytes }
 }
 
-/** The latest configuration entry at or below an applied index, else that of the snapshot. */
+/** Returns the latest configuration entry at or below the applied index, else the snapshot's configuration. */
 function configurationAt(
   appliedIndex: number,
   snapshot: SnapshotMeta,
@@ -164,7 +164,7 @@ function configurationAt(
   return { configuration: snapshot.configuration, index: snapshot.configurationIndex }
 }
 
-/** What each node of a restored cluster starts from: as genesis is the snapshot at index 0, this is one. */
+/** Returns the snapshot from which each node of a restored cluster starts, in place of genesis. */
 export function restoredStart({ body, records, stateDigest, leaves }: BegunEpoch): EpochStart {
   const { configuration } = foundingOf(body)
   const index = logIndex(body.index)
@@ -173,18 +173,18 @@ export function restoredStart({ body, records, stateDigest, leaves }: BegunEpoch
 }
 
 /**
- * What a node holds that is stopped, and whose cluster is gone: its state, with everything in its log
- * applied. An entry that it holds may have been acknowledged to somebody, whether it knew so or not.
+ * The data of a stopped node whose cluster is lost, with its whole log applied. Any entry in the log may have been
+ * acknowledged to a client, even if this node did not know it was committed.
  */
 export interface Survivor {
   readonly nodeId: string
   readonly dataDirectory: string
   readonly machine: Machine
-  /** End of its log. The survivor with the highest term, and then the highest index, has the most. */
+  /** The end of its log. The survivor with the highest term, then the highest index, is the most up to date. */
   readonly last: { readonly index: number; readonly term: number }
-  /** The highest that it has heard of. */
+  /** The highest term that it has seen. */
   readonly term: number
-  /** Its audit log, if that was asked for and the node holds all of it. */
+  /** Its audit log, if requested and complete. */
   readonly leaves: readonly AuditLeaf[] | null
 }
 
@@ -197,7 +197,7 @@ interface SurvivorParts {
   readonly withLeaves?: boolean
 }
 
-/** Null if one is missing. A part that is missing shows in the replay. */
+/** Returns null if a leaf is missing. A missing part is detected by the replay. */
 async function leavesIn(log: AuditLogStore, size: number): Promise<AuditLeaf[] | null> {
   const leaves: AuditLeaf[] = []
   for (let index = 0; index < size; index += 1) {
@@ -209,7 +209,7 @@ async function leavesIn(log: AuditLogStore, size: number): Promise<AuditLeaf[] |
   return leaves
 }
 
-/** Closes the stores. */
+/** Reads a {@link Survivor}, and closes the stores. */
 export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
   const { genesis, clusterId, nodeId, dataDirectory, stores } = parts
   const { logStore, recovered, stateStore, auditLog, signedTrees, snapshots } = stores
@@ -243,7 +243,7 @@ export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
       last: { index, term },
       term: raft.hardState.term,
       leaves,
-      // In memory: it outlives the stores.
+      // A copy in memory, which outlives the stores.
       machine: restoreMachine(genesis, clusterId, machine.records()),
     }
   } finally {

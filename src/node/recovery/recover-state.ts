@@ -1,15 +1,15 @@
 /**
- * The state machine after a restart. In order of preference it comes from:
+ * Recovers the state machine after a restart. In order of preference it comes from:
  *
- * 1. the state store as it is, of which only what is in force is read;
- * 2. all records of the state store, checked against its digest, from which the rest is derived again;
- * 3. the newest snapshot or genesis, and the log applied again.
+ * 1. the state store as it is, reading only the records in force;
+ * 2. all records of the state store, checked against its digest, with the indexes rebuilt;
+ * 3. the newest snapshot or genesis, and a replay of the log.
  *
- * The state store is not synced, so an old or torn one is normal after a power cut. It knows that it has a hole. The
- * newest leaves of the audit log are not synced either. A state without its leaves is useless, because only applying
- * the log again can rebuild them.
+ * The state store is not synced, so a stale or torn one is normal after a power cut; the store detects lost writes. The
+ * newest leaves of the audit log are not synced either. A state without its leaves is useless, because only a replay of
+ * the log can rebuild them.
  *
- * With 1, a record is checked when it is read, or by the scrub: the node then exits, and its next start takes 2.
+ * With 1, a record is checked when it is read, or by the scrub. On damage the node exits, and its next start uses 2.
  */
 import type { Genesis } from '../../approval/index.js'
 import { decodeLeaf } from '../../audit/index.js'
@@ -23,9 +23,9 @@ import { indexStore, replaceStore, sourceIn } from './fill-store.js'
 interface RecoveredState {
   readonly machine: Machine
   readonly appliedIndex: number
-  /** Why the stored state was thrown away; null when it was used, or there was none. */
+  /** Why the stored state was discarded; null if it was used, or there was none. */
   readonly rebuilt: string | null
-  /** Why what was held of the audit log was set aside; null when it was not. */
+  /** Why the stored audit log was set aside; null if it was kept. */
   readonly setAside: string | null
 }
 
@@ -35,13 +35,13 @@ interface RecoverStateOptions {
   readonly stateStore: StateStore
   readonly auditLog: AuditLogStore
   readonly snapshotStore: SnapshotStore
-  /** First index that the log still holds: an older state cannot be brought up to date by it. */
+  /** The first index in the log. The log cannot bring an older state up to date. */
   readonly firstIndex: number
-  /** End of the durable log: nothing beyond it can have been applied. */
+  /** The end of the durable log. Nothing beyond it can have been applied. */
   readonly lastIndex: number
 }
 
-/** Throws STORE_DAMAGED when the snapshot that is needed is missing or broken. */
+/** Throws STORE_DAMAGED if the required snapshot is missing or damaged. */
 export async function recoverState(options: RecoverStateOptions): Promise<RecoveredState> {
   const { genesis, clusterId, stateStore, snapshotStore, firstIndex, lastIndex } = options
   const leaves = new PlacedAuditLog(options.auditLog)
@@ -78,7 +78,7 @@ async function misfit(leaves: PlacedAuditLog, machine: Machine): Promise<string 
   return null
 }
 
-/** Of a store that was just filled. */
+/** Opens the state machine on a store that was just filled. */
 function machineOn(options: RecoverStateOptions, digest: string): Machine {
   const opened = openStored(options, digest)
   if (opened !== null) return opened.machine
@@ -87,11 +87,11 @@ function machineOn(options: RecoverStateOptions, digest: string): Machine {
 
 interface Opened {
   readonly machine: Machine
-  /** When the machine is not used after all. */
+  /** Releases the store's reader if the machine is not used after all. */
   readonly close: () => void
 }
 
-/** Null when the derived data is missing or of another state, or what is in force is damaged. */
+/** Returns null if the indexes are missing or belong to another state, or if a record in force is damaged. */
 function openStored(options: RecoverStateOptions, digest: string): Opened | null {
   const { genesis, clusterId, stateStore } = options
   const source = sourceIn(stateStore)
@@ -99,7 +99,7 @@ function openStored(options: RecoverStateOptions, digest: string): Opened | null
   try {
     const machine = openMachine(genesis, clusterId, { source, digest })
     if (machine !== null) {
-      // What every start goes on to ask for.
+      // Read what every start needs, so that damage shows up here.
       machine.status()
       machine.audit()
       machine.membership()
@@ -160,14 +160,14 @@ async function readStored(options: RecoverStateOptions): Promise<Stored> {
   } catch (thrown) {
     const { code, message } = CountersignError.from(thrown)
     if (code === 'DISK_FULL' || code === 'STORE_FAILED') throw thrown
-    // Rotten records fail in any way; whatever it was, snapshot and log make the state again.
+    // Corrupt records can cause any error. In every case the snapshot and log can rebuild the state.
     return { kind: 'broken', why: message }
   }
 }
 
 /**
- * The audit log given its place behind a state, at a start. Leaves that are damaged do not end the node:
- * what is held is set aside, and everything is fetched again from the others.
+ * Aligns the audit log with a state at startup. Damaged leaves do not stop the node: the stored log is set aside and
+ * fetched again from the peers.
  */
 class PlacedAuditLog {
   readonly #store: AuditLogStore
@@ -177,12 +177,12 @@ class PlacedAuditLog {
     this.#store = store
   }
 
-  /** Why what was held was set aside; null when it was not. */
+  /** Why the stored audit log was set aside; null if it was kept. */
   get setAside(): string | null {
     return this.#setAside
   }
 
-  /** False when leaves of this state are lost and an older one is to be taken. */
+  /** Returns false if leaves of this state are lost, so that an older state must be used. */
   async continueAt(machine: Machine): Promise<boolean> {
     let isThere = true
     await this.#orAnew(async () => {
@@ -193,13 +193,13 @@ class PlacedAuditLog {
   }
 
   /**
-   * The last leaf names the state after it. A store that somebody has altered, with a digest that fits, is
-   * found here.
+   * Checks the state against the state hash in the last leaf. This detects a store that was altered together with its
+   * digest.
    */
   async namesStateOf(machine: Machine): Promise<boolean> {
     const facts = machine.audit()
     if (facts === null) return true
-    // What is damaged there is found when it is read.
+    // Damage to the leaf is reported when it is next read.
     const bytes = await this.#store.entry(facts.size - 1).catch(() => null)
     const leaf = bytes === null ? null : decodeLeaf(bytes)
     return leaf?.kind !== 'ok' || leaf.value.post === toHex(facts.post)
@@ -209,7 +209,7 @@ class PlacedAuditLog {
     await this.#orAnew(() => this.#store.startAt(treeOf(machine)))
   }
 
-  /** Behind genesis, which may make leaves itself. */
+  /** Starts the audit log at genesis, which may have leaves of its own. */
   async found(machine: Machine): Promise<void> {
     await this.#orAnew(async () => {
       await this.#store.startAt({ size: 0, frontier: [] })

@@ -1,7 +1,7 @@
 /**
- * A node whose data directory is damaged: it neither votes nor leads nor serves clients. It says
- * what is damaged, hands what is sound to others that repair, and asks them for the rest until its
- * log is whole. Then it starts as at any other time, in the same process.
+ * The mode of a node whose data directory is damaged. It does not vote, lead or serve clients. It reports the damage,
+ * serves its intact data to other repairing nodes, and fetches what is missing until its log is complete. It then
+ * starts normally, in the same process.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
@@ -29,10 +29,10 @@ import type { Clock, PeerEvents, PeerMember, Peers, RepairFacts } from '../ports
 import { SnapshotTrust, type SnapshotTrustPorts } from '../snapshots/snapshot-trust.js'
 import { answerFetch, type HeldLog } from './peer-answers.js'
 
-/** Between two rounds in which nobody could help. */
+/** Delay after a round in which no peer could help. */
 const roundGapMs = 1000
 
-/** What repair needs of storage: handed in by compose.ts. */
+/** The storage operations that a repair needs, passed in by server/start/. */
 export interface RepairStorage {
   repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome>
   heldLog(report: DamageReport): HeldLog
@@ -45,9 +45,9 @@ export interface RepairModeOptions {
   readonly members: readonly PeerMember[]
   /** Genesis, as the snapshot at index 0. */
   readonly founding: SnapshotMeta
-  /** Genesis, as a state: what it says of the nodes is all that a damaged node knows. */
+  /** The genesis state. It is all that a damaged node knows about the other nodes. */
   readonly machine: SnapshotTrustPorts['machine']
-  /** Of this mode alone: started and stopped by it. */
+  /** A separate transport, which this mode starts and stops. */
   readonly peers: Peers
   readonly clock: Clock
   readonly log: Logger
@@ -74,7 +74,7 @@ export class RepairMode {
     return { damages, missing: this.#missing, rounds: this.#rounds }
   }
 
-  /** Resolves when the data directory is sound again; true unless it was stopped before. */
+  /** Resolves true when the data directory is repaired, false if stopped before that. */
   async run(): Promise<boolean> {
     const { peers, report, log } = this.#options
     for (const { file, key, problem, range } of report.damages) {
@@ -128,7 +128,7 @@ export class RepairMode {
     })
   }
 
-  /** Others may repair from here; everything else waits until the log is whole. */
+  /** Only fetches are served, so that other nodes can repair from this one. */
   #peerEvents(): PeerEvents {
     const { report, storage } = this.#options
     const log = storage.heldLog(report)
@@ -146,7 +146,7 @@ export class RepairMode {
         this.stop()
       },
       transferAsked: () => Promise.reject(repairing()),
-      // Who has signed it is judged by a state that is whole; they show it again.
+      // Checking the signers needs an intact state. The notice will be sent again.
       restoreShown: () => 'unproven',
       fetched: (_from, wanted) =>
         answerFetch(wanted, { snapshots: report.snapshots, log, audit: null }),
@@ -162,8 +162,8 @@ function repairing(): CountersignError {
 }
 
 /**
- * From the newest snapshot, or genesis, and the sound entries up to `index`; null when one lacks, or
- * is not known as committed.
+ * Returns the configuration in force before `index`, from the newest snapshot or genesis and the intact entries. Null
+ * if an entry is missing, or a configuration entry is not known to be committed.
  */
 function configurationBefore(
   { snapshots, remains, sound }: DamageReport,
@@ -180,7 +180,7 @@ function configurationBefore(
   for (let at = base.index + 1; at < index; at += 1) {
     const entry = remains.entries.get(at)?.entry
     if (entry?.kind !== 'configuration') continue
-    // Not known as committed: a leader that it leaves out may still be at work.
+    // While it may be uncommitted, a leader outside this configuration may still be active.
     if (at > remains.commit) return null
     const decoded = decodeConfiguration(entry.payload)
     if (decoded === null) return null
@@ -194,23 +194,20 @@ interface RepairPeers {
   readonly nodeId: NodeId
   /** The other members. */
   readonly others: readonly NodeId[]
-  /**
-   * Whose majority could have committed an entry at this index: the configuration that the sound log
-   * before it puts in force. Null when that is not known.
-   */
+  /** Returns the configuration whose majority could have committed an entry at this index; null if unknown. */
   readonly configurationBefore: (index: LogIndex) => Configuration | null
   readonly clusterId: string
-  /** Of a snapshot of this peer. */
+  /** Returns the check for a snapshot from this peer. */
   readonly stateCheck: (peer: NodeId) => StateCheck
-  /** A peer could not help; it is asked again in the next round. */
+  /** Called when a peer could not help. It is asked again in the next round. */
   readonly noHelp: (peer: NodeId, why: CountersignError) => void
 }
 
-/** What the repair of a data directory asks of the other nodes (storage/repair.ts), over the peers. */
+/** Implements the requests that a repair (storage/repair.ts) makes of the other nodes. */
 export function createRepairSources(options: RepairPeers): RepairSources {
   const { peers, nodeId, others, configurationBefore, clusterId, stateCheck, noHelp } = options
 
-  /** Null when the peer cannot be asked now. */
+  /** Returns null if the peer cannot answer now. */
   async function ask<T>(peer: NodeId, question: () => Promise<T>): Promise<T | null> {
     try {
       return await question()
@@ -258,8 +255,8 @@ export function createRepairSources(options: RepairPeers): RepairSources {
         if (answer === 'never') never.add(peer)
       }
       const { voters, outgoing } = configuration
-      // A majority alone is not enough: the one that does not answer may lead, count what this node
-      // acknowledged before, and commit the entry with one more of those who have not held it yet.
+      // A majority is not enough. A voter that does not answer may be the leader, count this node's earlier
+      // acknowledgement, and commit the entry with one of the nodes that do not have it yet.
       const silent = [...voters, ...outgoing].filter((id) => id !== nodeId && !never.has(id))
       return (
         silent.length === 0 &&
@@ -274,7 +271,7 @@ function isMajority(nodes: ReadonlySet<NodeId>, voters: readonly NodeId[]): bool
   return voters.filter((id) => nodes.has(id)).length > voters.length / 2
 }
 
-/** In order and within the range: a peer that goes on and on is not listened to. */
+/** Stops at the first entry that is out of order or out of range, so that a peer cannot send without end. */
 async function entriesOf(
   answers: AsyncIterable<FetchAnswer>,
   from: LogIndex,
@@ -295,7 +292,7 @@ async function holdingOf(answers: AsyncIterable<FetchAnswer>): Promise<string> {
   return 'unknown'
 }
 
-/** Null when what the peer has is too old, or of another cluster. */
+/** Returns null if the peer's snapshot is too old, or belongs to another cluster. */
 async function receive(
   answers: AsyncIterable<FetchAnswer>,
   wanted: {
@@ -309,11 +306,11 @@ async function receive(
   for await (const answer of answers) {
     if (answer.kind === 'snapshot') {
       const { snapshot } = answer
-      // Told a second time in the same answer: nothing that an honest peer does.
+      // An honest peer sends only one header.
       if (receiver !== null) return null
       if (snapshot.index < wanted.minIndex || snapshot.clusterId !== wanted.clusterId) return null
       receiver = await wanted.into.receive(snapshot)
-      // What an earlier try left is of no use here: the file comes from its beginning.
+      // Discard an earlier partial download, because this fetch starts at offset 0.
       if (receiver.storedBytes > 0) {
         await receiver.abort()
         receiver = await wanted.into.receive(snapshot)

@@ -1,10 +1,10 @@
 /**
- * Reads the newest snapshot, the state, the log and the leaves of the audit log from time to time and verifies them,
- * so that rot, or somebody's hand, is found while the other nodes can still help, and not on the day when it
- * is needed. What is found ends the node: at its next start it repairs itself. Leaves are different: no
- * vote hangs on them, so they are fetched again while the node goes on.
+ * Periodically verifies the newest snapshot, the state, the log and the audit log. Corruption or tampering is then
+ * found while the other nodes can still help, not on the day the data is needed. Damage stops the node, which repairs
+ * itself at its next start. Audit log leaves are the exception: no vote depends on them, so they are fetched again
+ * while the node runs.
  *
- * Files that were too large to be checked at the start are read soon after it.
+ * Files that are too large to check at startup are checked soon after it.
  */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
@@ -21,27 +21,27 @@ import type { Clock } from '../ports/index.js'
 
 const hourMs = 3_600_000
 
-/** Entries read at once, and the pause after them: the disk belongs to the writer. */
+/** Entries read at once, and the pause after them, which leaves the disk to the log writer. */
 const entriesAtOnce = 64
 const pauseMs = 50
 const recordsAtOnce = 128
-/** Of a snapshot, 256 KiB each. */
+/** Snapshot parts read at once, 256 KiB each. */
 const partsAtOnce = 4
-/** A node that has just started has to catch up first. */
+/** Delay before the first check, so that the node can catch up first. */
 const afterStartMs = 30_000
 
 interface ScrubOptions {
   readonly snapshotStore: SnapshotStore
   readonly stateStore: Pick<VerifiableState, 'verify'>
   readonly machine: Pick<Machine, 'verifyStored'>
-  /** The start has left the snapshot or the files of the state store unread. */
+  /** True if startup skipped checking the snapshot or the files of the state store. */
   readonly isUnchecked: boolean
   readonly logStore: VerifiableLog
   readonly auditLog: Pick<AuditLogStore, 'verify'>
-  /** The audit log has a gap where leaves were damaged. */
+  /** Called when damaged leaves have left a gap in the audit log. */
   readonly leavesLost: () => void
   readonly clock: Clock
-  /** 0: never. */
+  /** 0 turns the periodic scrub off. */
   readonly everyHours: number
   readonly log: Pick<Logger, 'info' | 'error'>
   readonly failed: (thrown: unknown) => void
@@ -79,7 +79,7 @@ export class Scrub {
     })
   }
 
-  /** Damage was read: where there is some, there may be more. */
+  /** Starts a scrub at once. Called when a read found damage, because there may be more. */
   now(): void {
     if (this.#isRunning || this.#stopped) return
     this.#cancel()
@@ -131,7 +131,7 @@ export class Scrub {
       }
       log.info({ index, records }, 'snapshot verified')
     } catch (thrown) {
-      // One that was removed while it was read is not damaged.
+      // A snapshot that was removed during the read is not damaged.
       if (snapshotStore.info(index) !== null) throw thrown
     }
   }

@@ -1,4 +1,4 @@
-/** Where this node finds the sources of signals, with the secrets that its configuration names. */
+/** Reads the signal sources in this node's configuration, with their secrets. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { definedFields } from '../../base/defined-fields.js'
@@ -8,9 +8,9 @@ import { textIn } from '../../base/text.js'
 import { prometheusAt, type PrometheusLink } from './prometheus.js'
 
 export interface ConfiguredSources {
-  /** By source id. */
+  /** Keyed by source id. */
   readonly prometheus: ReadonlyMap<string, PrometheusLink>
-  /** Ids of the sources that exporters with this token feed; empty for a token that is unknown. */
+  /** Returns the ids of the sources that exporters with this token feed; empty for an unknown token. */
   readonly ofToken: (token: string) => ReadonlySet<string>
 }
 
@@ -49,7 +49,7 @@ function authorizationOf(user: string | undefined, secret: string | null): strin
   return `Basic ${Buffer.from(`${user}:${secret}`).toString('base64')}`
 }
 
-/** The first line; an editor ends it with a line feed. */
+/** Reads the first line, because editors add a final line feed. */
 async function readSecret(source: string, file: string): Promise<string> {
   let text: string
   try {
@@ -58,7 +58,7 @@ async function readSecret(source: string, file: string): Promise<string> {
     throw invalid(source, `${file} cannot be read: ${(cause as Error).message}`, cause)
   }
   const secret = (text.split('\n')[0] ?? '').trim()
-  // Printable ASCII: what a header can carry.
+  // A header can carry only printable ASCII.
   if (/^[\x21-\x7e]{1,1024}$/.test(secret)) return secret
   throw invalid(source, `${file} must have 1 to 1024 printable characters on its first line`)
 }

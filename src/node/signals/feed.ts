@@ -1,4 +1,4 @@
-/** One source of one signal as this node has heard it. Samples of every kind of source are checked here. */
+/** The samples that this node has from one source of one signal. Samples of all source kinds are validated here. */
 import {
   durationMs,
   type Reader,
@@ -21,11 +21,11 @@ import type { Outcome, SignalFacts, SourceFacts } from '../ports/status.js'
 export class Feed {
   readonly source: SignalSource
   readonly intervalMs: number
-  /** Null: the source does not tell units apart. */
+  /** Null if the source has no values per unit. */
   readonly units: UnitRounds | null
   readonly #sinceMs: number
   #series = new Series(samplesKeptMax)
-  /** When the source said last that its latest sample is still current. */
+  /** When the source last confirmed that its latest sample is still current. */
   #confirmedAt = Number.NEGATIVE_INFINITY
   #problem: { readonly why: string; readonly atMs: number } | null = null
 
@@ -46,12 +46,12 @@ export class Feed {
     return outcome
   }
 
-  /** The source answers, and has measured nothing newer than its latest sample. */
+  /** Records that the source answered, but has nothing newer than its latest sample. */
   confirm(nowMs: number): void {
     this.#confirmedAt = nowMs
   }
 
-  /** Null: it works. True when that is news. */
+  /** Records the source's problem, or null if it works. Returns true if that is a change. */
   heard(why: string | null, nowMs: number): boolean {
     const isNews = why !== (this.#problem?.why ?? null)
     this.#problem = why === null ? null : { why, atMs: nowMs }
@@ -86,13 +86,13 @@ export class Feed {
   }
 }
 
-/** A signal as its document has it, with a feed for each source. */
+/** A signal's document, with a feed for each source. */
 export interface WatchedSignal {
   readonly signal: Signal
   readonly feeds: ReadonlyMap<string, Feed>
 }
 
-/** Keeps what was collected from sources that are still asked the same. */
+/** Keeps the samples of each source whose definition and interval are unchanged. */
 export function watchSignal(
   signal: Signal,
   before: WatchedSignal | undefined,
@@ -133,11 +133,11 @@ function textOf(source: Feed['source']): string {
   return canonicalText(source as unknown as Json)
 }
 
-/** The latest samples of one source, in the order of their times, in memory of a fixed size. */
+/** A ring buffer of one source's latest samples, in time order. */
 class Series {
   readonly #times: Float64Array
   readonly #values: Float64Array
-  /** Since the beginning; the ring holds the last of them. */
+  /** The number of samples ever added. */
   #added = 0
 
   constructor(kept: number) {
@@ -145,7 +145,7 @@ class Series {
     this.#values = new Float64Array(kept)
   }
 
-  /** Newer than all before it. */
+  /** The sample must be newer than all earlier ones. */
   add({ at, value }: Sample): void {
     const place = this.#added % this.#times.length
     this.#times[place] = at
@@ -157,7 +157,7 @@ class Series {
     return this.#added === 0 ? null : this.#sample(this.#added - 1)
   }
 
-  /** Both ends included, oldest first. */
+  /** Returns samples oldest first, with both ends inclusive. */
   between(from: number, to: number): readonly Sample[] {
     const found: Sample[] = []
     for (let i = Math.max(0, this.#added - this.#times.length); i < this.#added; i++) {
@@ -178,7 +178,7 @@ export interface UnitValue {
   readonly value: number
 }
 
-/** What the units said in one interval, at least one of them. */
+/** The values of one or more units in one interval. */
 export interface HeardRound {
   readonly at: number
   readonly units: readonly UnitValue[]
@@ -187,16 +187,16 @@ export interface HeardRound {
 interface Kept {
   reader: Reader
   readonly values: Float64Array
-  /** Number of the last round with a value of it. */
+  /** Number of the last round in which the unit had a value. */
   last: number
 }
 
-/** A unit that is a little late still counts in the round; what it said longer ago is no news. */
+/** A unit's last value counts for this many intervals, so that a slightly late unit is not dropped. */
 const intervalsCarried = 2
 
 /**
- * What each unit of one source measured, interval by interval: a round. The value of the signal is the total of a
- * round, so that code that looks at the signal alone sees what it always saw.
+ * Keeps the value of each unit of one source for each interval (a "round"). The signal's value is the total of a round,
+ * so code that ignores units needs no special case.
  */
 export class UnitRounds {
   readonly #total: SourceUnits['total']
@@ -206,7 +206,7 @@ export class UnitRounds {
   #rounds = 0
   #unitsMax = unitsOfSourceMax
   #leftOutIn = Number.NEGATIVE_INFINITY
-  /** Of units that speak one by one: what each said last, and when the open round began. */
+  /** For units that report separately: the latest value of each, and the start of the open round. */
   readonly #latest = new Map<string, UnitValue & { readonly at: number }>()
   #begunAt: number | null = null
 
@@ -215,25 +215,28 @@ export class UnitRounds {
     this.#intervalMs = intervalMs
   }
 
-  /** Heard in the latest round. */
+  /** The number of units in the latest round. */
   get count(): number {
     const latest = this.#rounds - 1
     return [...this.#kept.values()].filter(({ last }) => last === latest).length
   }
 
-  /** There are more units than are kept. */
+  /** True if units were recently dropped because of the limit. */
   get leavesOut(): boolean {
     return this.#rounds - this.#leftOutIn <= 1
   }
 
-  /** All sources of a node share its memory. */
+  /** Lowers the limit on units, because all sources of a node share one memory budget. */
   limit(unitsMax: number): void {
     this.#unitsMax = Math.min(unitsMax, unitsOfSourceMax)
     for (const unit of [...this.#kept.keys()].slice(this.#unitsMax)) this.#kept.delete(unit)
     for (const unit of [...this.#latest.keys()].slice(this.#unitsMax)) this.#latest.delete(unit)
   }
 
-  /** One unit speaks. The first sample after an interval ends the round: by then each had time to speak. */
+  /**
+   * Adds one unit's sample. The first sample after a full interval ends the round, since every unit has had time to
+   * report.
+   */
   hear(
     reader: Reader,
     { at, value }: Sample,
@@ -274,7 +277,7 @@ export class UnitRounds {
     this.#rounds += 1
   }
 
-  /** Oldest first. */
+  /** Returns the rounds after `time`, oldest first. */
   after(time: number): readonly Round[] {
     const found: Round[] = []
     for (let n = Math.max(0, this.#rounds - roundsKeptMax); n < this.#rounds; n += 1) {
@@ -296,13 +299,13 @@ export class UnitRounds {
   }
 
   #isOver(at: number): boolean {
-    // The clock of the node was set back.
+    // Start a new round if the node's clock was set back.
     if (this.#begunAt === null || at < this.#begunAt - this.#intervalMs) this.#begunAt = at
     return at - this.#begunAt >= this.#intervalMs
   }
 
   #ended(at: number): HeardRound {
-    // At the pace of the signal, also when the only unit is a little early each time.
+    // Keep to the signal's interval, even if the only unit reports slightly early each time.
     this.#begunAt = Math.max((this.#begunAt ?? at) + this.#intervalMs, at - this.#intervalMs / 2)
     const oldest = at - intervalsCarried * this.#intervalMs
     for (const [unit, one] of this.#latest) if (one.at < oldest) this.#latest.delete(unit)
@@ -334,8 +337,8 @@ function totalOf(total: SourceUnits['total'], values: readonly number[]): number
 }
 
 /**
- * Whether a sample may be taken after another one. One for each interval is enough, and as many as are taken: so
- * nobody can push the past out of memory by posting fast. Half of one is let pass, since no exporter is punctual.
+ * Decides whether a sample may follow `last`. Only about one per interval is accepted, so that fast posting cannot push
+ * history out of memory. Half an interval is tolerated, because exporters are not punctual.
  */
 function timeliness(
   sample: Sample,
@@ -344,7 +347,7 @@ function timeliness(
 ): Outcome {
   const oldest = nowMs - missingIntervals * intervalMs - sampleBehindMsMax
   if (isAhead(sample, nowMs) || sample.at < oldest) return 'untimely'
-  // The clock of the node was set back: what seems to come would hide all that does.
+  // If the node's clock was set back, a last sample from the future would block all new ones.
   if (last === null || isAhead(last, nowMs)) return 'taken'
   if (sample.at <= last.at) return 'old'
   return sample.at - last.at < intervalMs / 2 ? 'soon' : 'taken'

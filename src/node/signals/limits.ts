@@ -1,23 +1,23 @@
-/** Bounds of the signals that one node collects; docs/limits.md explains each. */
+/** Limits for the signals that one node collects. docs/limits.md explains each. */
 
-/** With eight sources each this is more than anybody watches, and 24 MB when every ring is full. */
+/** Far more than a cluster needs. With eight sources each, full buffers take 24 MB. */
 export const signalsMax = 256
-/** An hour at five seconds. */
+/** One hour at an interval of five seconds. */
 export const samplesKeptMax = 720
-/** A source is missing after so many intervals without a sample. */
+/** A source is missing after this many intervals without a sample. */
 export const missingIntervals = 3
-/** How far a sample may lie ahead of the node's clock, and behind it beyond those intervals. */
+/** How far a sample may be ahead of the node's clock, and how far behind it in addition to those intervals. */
 export const sampleAheadMsMax = 10_000
 export const sampleBehindMsMax = 60_000
-/** Prometheus finds series for five minutes after their last scrape, and can be told to do it for longer. */
+/** Prometheus returns a series for five minutes after its last scrape, or longer if so configured. */
 export const scrapeAgeMsMax = 3_600_000
-/** For one answer of Prometheus; a shorter interval is the limit too. */
+/** Timeout of a Prometheus query, unless the signal's interval is shorter. */
 export const pullTimeoutMs = 10_000
 export const pullAnswerBytesMax = 64 * 1024
-/** The same where the query gives a value for each unit. */
+/** Size limit of an answer with a value for each unit. */
 export const pullUnitsBytesMax = 512 * 1024
-/** That one source tells apart; of all sources together, which then have 20 MB when every ring is full. */
+/** Units per source, and in all sources together. Full buffers then take 20 MB. */
 export const unitsOfSourceMax = 1000
 export const unitsMax = 20_000
-/** Ten minutes at five seconds. What was before a change is kept by the comparison. */
+/** Ten minutes at an interval of five seconds. A unit comparison keeps its own baseline. */
 export const roundsKeptMax = 120

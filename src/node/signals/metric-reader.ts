@@ -1,19 +1,19 @@
 /**
- * From the points of one metric of OpenTelemetry to the samples of a signal. What is counted becomes a rate
- * in each second, as `rate()` of Prometheus gives it; a gauge stays as it is.
+ * Turns the points of an OpenTelemetry metric into samples. A counter becomes a rate per second, like `rate()` in
+ * Prometheus; a gauge is used as it is.
  */
 import { parseMetricSelector, type MetricSelector, type Reader } from '../../approval/index.js'
 import type { Sample } from '../../incidents/index.js'
 import type { MetricPoint } from '../../wire/index.js'
 import { unitsOfSourceMax } from './limits.js'
 
-/** `other`: a second series that the selector means too, so that nobody can say which value holds. */
+/** `other` means that a second series matches the selector, so the value is ambiguous. */
 type ReadPoint = Sample | 'other' | null
 
 export class MetricReader {
   readonly #selector: MetricSelector | null
   readonly #patienceMs: number
-  /** The series that is read, until it has been silent for long: a process may have been replaced. */
+  /** The series being read. Another one replaces it after a long silence, as when a process was replaced. */
   #series: { readonly key: string; readonly last: MetricPoint } | null = null
 
   constructor(query: string, patienceMs: number) {
@@ -25,7 +25,7 @@ export class MetricReader {
     return this.#selector?.metric ?? ''
   }
 
-  /** It is a point of this signal. */
+  /** True if the point matches the selector. */
   means(point: MetricPoint): boolean {
     const { metric, attributes } = this.#selector ?? { metric: '', attributes: [] }
     return (
@@ -34,7 +34,7 @@ export class MetricReader {
     )
   }
 
-  /** Null: it says nothing of this signal, or nothing yet. */
+  /** Returns null if the point does not match, or yields no sample yet. */
   read(point: MetricPoint): ReadPoint {
     if (!this.means(point)) return null
     const key = JSON.stringify([...point.attributes].sort(([a], [b]) => (a < b ? -1 : 1)))
@@ -55,11 +55,11 @@ function sampleOf(point: MetricPoint, last: MetricPoint | null): Sample | null {
     case 'gauge':
       return { at: atMs, value }
     case 'increase':
-      // Exporters leave out what did not happen, so the last point may be long ago.
+      // Exporters omit empty intervals, so the last point may be old.
       return rateOf(atMs, value, isSpan(startMs, atMs) ? startMs : last?.atMs)
     case 'total': {
       if (last === null) return null
-      // The counter started again at a restart: what came before it was never reported.
+      // The counter was reset by a restart, so count from its new start time.
       if (startMs > last.atMs && isSpan(startMs, atMs)) return rateOf(atMs, value, startMs)
       const isReset = value < last.value
       return rateOf(atMs, isReset ? value : value - last.value, last.atMs)
@@ -67,7 +67,7 @@ function sampleOf(point: MetricPoint, last: MetricPoint | null): Sample | null {
   }
 }
 
-/** 0, or the time of the point itself: the exporter does not know since when it counts. */
+/** False if the exporter does not know the start time, which it shows as 0 or as the point's own time. */
 function isSpan(startMs: number, atMs: number): boolean {
   return startMs > 0 && startMs < atMs
 }
@@ -78,12 +78,12 @@ function rateOf(atMs: number, increase: number, sinceMs: number | undefined): Sa
 
 type ReadUnit = { readonly reader: Reader; readonly sample: Sample } | 'other' | null
 
-/** The series of one metric of OpenTelemetry, a reader for each unit that an attribute names. */
+/** Reads one OpenTelemetry metric per unit. An attribute of each point names the unit. */
 export class UnitReaders {
   readonly #query: string
   readonly #by: string
   readonly #patienceMs: number
-  /** Ordered by their latest report. */
+  /** Ordered by the time of their latest point. */
   readonly #readers = new Map<string, { readonly reader: MetricReader; readonly atMs: number }>()
 
   constructor(query: string, by: string, patienceMs: number) {
@@ -96,7 +96,7 @@ export class UnitReaders {
     return parseMetricSelector(this.#query)?.metric ?? ''
   }
 
-  /** Null: it says nothing of this signal, or of no unit, or nothing yet. */
+  /** Returns null if the point does not match, names no unit, or yields no sample yet. */
   read(point: MetricPoint): ReadUnit {
     const unit = point.attributes.get(this.#by) ?? ''
     const reader =
@@ -110,7 +110,7 @@ export class UnitReaders {
     return { reader: { unit, labels }, sample: read }
   }
 
-  /** A new one takes the place of one that is silent, never of one that speaks. */
+  /** At the limit, a new unit replaces only a silent one. */
   #hasSpace(unit: string, { atMs }: MetricPoint): boolean {
     const [oldest] = this.#readers
     if (this.#readers.has(unit) || this.#readers.size < unitsOfSourceMax) return true

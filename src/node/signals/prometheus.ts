@@ -1,4 +1,4 @@
-/** Asks one Prometheus for the value of one query now: `/api/v1/query` of its HTTP API. */
+/** Polls Prometheus with instant queries (`/api/v1/query` of its HTTP API). */
 import type { Sample } from '../../incidents/index.js'
 import { readBounded, reasonOf } from '../http-answers.js'
 import type { Clock, Random } from '../ports/index.js'
@@ -13,25 +13,25 @@ import type { HeardRound, UnitValue } from './feed.js'
 
 export type PulledValue =
   | { readonly kind: 'sample'; readonly sample: Sample }
-  /** Of a query that gives a value for each unit. */
+  /** The result of a query with a value for each unit. */
   | { readonly kind: 'round'; readonly round: HeardRound }
-  /** It is still based on a scrape that was a sample before. */
+  /** The value comes from a scrape that was already sampled. */
   | { readonly kind: 'same' }
   | { readonly kind: 'problem'; readonly why: string }
 
 interface Asked {
-  /** The label of units; undefined: the query gives one value. */
+  /** The label that names units; undefined if the query gives one value. */
   readonly by?: string | undefined
-  /** What was scraped for this query so far. The caller tells it which values became samples. */
+  /** The scrapes seen for this query. The caller reports which values became samples. */
   readonly scrapes: ScrapeWatch
 }
 
 export interface PrometheusLink {
-  /** Rejects when there is no whole answer, and with the reason of the signal. */
+  /** Rejects if no complete answer arrives, or with the signal's reason on abort. */
   ask(query: string, signal: AbortSignal, asked: Asked): Promise<PulledValue>
 }
 
-/** `authorization`: the header as a whole; null: none is sent. */
+/** `authorization` is the whole header value, or null to send none. */
 export function prometheusAt(url: string, authorization: string | null): PrometheusLink {
   const headers = authorization === null ? {} : { authorization }
   const answerTo = async (
@@ -49,7 +49,7 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
         answerTo({ query: question }, pullUnitsBytesMax, signal),
       )
       if (scraped !== null && !scrapes.see(scraped.times)) return { kind: 'same' }
-      // At the same moment: what is scraped meanwhile belongs to the next sample.
+      // Evaluate at the same time as the first query. Later scrapes belong to the next sample.
       const time = scraped?.atMs == null ? {} : { time: String(scraped.atMs / 1000) }
       const bytesMax = by === undefined ? pullAnswerBytesMax : pullUnitsBytesMax
       const { status, text } = await answerTo({ query, ...time }, bytesMax, signal)
@@ -62,11 +62,11 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
 
 interface Scraped {
   readonly times: ScrapeTimes
-  /** Of the answer; null: there are no series. */
+  /** The evaluation time; null if there are no series. */
   readonly atMs: number | null
 }
 
-/** Null: nobody can say, and each answer counts. */
+/** Returns null if the scrape times cannot be determined. Every answer then counts as a sample. */
 async function lastScrapes(
   query: string,
   answerTo: (question: string) => Promise<{ readonly text: string | null }>,
@@ -89,26 +89,26 @@ function readScrapes(text: string): Scraped | null {
     const scrapedMs = Math.round(Number(text) * 1000)
     if (typeof seconds !== 'number') return null
     atMs = Math.round(seconds * 1000)
-    // What imitates a Prometheus may give the same number for every question.
+    // An imitation of Prometheus may return the same number for every query.
     if (!(Math.abs(atMs - scrapedMs) <= scrapeAgeMsMax)) return null
     times.set(JSON.stringify([metric?.['job'], metric?.['instance']]), scrapedMs)
   }
   return { times, atMs }
 }
 
-/** A sample is of the time when its newest part was scraped. */
+/** Dates a sample by its newest scrape. */
 function measured(value: PulledValue, { times }: Scraped, scrapes: ScrapeWatch): PulledValue {
   if (value.kind !== 'sample' && value.kind !== 'round') return value
   const { at: evaluated } = value.kind === 'sample' ? value.sample : value.round
   if (times.size === 0) return scrapes.isDue(evaluated) ? value : { kind: 'same' }
-  // Some exporters give times of their own, which may be minutes old.
+  // Some exporters set their own timestamps, which may be minutes old.
   const at = Math.max(Math.max(...times.values()), evaluated - sampleBehindMsMax)
   return value.kind === 'sample'
     ? { kind: 'sample', sample: { ...value.sample, at } }
     : { kind: 'round', round: { ...value.round, at } }
 }
 
-/** Exactly one number, or one for each unit, or why there is none. */
+/** Parses an answer into exactly one number, one number per unit, or a problem. */
 export function readAnswer(status: number, text: string, by?: string): PulledValue {
   const answer = parsed(text)
   if (answer === undefined) {
@@ -120,7 +120,7 @@ export function readAnswer(status: number, text: string, by?: string): PulledVal
       typeof error === 'string' ? error.slice(0, 200) : `Prometheus answers HTTP ${status}`,
     )
   }
-  // Not so `infos`: they doubt the query, often wrongly, and all data is there.
+  // Only `warnings` mean partial data. `infos` question the query, often wrongly, and the data is complete.
   const [warning] = Array.isArray(answer.warnings) ? (answer.warnings as readonly unknown[]) : []
   if (typeof warning === 'string') {
     return problem(`Prometheus has only partial data: ${warning.slice(0, 200)}`)
@@ -141,12 +141,12 @@ export function readAnswer(status: number, text: string, by?: string): PulledVal
 type Answer = {
   readonly status?: unknown
   readonly error?: unknown
-  /** Errors that did not end the query, as of a store that is away. */
+  /** Errors that did not abort the query, such as an unreachable store. */
   readonly warnings?: unknown
   readonly data?: { readonly resultType?: unknown; readonly result?: unknown }
 } | null
 
-/** Undefined: it is no JSON. */
+/** Returns undefined for invalid JSON. */
 function parsed(text: string): Answer | undefined {
   try {
     return JSON.parse(text) as Answer
@@ -160,7 +160,10 @@ type Series = {
   readonly value?: unknown
 } | null
 
-/** Every series is a unit, with its other labels: a stage may choose by them. One without a number is left out. */
+/**
+ * Each series is a unit. Its other labels are kept, because a stage may select by them. Series without a number are
+ * skipped.
+ */
 function roundIn(result: readonly Series[], by: string): PulledValue {
   const units = new Map<string, UnitValue>()
   let at = 0
@@ -184,7 +187,7 @@ function roundIn(result: readonly Series[], by: string): PulledValue {
   return units.size === 0 ? fault : { kind: 'round', round: { at, units: [...units.values()] } }
 }
 
-/** `[seconds, "value"]`; NaN is what a ratio of nothing gives. */
+/** Parses `[seconds, "value"]`. The value may be NaN, as for 0/0. */
 function sampleIn(pair: unknown): Exclude<PulledValue, { readonly kind: 'round' }> {
   const [seconds, text] = Array.isArray(pair) ? (pair as readonly unknown[]) : []
   if (typeof seconds !== 'number' || typeof text !== 'string') {
@@ -202,16 +205,16 @@ function problem(why: string): Extract<PulledValue, { readonly kind: 'problem' }
 interface PullOptions {
   readonly link: PrometheusLink
   readonly query: string
-  /** The label of units; undefined: the query gives one value. */
+  /** The label that names units; undefined if the query gives one value. */
   readonly by: string | undefined
   readonly intervalMs: number
   readonly clock: Clock
   readonly random: Random
-  /** The sample that was made of it; null: none. */
+  /** Receives each value, and returns the sample made from it, if any. */
   readonly heard: (value: PulledValue) => Pick<Sample, 'at'> | null
 }
 
-/** Pulls one source at its pace: never two questions at once, and none later to make up for lost ones. */
+/** Polls one source at its interval. Queries never overlap, and missed ones are not made up for. */
 export class Pull {
   readonly #options: PullOptions
   readonly #scrapes = new ScrapeWatch()
@@ -221,7 +224,7 @@ export class Pull {
   #cancel: () => void
   #asking: Promise<unknown> = Promise.resolve()
 
-  /** The first question comes somewhere in the first interval, so that not all come at once. */
+  /** The first query is at a random time in the first interval, to spread the load. */
   constructor(options: PullOptions) {
     const { clock, random, intervalMs } = options
     this.#options = options
@@ -244,7 +247,7 @@ export class Pull {
       if (this.#isStopped) return
       const spentMs = clock.monotonicMs() - beganMs
       const restMs = intervalMs - (spentMs % intervalMs)
-      // Who asks at the very moment of the scrapes would now and then be too early, and miss one.
+      // Shift the phase: a poll at the same moment as the scrape would sometimes come too early and miss one.
       const isTooEarly = kind === 'same' && this.#latest !== 'same'
       this.#latest = kind
       this.#cancel = clock.after(isTooEarly ? restMs / 2 : restMs, () => {
@@ -275,28 +278,28 @@ export class Pull {
   }
 }
 
-/** When each target was scraped last, in milliseconds since 1970. */
+/** The time of each target's last scrape, in milliseconds since the epoch. */
 type ScrapeTimes = ReadonlyMap<string, number>
 
 interface Target {
   readonly at: number
-  /** Between its latest two scrapes; null: only one was seen. */
+  /** Time between its last two scrapes; null if only one was seen. */
   readonly periodMs: number | null
 }
 
 /**
- * Tells whether a value of Prometheus is a new sample. One scrape is behind many answers, and counts once: a
- * value is new when every target behind it was scraped again since the last sample.
+ * Decides whether a Prometheus value is a new sample. Many answers come from the same scrape, which must count once. So
+ * a value is new only if all its targets were scraped again since the last sample.
  */
 export class ScrapeWatch {
   #targets: ReadonlyMap<string, Target> = new Map()
-  /** The longest of all targets; 0: not known yet. */
+  /** The longest scrape period of all targets; 0 if not known yet. */
   #periodMs = 0
-  /** What stood behind the last sample. */
+  /** The scrapes that the last sample came from. */
   #counted: ReadonlyMap<string, Target> = new Map()
   #sampleAt = Number.NEGATIVE_INFINITY
 
-  /** A value that is asked for now would be a new sample. */
+  /** Records the scrape times. Returns true if a query now would give a new sample. */
   see(times: ScrapeTimes): boolean {
     const before = this.#targets
     this.#targets = new Map([...times].map(([name, at]) => [name, next(before.get(name), at)]))
@@ -310,18 +313,18 @@ export class ScrapeWatch {
     )
   }
 
-  /** Of a value that is made of nothing, as by `absent()`: that lasts from one scrape to the next too. */
+  /** Limits a value without series, as from `absent()`, to one sample per scrape period too. */
   isDue(at: number): boolean {
     return at - this.#sampleAt >= this.#periodMs
   }
 
-  /** What was asked for last was taken as the sample of this time. */
+  /** Records that the last value became the sample at this time. */
   taken(at: number): void {
     this.#sampleAt = at
     this.#counted = this.#targets
   }
 
-  /** A series that ended without a stale marker is still found for five minutes. */
+  /** A series that ended without a stale marker is still returned for five minutes. */
   #isGone(behindMs: number, periodMs: number | null): boolean {
     const known = periodMs ?? this.#periodMs
     return known > 0 && behindMs > 1.5 * known

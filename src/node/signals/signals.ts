@@ -1,6 +1,6 @@
 /**
- * Collects samples of every signal that the configuration of the cluster describes. Each node does it by
- * itself: what several nodes see is evidence only because none has it from another (docs/rollback.md).
+ * Collects samples of every signal that the cluster's configuration defines. Each node collects on its own: agreement
+ * between nodes is evidence only if none copies from another (docs/rollback.md).
  */
 import type { Logger } from 'pino'
 import {
@@ -44,7 +44,7 @@ export class Signals implements SignalsPort {
   readonly #options: SignalsOptions
   readonly #listeners = new Set<(taken: TakenSample) => void>()
   #watched: ReadonlyMap<string, WatchedSignal> = new Map()
-  /** What brings samples to a feed, as long as that feed is there. */
+  /** The poller or metric reader of each feed. */
   readonly #pulls = new Map<Feed, Pull>()
   readonly #readers = new Map<Feed, MetricReader | UnitReaders>()
   #applied: Subscription | null = null
@@ -56,7 +56,7 @@ export class Signals implements SignalsPort {
 
   async start(): Promise<void> {
     this.#applied = this.#options.node.onApplied(({ index, events }) => {
-      // A snapshot of a peer moves the state on without an event.
+      // An installed snapshot advances the state without events.
       const isGap = index !== this.#appliedIndex + 1
       this.#appliedIndex = index
       const isOurs = events.some(
@@ -159,7 +159,7 @@ export class Signals implements SignalsPort {
       if (content.kind !== 'value') return []
       const read = content.value as unknown as Signal
       const before = this.#watched.get(read.name)
-      // What was learnt hangs on the object, and a document that is read from the disk again is a new one.
+      // Keep the old object if the document is unchanged, because learned baselines are tied to its identity.
       const isAsBefore =
         before && canonicalText(before.signal as unknown as Json) === canonicalText(content.value)
       return [watchSignal(isAsBefore ? before.signal : read, before, nowMs)]
@@ -172,7 +172,7 @@ export class Signals implements SignalsPort {
     this.#follow()
   }
 
-  /** Begins to collect for feeds that are new, and ends it for those that are gone. */
+  /** Starts collecting for new feeds, and stops for removed ones. */
   #follow(): void {
     const feeds = new Set<Feed>()
     for (const { signal, feeds: all } of this.#watched.values()) {
@@ -221,14 +221,14 @@ export class Signals implements SignalsPort {
     this.#pulls.set(feed, pull)
   }
 
-  /** The sample that was taken. */
+  /** Returns the sample that was accepted, if any. */
   #heardPulled(signal: Signal, feed: Feed, value: PulledValue): Pick<Sample, 'at'> | null {
     if (value.kind === 'problem') {
       this.#heard(signal, feed, value.why)
       return null
     }
     const outcome = this.#offerPulled(signal, feed, value)
-    // A scrape may be older than sources are patient, and still be the latest.
+    // The latest scrape may be older than the limit for a missing source.
     if (outcome !== 'untimely') feed.confirm(this.#nowMs())
     const isFull = feed.units?.leavesOut === true
     this.#heard(signal, feed, outcome === 'untimely' ? otherClock : isFull ? tooMany : null)
@@ -269,7 +269,7 @@ export class Signals implements SignalsPort {
     return heard.outcome
   }
 
-  /** The value of the signal is that of all units together. */
+  /** The signal's value is the total of all units. */
   #offerRound(signal: Signal, feed: Feed, round: HeardRound): Outcome {
     const value = feed.units?.total(round) ?? Number.NaN
     const outcome = this.#offer(signal, feed, { at: round.at, value })
@@ -318,9 +318,9 @@ const notConfigured = (id: string): string =>
   `\`signals\` in the configuration of this node has no url for the source ${id}`
 
 /**
- * Who posted these samples? A service whose key the cluster knows, checked against the state that this node has applied:
- * the leader is not asked, because watching must go on without one. Throws what the message or its signer is
- * refused for. That the service may post is checked for each signal.
+ * Authenticates posted samples against this node's applied state. The leader is not asked, because monitoring must work
+ * without one. Throws if the message or its signer is invalid. The caller checks, for each source, that the signer may
+ * post to it.
  */
 function checkPost(
   envelope: Envelope,

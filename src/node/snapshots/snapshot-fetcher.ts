@@ -1,10 +1,10 @@
 /**
- * Takes a peer's snapshot into the own store, as the core asks for it. One at a time; a newer wish
- * takes the place of an older one. What an interrupted fetch has stored is not fetched again. A
- * fetch that fails says nothing to the core: the leader offers again.
+ * Fetches a peer's snapshot into the local store when Raft asks for it. One fetch runs at a time, and a newer request
+ * replaces an older one. An interrupted fetch is resumed. A failure is not reported to Raft, because the leader offers
+ * the snapshot again.
  *
- * A peer whose snapshot is refused is not asked again for a while: any other may have one that reaches
- * as far, and all hold committed state only.
+ * A peer whose snapshot is refused is avoided for a while. Any other peer may have one that is as recent, and every
+ * snapshot holds only committed state.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId, SnapshotMeta } from '../../raft/index.js'
@@ -20,7 +20,7 @@ export interface SnapshotWish {
 }
 
 interface Source extends SnapshotWish {
-  /** Index of the snapshot to ask for; 0: the newest. */
+  /** Index of the snapshot to request; 0 for the newest. */
   readonly wanted: number
 }
 
@@ -37,10 +37,10 @@ interface SnapshotFetcherPorts {
   readonly clock: Clock
   readonly clusterId: string
   readonly rare?: FaultPoint
-  /** Synced and verified. */
+  /** Called when the snapshot is synced and verified. */
   readonly fetched: (info: SnapshotInfo) => void
   readonly gaveUp: (wish: SnapshotWish, why: CountersignError) => void
-  /** This node's own disk failed: the node ends. */
+  /** Called when the local disk fails, which stops the node. */
   readonly failed: (thrown: unknown) => void
 }
 
@@ -57,7 +57,7 @@ export class SnapshotFetcher {
     this.#avoided = new AvoidedPeers(ports.clock)
   }
 
-  /** Of the fetch under way; null when there is none. */
+  /** Null if no fetch is running. */
   get progress(): FetchProgress | null {
     return this.#progress
   }
@@ -104,7 +104,7 @@ export class SnapshotFetcher {
     }
   }
 
-  /** Who offers first; the others come into question once that one is refused. */
+  /** Yields the offering peer first. The others are tried only once its snapshot was refused. */
   *#sourcesOf({ from, snapshot }: SnapshotWish): Generator<Source> {
     const { index } = snapshot
     if (!this.#avoided.has(from)) yield { from, snapshot, wanted: index }
@@ -114,7 +114,7 @@ export class SnapshotFetcher {
     }
   }
 
-  /** Whether another source is worth a try. */
+  /** Reports the error, and returns true if another source is worth trying. */
   #goesOn(source: Source, error: CountersignError): boolean {
     const { gaveUp, failed } = this.#ports
     if (isOfThisDisk(error)) {
@@ -126,7 +126,7 @@ export class SnapshotFetcher {
     return error.code === 'SNAPSHOT_REFUSED' || source.wanted === 0
   }
 
-  /** Null when another wish came in between. */
+  /** Returns null if a newer request has replaced this one. */
   async #receive(wish: SnapshotWish, source: Source): Promise<SnapshotInfo | null> {
     const { store, clusterId } = this.#ports
     const first = this.#ask(source, 0)
@@ -184,7 +184,10 @@ async function nextAnswer(answers: AsyncIterator<FetchAnswer>): Promise<FetchAns
   return next.done === true ? null : next.value
 }
 
-/** The owner describes the very snapshot that the leader offered; another peer one that reaches as far. */
+/**
+ * Checks a snapshot header. The offering peer must send exactly the offered snapshot, any other peer one at least as
+ * recent.
+ */
 function checked(answer: FetchAnswer | null, source: Source, clusterId: string): SnapshotInfo {
   const { from, wanted, snapshot: offered } = source
   if (answer?.kind !== 'snapshot') throw cutShort(from)

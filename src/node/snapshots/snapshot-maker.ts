@@ -1,7 +1,7 @@
 /**
- * Saves the applied state as a snapshot, so that the log behind it can be cut. The records come
- * from the state store's own consistent view, and are checked against the state digest while they
- * are written: what the log is cut for must be what was applied. One at a time, beside the loop.
+ * Saves the applied state as a snapshot, so that the log can be compacted. Records come from a consistent view of the
+ * state store, and are checked against the state digest as they are written: the snapshot that replaces the log must be
+ * exactly what was applied. One snapshot is made at a time, in the background.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
@@ -18,15 +18,14 @@ import type {
 import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 
-/** What a snapshot of this size costs is not worth a thought, and a short log is worth more. */
+/** Snapshots up to this size are cheap, and are made as soon as a threshold is reached. */
 const cheapBytes = 16 * 1024 * 1024
 /**
- * A larger one waits until so great a part of it was applied since. Each snapshot writes the whole
- * state, so at a fixed distance a command would cost more the more there were before it; at a
- * distance in proportion to the state its part of a snapshot stays the same.
+ * A larger snapshot waits until this share of its size has been applied. Each snapshot writes the whole state, so at a
+ * fixed interval the cost per command would grow with the state. At a proportional interval it stays constant.
  */
 const appliedShare = 0.1
-/** It waits for no more than this: a start reads and checks the log since the last one. */
+/** Caps that wait, because a restart reads and checks the log since the last snapshot. */
 const awaitedBytesMax = 64 * 1024 * 1024
 
 export interface SnapshotThresholds {
@@ -36,15 +35,15 @@ export interface SnapshotThresholds {
   readonly snapshotBytes: number
 }
 
-/** What was applied since the last snapshot. */
+/** The amount applied since the last snapshot. */
 export interface AppliedSince {
   readonly entries: number
-  /** Of their payloads. */
+  /** Total size of the entries' payloads. */
   readonly bytes: number
 }
 
 export interface SnapshotMakerPorts extends SnapshotThresholds {
-  /** By earlier lives of this node: one that is restarted often still gets to its next snapshot. */
+  /** The amount applied before this start, so that a node that restarts often still makes snapshots. */
   readonly appliedBefore: AppliedSince
   readonly clusterId: string
   readonly stateStore: StateStore
@@ -54,9 +53,9 @@ export interface SnapshotMakerPorts extends SnapshotThresholds {
   readonly turns: Turns
   readonly rare?: FaultPoint
   readonly saved: (snapshot: SnapshotMeta) => void
-  /** Only this snapshot is handed out from now on; the audit log had so many leaves then. */
+  /** Called when older snapshots have been removed. `leaves` is the size of the audit log at this one. */
   readonly olderRemoved: (leaves: number) => Promise<void>
-  /** Indexes of the snapshots that peers are being fed, and that a later session resumes. */
+  /** Indexes of the snapshots that peers are fetching or may resume. */
   readonly fed: () => readonly number[]
   readonly failed: (thrown: unknown) => void
 }
@@ -82,8 +81,8 @@ export class SnapshotMaker {
   }
 
   /**
-   * After a batch is applied and in the state store; nothing is written there until this
-   * resolves, which is as soon as the consistent view is open.
+   * Called when a batch is in the state store. The store is not written until this resolves, which it does as soon as
+   * the consistent view is open.
    */
   async stored(batch: StoredBatch): Promise<void> {
     this.#entries += batch.entries
@@ -96,7 +95,7 @@ export class SnapshotMaker {
     const applied = await stateStore.readApplied()
     if (applied === null || (!isDue && applied.index < this.#neededIndex)) return
     const view = stateStore.readAll()[Symbol.asyncIterator]()
-    // The first step opens the view; later writes do not show in it.
+    // The first read opens the view, which does not see later writes.
     const first = await view.next()
     this.#entries = 0
     this.#bytes = 0
@@ -104,8 +103,9 @@ export class SnapshotMaker {
   }
 
   /**
-   * Peers cannot give a node the end of its log when only that node had it. Without a snapshot above that end its
-   * repair would wait for the regular one, for weeks in a quiet cluster. True when none is that new yet.
+   * Requests a snapshot at or above `minIndex` for a repairing peer, and returns true if there is none yet. No node can
+   * supply log entries that only the damaged one had. Its repair would otherwise wait for the next regular snapshot,
+   * which takes weeks in a quiet cluster.
    */
   need(minIndex: number): boolean {
     this.#neededIndex = minIndex
@@ -121,13 +121,13 @@ export class SnapshotMaker {
     return size <= cheapBytes || this.#bytes >= Math.min(appliedShare * size, awaitedBytesMax)
   }
 
-  /** Another snapshot took the place of what was counted. */
+  /** Resets the counters after a peer's snapshot was installed. */
   restored(): void {
     this.#entries = 0
     this.#bytes = 0
   }
 
-  /** Gives up the snapshot under way; resolves when nothing reads the state store any more. */
+  /** Abandons the snapshot in progress. Resolves when it has stopped reading the state store. */
   async interrupt(): Promise<void> {
     this.#interrupted = true
     await this.#run
@@ -148,11 +148,11 @@ export class SnapshotMaker {
     const { rare, saved, olderRemoved, fed, failed } = this.#ports
     const { applied, batch } = at
     try {
-      // A start that begins with this snapshot, and a log that is cut for it, make no older leaf again.
+      // Leaves before the snapshot must be durable, because they cannot be rebuilt once the log is compacted.
       await auditLog.durable(batch.leaves)
       const index = logIndex(applied.index)
       const chain = await logStore.chainAt(index)
-      // Another snapshot was installed meanwhile: this one is of no use.
+      // A peer's snapshot was installed meanwhile, so this one is obsolete.
       if (chain === null) return
       const { configuration, index: configurationIndex } = batch.configuration
       const meta = { index, term: term(applied.term), configuration, configurationIndex }
@@ -163,7 +163,7 @@ export class SnapshotMaker {
       saved(metaOf(info))
       const fedNow = fed()
       await snapshotStore.removeBelow(Math.min(info.index, ...fedNow))
-      // A peer that installs an older one asks for the leaves of that.
+      // A peer that installs an older snapshot still needs that one's leaves.
       if (fedNow.length === 0) await olderRemoved(batch.leaves)
     } catch (thrown) {
       if (!(thrown instanceof Interrupted)) failed(thrown)
@@ -192,7 +192,7 @@ export class SnapshotMaker {
         'Start the node again: it rebuilds the state from snapshot and log.',
       { details: { index: applied.index } },
     )
-    // The next start must not build on what it did not read: it finds this, and rebuilds.
+    // Mark the store, so that the next start rebuilds it instead of opening it unchecked.
     this.#ports.stateStore.distrust(error)
     throw error
   }
@@ -205,7 +205,7 @@ export class SnapshotMaker {
 
 type StateRecord = readonly [key: string, value: Uint8Array]
 
-/** The node stops, or its state is replaced: an unfinished snapshot is dropped. */
+/** Aborts an unfinished snapshot when the node stops or its state is replaced. */
 class Interrupted extends Error {}
 
 export function metaOf({

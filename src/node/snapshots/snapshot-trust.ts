@@ -1,9 +1,9 @@
 /**
- * Whether a snapshot of a peer is what the cluster has certified, asked before anything here gives way to
- * it (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md). The peer shows how the state hangs on the
- * latest certified checkpoint. What no majority has cosigned yet must be known to every other node in
- * contact as well. Where one peer is the only one left, its word is taken; but nobody's signature is added
- * to it ({@link SnapshotConfirmation}).
+ * Checks a peer's snapshot against what the cluster has certified, before it replaces anything here
+ * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md). The peer proves how the state relates to the latest
+ * certified checkpoint. A part that no majority has cosigned yet must be confirmed by every other connected node. If
+ * the sender is the only peer left, its snapshot is accepted, but this node does not cosign until a second one confirms
+ * it ({@link SnapshotConfirmation}).
  */
 import type { Logger } from 'pino'
 import {
@@ -24,39 +24,39 @@ import { Pause } from '../clock.js'
 import { avoidedMs } from '../limits.js'
 import type { Clock, Peers } from '../ports/index.js'
 
-/** Checkpoints come within seconds, and a node that follows the log is hardly behind. */
+/** Checkpoints follow within seconds, and a healthy follower lags very little. */
 const roundMs = 1000
 const roundsMax = 30
 
 export interface SnapshotTrustPorts {
   readonly nodeId: NodeId
-  /** Of this node, as it stands before the snapshot: genesis, or what it has applied itself. */
+  /** This node's state before the snapshot: genesis, or what it has applied itself. */
   readonly machine: Pick<Machine, 'audit' | 'logSigners' | 'membership'>
   readonly peers: Pick<Peers, 'fetch' | 'links'>
   readonly clock: Clock
   readonly turns: Turns
   readonly log: Pick<Logger, 'info' | 'warn'>
-  /** The state is taken on the word of one node, and others may tell another day. */
+  /** Records that the state is accepted from one node alone, and that other voters could confirm it later. */
   readonly relied: (on: Reliance) => Promise<void>
 }
 
 type Word =
   | TreeVerdict
-  /** Its log has not grown so far, or it does not answer now. */
+  /** The peer's log has not reached that size, or the peer does not answer now. */
   | { readonly kind: 'later' }
-  /** It lacks that part of the log, and will for a while. */
+  /** The peer lacks that part of the audit log, and will for a while. */
   | { readonly kind: 'unable' }
 
 /**
- * Waiting for these peers would wait for ever. NODE_REMOVED: one of the two is no member for the other, and
- * such a node still runs and is in contact until somebody stops it.
+ * Errors after which waiting for the peer is pointless. With NODE_REMOVED, one of the two nodes is not a member to the
+ * other; a removed node stays connected until an operator stops it.
  */
 const cannotTell: ReadonlySet<string> = new Set(['FETCH_GONE', 'MALFORMED_REQUEST', 'NODE_REMOVED'])
 
 export class SnapshotTrust {
   readonly #ports: SnapshotTrustPorts
   readonly #pause: Pause
-  /** They gave a snapshot that does not fit what they show themselves: they have no say about others. */
+  /** Peers whose snapshot contradicted their own evidence. They are not asked about other snapshots. */
   readonly #liars: AvoidedPeers
 
   constructor(ports: SnapshotTrustPorts) {
@@ -65,7 +65,7 @@ export class SnapshotTrust {
     this.#pause = new Pause(ports.clock)
   }
 
-  /** For a snapshot of this peer. The check throws SNAPSHOT_REFUSED, SNAPSHOT_UNCERTIFIED. */
+  /** Returns the check for a snapshot from this peer. The check throws SNAPSHOT_REFUSED or SNAPSHOT_UNCERTIFIED. */
   checkOf(from: NodeId, isWanted: () => boolean): StateCheck {
     return async ({ stateDigest }, records) => {
       const { turns } = this.#ports
@@ -136,7 +136,7 @@ export class SnapshotTrust {
     )
   }
 
-  /** Voters beside the two, by what this node knows on its own. */
+  /** True if this node's own state names a voter other than itself and the sender. */
   #hasOthers(from: NodeId): boolean {
     const { nodeId, machine } = this.#ports
     const { nodes } = machine.membership()
@@ -186,7 +186,7 @@ export class SnapshotTrust {
   }
 }
 
-/** A state as it is offered, with the epoch that it is of. */
+/** The audit tree of an offered state, and its epoch. */
 interface Stated {
   readonly tree: StatedTree
   readonly epoch: Json
@@ -212,9 +212,8 @@ interface ConfirmationPorts {
 }
 
 /**
- * A state that was taken over on the word of one node may be made up (decision 030). With the cosignature of
- * this node it would be certified, so this node signs nothing until another one shows the same audit log,
- * and in it the state that this node has now.
+ * A state accepted from one node alone may be forged (decision 030), and this node's cosignature would certify it. So
+ * this node signs nothing until a second node shows the same audit log, with this node's current state in it.
  */
 export class SnapshotConfirmation {
   readonly #ports: ConfirmationPorts
@@ -228,7 +227,7 @@ export class SnapshotConfirmation {
     this.#pause = new Pause(ports.clock)
   }
 
-  /** There may be a state that needs one. Rejects when the disk fails. */
+  /** Seeks a confirmation if one is needed. Rejects if the disk fails. */
   async look(): Promise<void> {
     const { signedTrees, log } = this.#ports
     if (this.#isAsking || !this.#isNeeded()) return
@@ -266,12 +265,12 @@ export class SnapshotConfirmation {
   async #hasSame(peer: NodeId): Promise<boolean> {
     const { machine, peers, signedTrees, log } = this.#ports
     const own = machine.audit()
-    // Before the snapshot is installed it is the state from before.
+    // Until the snapshot is installed, this is still the earlier state.
     if (own === null || own.size < (signedTrees.reliance?.size ?? 0)) return false
     try {
       for await (const answer of peers.fetch(peer, { kind: 'tree', size: own.size })) {
         if (answer.kind !== 'tree' || answer.tree === null) return false
-        // Keys of nodes that this state names prove nothing of it.
+        // No signers are passed: keys taken from the unconfirmed state cannot verify it.
         const verdict = checkTree(own, answer.tree, null)
         if (verdict.kind !== 'refused') return true
         if (!this.#contradicting.has(peer)) {
@@ -294,7 +293,7 @@ export class SnapshotConfirmation {
   }
 }
 
-/** Peers that gave what is wrong: they are not asked for a while. */
+/** Peers that sent wrong data. They are not asked again for a while. */
 export class AvoidedPeers {
   readonly #clock: Clock
   readonly #until = new Map<NodeId, number>()

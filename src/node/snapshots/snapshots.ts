@@ -1,4 +1,4 @@
-/** The snapshots of one node: made of its own state, fetched from a peer, handed to the core. */
+/** Makes, fetches and serves a node's snapshots, and reports them to Raft. */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
@@ -43,9 +43,9 @@ interface SnapshotsOptions {
   readonly rare?: FaultPoint
   readonly log: Logger
   readonly push: (event: Event) => void
-  /** Indexes of the snapshots that peers are being fed. */
+  /** Indexes of the snapshots that peers are fetching. */
   readonly fed: () => readonly number[]
-  /** Has `stored` called soon, also when no entry comes. */
+  /** Has `stored` called soon, even if no entry arrives. */
   readonly repeatStored: () => void
   readonly failed: (thrown: unknown) => void
 }
@@ -95,7 +95,7 @@ export class Snapshots {
     return this.#maker.stored(batch)
   }
 
-  /** The state store is about to be emptied: nobody may read it. */
+  /** Stops reading the state store, which is about to be emptied. */
   async restoring(): Promise<void> {
     this.#restoringSinceMs = this.#options.clock.monotonicMs()
     await this.#maker.interrupt()
@@ -111,7 +111,7 @@ export class Snapshots {
     await snapshotStore.removeBelow(index)
   }
 
-  /** Hands on what a peer fetches, counts it, and tells the core that the transfer gets on. */
+  /** Passes through the answers to a peer's fetch, counts snapshot bytes, and reports the progress to Raft. */
   async *counted(
     peer: NodeId,
     wanted: Wanted,
@@ -157,15 +157,14 @@ interface RetentionPorts {
 }
 
 /**
- * Removes what old leaves of the audit log say, once people have decided that nobody has to keep it
- * (`/sys/cluster/auditFrom`). It happens behind a snapshot. Some leaves stay:
+ * Prunes old leaves of the audit log after a snapshot, as far as `/sys/cluster/auditFrom` allows. These are kept:
  *
- * - those that receipts show, which the store keeps by itself;
- * - the last one of the snapshot: by it a peer that takes it over checks the state;
- * - changes of members, up to the first checkpoint that covers them: a verifier that knows only genesis follows
- *   the nodes by them, so each new receipt shows them.
+ * - leaves that receipts need, which the store keeps by itself;
+ * - the snapshot's last leaf, with which a peer that installs it checks the state;
+ * - membership changes, up to the first checkpoint that covers each. Every new receipt includes them, so that a
+ *   verifier that knows only genesis can follow the nodes.
  *
- * `leaves`: in the audit log as the oldest snapshot has it that is still handed out.
+ * `leaves` is the size of the audit log at the oldest snapshot that is still served.
  */
 export async function removeOldEntries(
   { machine, auditLog, log }: RetentionPorts,
@@ -194,7 +193,7 @@ async function lastNeeded(auditLog: AuditLogStore, leaf: number): Promise<number
   try {
     return (await firstCovering(auditLog, leaf)).index
   } catch (thrown) {
-    // It was gone when this node joined.
+    // The leaf was pruned before this node joined.
     if (CountersignError.from(thrown).code === 'UNKNOWN_TILE') return leaf
     throw thrown
   }

@@ -1,7 +1,6 @@
 /**
- * Spans for a collector of OpenTelemetry. The nodes tell each other nothing about traces: the id of a signed
- * message is that of its trace, and the second half of it that of the span `commit`, so each node knows by
- * itself where its spans belong.
+ * Sends spans to an OpenTelemetry collector. Nodes exchange no trace context. A signed message's id is its trace id,
+ * and the second half of it is the id of the `commit` span, so each node can place its spans by itself.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import {
@@ -28,22 +27,22 @@ import { readTraceparent, writeTraceparent } from '../../wire/index.js'
 import type { CallSpan, Tracing } from '../ports/index.js'
 
 export interface TracingOptions {
-  /** Of the collector, with its path: `http://127.0.0.1:4318/v1/traces`. */
+  /** The collector's URL with its path, such as `http://127.0.0.1:4318/v1/traces`. */
   readonly url: string
-  /** Percent of all requests. */
+  /** The percentage of requests to trace. */
   readonly share: number
-  /** As the collector is to name this program, and its instance. */
+  /** The `service.name` and `service.instance.id` attributes. */
   readonly service: string
   readonly instance: string
   readonly version: string
-  /** Spans were lost: what the exporter says. Null: they arrive again. */
+  /** Called with the exporter's error when spans start to get lost, and with null when they arrive again. */
   readonly told: (problem: string | null) => void
 }
 
-/** Spans that wait to be sent; more are dropped. */
+/** Spans queued for export. Further ones are dropped. */
 const waitingMax = 8192
 
-/** A collector that hangs or is gone holds nobody up for longer. */
+/** The longest that shutdown waits for an unresponsive collector. */
 const finishMsMax = 2_000
 
 export function startTracing(options: TracingOptions): Tracing {
@@ -64,7 +63,7 @@ export function startTracing(options: TracingOptions): Tracing {
     }),
   })
   const tracer = provider.getTracer('countersign')
-  /** Calls that are served now, by the id of the message that they brought. */
+  /** The spans of calls being served, by request id. */
   const served = new Map<string, SpanContext>()
 
   return {
@@ -72,7 +71,7 @@ export function startTracing(options: TracingOptions): Tracing {
       const parent = readTraceparent(traceparent)
       const isWanted = parent?.isSampled === true || isShared(requestId, options.share)
       if (!isWanted) return null
-      // Of a caller that records nothing there is no span to hang this one below.
+      // An unsampled caller has no span that could be the parent.
       const above = parent?.isSampled === true ? contextOf(parent) : ROOT_CONTEXT
       ids.order({ trace: requestId })
       const kind = side === 'client' ? SpanKind.CLIENT : SpanKind.SERVER
@@ -114,7 +113,7 @@ export function startTracing(options: TracingOptions): Tracing {
             'countersign.request_id': requestId,
             ...(index !== undefined && { 'countersign.log_index': index }),
           },
-          // The caller has a trace of its own, of which the other nodes know nothing.
+          // Link to the caller's own trace, which the other nodes do not know.
           ...(isCommit && isForeign && { links: [{ context: call }] }),
         },
         above,
@@ -125,7 +124,7 @@ export function startTracing(options: TracingOptions): Tracing {
     async stop() {
       const finished = new AbortController()
       const { signal } = finished
-      // It fails with the last export, which `told` has heard of already.
+      // Shutdown fails if the last export does, which has been reported already.
       const sent = provider.shutdown().catch(() => undefined)
       await Promise.race([sent, pause(finishMsMax, undefined, { signal }).catch(() => undefined)])
       finished.abort()
@@ -133,7 +132,7 @@ export function startTracing(options: TracingOptions): Tracing {
   }
 }
 
-/** The same on each node, so that a trace is whole or absent. */
+/** Sampling depends only on the id, so that a trace is complete or absent. */
 function isShared(requestId: string, percent: number): boolean {
   return Number.parseInt(shortId(requestId), 16) < (percent / 100) * 2 ** 32
 }
@@ -143,7 +142,7 @@ function contextOf({ traceId, spanId }: Pick<SpanContext, 'traceId' | 'spanId'>)
   return trace.setSpanContext(ROOT_CONTEXT, context)
 }
 
-/** Says once that spans are lost, and once that they arrive again. */
+/** Reports once when exports start to fail, and once when they recover. */
 function watched(exporter: SpanExporter, told: TracingOptions['told']): SpanExporter {
   let isLosing = false
   return {
@@ -159,13 +158,13 @@ function watched(exporter: SpanExporter, told: TracingOptions['told']): SpanExpo
   }
 }
 
-/** Ids of spans: as they come, or the ones that were ordered for the next span. */
+/** Generates random ids, unless specific ones were set for the next span. */
 class OrderedIds implements IdGenerator {
   readonly #random = new RandomIdGenerator()
   #trace: string | null = null
   #span: string | null = null
 
-  /** A span is begun in the same turn, so nobody else gets them. */
+  /** The caller must start its span in the same turn, so that no other span gets these ids. */
   order(ids: { readonly trace?: string; readonly span?: string }): void {
     this.#trace = ids.trace ?? null
     this.#span = ids.span ?? null
@@ -186,7 +185,7 @@ class OrderedIds implements IdGenerator {
 
 type Resource = NonNullable<NodeTracerConfig['resource']>
 
-/** Who sends the spans. The library's own maker of these is no package that we depend on by ourselves. */
+/** Builds the resource by hand, because the library's factory is in a package that is not a direct dependency. */
 function resourceOf(attributes: Attributes): Resource {
   const resource: Resource = {
     attributes,

@@ -1,6 +1,6 @@
 /**
- * The streams that other nodes dialled: Hello first, then their messages. What we have to say to
- * them goes out on our own streams; here only our Hello, or a refusal, goes back.
+ * Accepts the streams that other nodes dial: a Hello first, then their messages. This node's messages go out on its own
+ * streams; only its Hello, a roll call or a refusal goes back here.
  */
 import { Server, ServerCredentials, type ConnectionInjector } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
@@ -32,9 +32,9 @@ export interface AcceptorEvents {
 }
 
 export interface AcceptorCounters {
-  /** Connections that were cut before they proved who they are. */
+  /** Connections closed before they authenticated. */
   readonly strangersCut: number
-  /** Streams refused for what their Hello or certificate says. */
+  /** Streams refused because of their Hello or certificate. */
   readonly hellosRefused: number
   /** Streams closed for a frame that cannot be decoded or names another sender. */
   readonly framesRefused: number
@@ -49,11 +49,11 @@ export class Acceptor {
   readonly #fetches = new FetchService()
   readonly #events: AcceptorEvents
   readonly #server: Server
-  /** The newest: connections that came through an older one go on with the certificate of their time. */
+  /** Replaced when the certificate is renewed. Existing connections keep the old certificate. */
   #injector: ConnectionInjector
   readonly #unfollow: () => void
   readonly #guard: ConnectionGuard
-  /** The standing stream of each peer; a newer one takes the place of an older. */
+  /** The open stream of each peer. A newer one replaces an older one. */
   readonly #streams = new Map<NodeId, InboundStream>()
   #hellosRefused = 0
   #framesRefused = 0
@@ -74,9 +74,9 @@ export class Acceptor {
     this.#events = events
     this.#server = new Server({
       ...channelOptions,
-      // One is used; the second leaves room for a client that is told why it is refused.
+      // One stream is used. The second leaves room to tell a client why it is refused.
       'grpc.max_concurrent_streams': 2,
-      // The side that dials has to notice a dead stream soon, and replaces it here. This side only tidies up.
+      // The dialling side must notice a dead stream quickly and replace it. This side only cleans up.
       'grpc.keepalive_time_ms': 5 * timing.keepaliveMs,
       'grpc.keepalive_timeout_ms': timing.keepaliveMs,
     })
@@ -111,7 +111,7 @@ export class Acceptor {
     return this.#guard.port
   }
 
-  /** Host from which the stream of this peer comes; null while there is none. */
+  /** Returns the host that this peer's stream comes from; null if there is no stream. */
   comesFrom(peer: NodeId): string | null {
     return this.#streams.get(peer)?.address ?? null
   }
@@ -124,7 +124,7 @@ export class Acceptor {
     }
   }
 
-  /** Ends the streams of those who are no members any more, but of those who are spared. */
+  /** Closes the streams of nodes that are no longer members, unless `isSpared`. */
   dismissStrangers(isSpared: (peer: NodeId) => boolean): void {
     for (const stream of [...this.#streams.values()]) {
       const { peer } = stream
@@ -155,7 +155,7 @@ export class Acceptor {
   }
 
   #exchange(call: Call): void {
-    // Asked now: after a reset the connection does not know its own address any more.
+    // Read the address now, because it is unavailable after a reset.
     const remote = call.getPeer()
     const stream: InboundStream = new InboundStream(
       ...([call, this.#options, this.#memberList, this.#presence] as const),
@@ -204,7 +204,7 @@ export class Acceptor {
       },
     })
     void served.then((why) => {
-      // One that was served closes its connection itself: what it has not read is still in there.
+      // After a successful fetch the caller closes the connection, which may still hold unread data.
       if (why === null) return
       this.#guard.dismiss(remote)
       this.#count(why, remote)

@@ -1,7 +1,4 @@
-/**
- * The calls between nodes beside their streams, both ends of each: to fetch, to have leadership handed over, to show
- * that a node was replaced.
- */
+/** Both sides of the peer calls outside the Raft streams: fetch, leadership transfer and restore notice. */
 import { once } from 'node:events'
 import type {
   ClientReadableStream,
@@ -50,8 +47,8 @@ import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
 type Answers = ClientReadableStream<Uint8Array>
 
 /**
- * Over a connection of its own, so that parts never queue before heartbeats. The reader sets the pace; a peer that
- * brings nothing for a while is given up.
+ * Fetches over a separate connection, so that heartbeats never queue behind snapshot parts. The reader sets the pace.
+ * The fetch fails if the peer sends nothing for a while.
  */
 export async function* fetchFrom(
   options: PeersOptions,
@@ -88,7 +85,7 @@ export async function* fetchFrom(
   }
 }
 
-/** Runs only while the peer is to bring something, not while the reader thinks. */
+/** Runs only while waiting for the peer, not while the reader processes an answer. */
 class StallTimer {
   readonly #ms: number
   readonly #giveUp: () => void
@@ -140,16 +137,16 @@ interface FetchServiceOptions {
   readonly options: PeersOptions
   readonly memberList: MemberList
   readonly answers: (from: NodeId, wanted: Wanted) => AsyncIterable<FetchAnswer>
-  /** The caller has proved who it is. */
+  /** Called when the caller is authenticated. */
   readonly identified: () => void
 }
 
-/** Serves what other nodes fetch: identity first, then one answer after the other as they read. */
+/** Serves fetches: authenticates the caller, then streams the answers at its pace. */
 export class FetchService {
   #running = 0
   readonly #runningOf = new Map<NodeId, number>()
 
-  /** Resolves when the call has ended; says why it was refused, or null. */
+  /** Resolves when the call has ended, with its error or null. */
   async serve(call: FetchCall, parts: FetchServiceOptions): Promise<CountersignError | null> {
     this.#running += 1
     try {
@@ -199,7 +196,7 @@ export class FetchService {
   }
 }
 
-/** Waits until the caller has read; false when it is gone. */
+/** Writes an answer, waiting on backpressure. Returns false if the caller is gone. */
 async function write(call: FetchCall, answer: FetchAnswer): Promise<boolean> {
   if (call.write(encodeFetchAnswer(answer))) return true
   const ending = new AbortController()
@@ -217,8 +214,8 @@ async function write(call: FetchCall, answer: FetchAnswer): Promise<boolean> {
 }
 
 /**
- * Asks a node to hand leadership over, with the certificate of a member. TLS proves that the node which answers holds the certificate of `peer.id`. Throws UNREACHABLE,
- * PEER_REFUSED, NODE_REMOVED, NODE_STARTING, NODE_STOPPING, INPUT_INVALID, TRANSFER_FAILED.
+ * Asks a node to transfer leadership, using a member's certificate. TLS proves that the answering node is `peer.id`.
+ * Throws UNREACHABLE, PEER_REFUSED, NODE_REMOVED, NODE_STARTING, NODE_STOPPING, INPUT_INVALID or TRANSFER_FAILED.
  */
 export async function askForTransfer(
   speaker: Speaker,
@@ -235,7 +232,7 @@ export async function askForTransfer(
   throw new CountersignError('PEER_REFUSED', `The node at ${peer.address} is not ${peer.id}.`)
 }
 
-/** One question and its answer, over a connection of its own. */
+/** Makes one unary call over a new connection. */
 async function askOnce(
   speaker: Pick<PeersOptions, 'tls'>,
   peer: { readonly id: NodeId; readonly address: string },
@@ -266,13 +263,13 @@ interface TransferServiceParts {
   readonly options: PeersOptions
   readonly memberList: MemberList
   readonly transfer: (to: NodeId | null) => Promise<LeaderKnown>
-  /** The caller has proved who it is. */
+  /** Called when the caller is authenticated. */
   readonly identified: () => void
 }
 
 /**
- * Serves the wish for another leader: the certificate of a present member first, then the core. Resolves when the call
- * is answered; says why it was refused, or null.
+ * Serves a transfer request from a caller with a current member's certificate. Resolves when the call is answered, with
+ * its error or null.
  */
 export async function serveTransfer(
   call: TransferCall,
@@ -296,8 +293,8 @@ export async function serveTransfer(
 }
 
 /**
- * A restored cluster shows a node of the time before that it was replaced. TLS proves that the node which answers holds the certificate of `peer.id`. Throws UNREACHABLE, also for an
- * earlier build, which does not know the call.
+ * Sends the restore notice to a node from before the restore. TLS proves that the answering node is `peer.id`. Throws
+ * UNREACHABLE, also for an older build that does not know the call.
  */
 export async function showRestore(
   speaker: Pick<PeersOptions, 'tls'>,
@@ -311,7 +308,7 @@ export async function showRestore(
   )
 }
 
-/** No Hello: what people have signed is the proof, whoever brings it. */
+/** Needs no Hello: the signatures on the notice are the proof, regardless of the sender. */
 export function serveRestore(
   call: ServerUnaryCall<Uint8Array, Uint8Array>,
   reply: sendUnaryData<Uint8Array>,

@@ -1,6 +1,6 @@
 /**
- * A gRPC client for one peer. It has a pool of its own: one that has failed answers from its memory
- * for a while, without dialling.
+ * Opens a gRPC client for one peer. It has its own subchannel pool, because a shared subchannel that has failed returns
+ * its cached error for a while without dialling.
  */
 import {
   Client,
@@ -50,7 +50,7 @@ const codesSent = [
   'INPUT_INVALID',
 ] as const
 
-/** How a refusal travels: its code in a trailer, its sentence as the text of the status. */
+/** Encodes a refusal as a gRPC status, with the error code in a trailer. */
 export function refusalStatus(error: CountersignError): {
   readonly code: status
   readonly details: string
@@ -93,17 +93,17 @@ export function asBytes(bytes: Buffer): Uint8Array {
   return bytes
 }
 
-/** What both ends of a peer stream tell grpc-js. */
+/** The grpc-js options for both ends of a peer connection. */
 export const channelOptions: ChannelOptions = {
   'grpc.max_receive_message_length': messageBytesMax,
   'grpc.max_send_message_length': messageBytesMax,
-  // 64 KiB, the default of HTTP/2, would stop a 1 MiB frame sixteen times on its way.
+  // With HTTP/2's default window of 64 KiB, a 1 MiB frame would stall sixteen times.
   'grpc-node.flow_control_window': 2 * messageBytesMax,
-  // A peer is never behind a proxy, whatever the environment says about web traffic.
+  // Peers are never behind a proxy, whatever the environment says about web traffic.
   'grpc.enable_http_proxy': 0,
-  // The stream is one long call: retries would only keep copies of what was sent.
+  // The stream is one long call, so retries would only buffer copies of what was sent.
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
-  // Bookkeeping, with each message, for a debugging service that is not offered.
+  // Channelz adds bookkeeping to each message, for a debugging service that is not offered.
   'grpc.enable_channelz': 0,
 }

@@ -1,7 +1,7 @@
 /**
- * The listening socket of the peer port, in front of TLS. A connection that has not been admitted
- * (TLS done, Hello checked) within its time is cut, and only so many may be on their way at once:
- * a client that sends garbage, never finishes TLS, or never says Hello costs one socket for some seconds.
+ * Guards the peer port, in front of TLS. A connection that is not admitted in time (TLS done, Hello checked) is closed,
+ * and the number of pending connections is limited. So a client that sends garbage, never finishes TLS or never sends a
+ * Hello costs one socket for a few seconds.
  */
 import net from 'node:net'
 import { CountersignError } from '../../base/errors.js'
@@ -22,7 +22,7 @@ interface ConnectionGuardOptions {
 export class ConnectionGuard {
   readonly #options: ConnectionGuardOptions
   readonly #server: net.Server
-  /** By `remoteAddress:remotePort`, as grpc-js names the peer of a call. */
+  /** Keyed by `remoteAddress:remotePort`, which is how grpc-js names the peer of a call. */
   readonly #guests = new Map<string, Guest>()
   #cut = 0
 
@@ -46,7 +46,7 @@ export class ConnectionGuard {
       })
       this.#server.listen(address.port, address.host, () => {
         this.#server.removeAllListeners('error')
-        // After this an error is of one accept only (no file descriptors, say): others may go on.
+        // A later error concerns a single accept (no file descriptors, for example), so keep listening.
         this.#server.on('error', () => {
           this.#cut += 1
         })
@@ -65,7 +65,7 @@ export class ConnectionGuard {
     return this.#cut
   }
 
-  /** The call from this address has proved who it is. */
+  /** Marks the connection from this address as authenticated. */
   admit(remote: string): void {
     const guest = this.#guests.get(remote)
     if (guest === undefined || guest.timer === null) return
@@ -73,7 +73,7 @@ export class ConnectionGuard {
     guest.timer = null
   }
 
-  /** One connection carries one stream; a moment is left for the status to reach the other side. */
+  /** Closes the connection after its one stream has ended, leaving a moment for the status to reach the peer. */
   dismiss(remote: string): void {
     const guest = this.#guests.get(remote)
     if (guest === undefined) return
@@ -92,7 +92,7 @@ export class ConnectionGuard {
   }
 
   #opened(socket: net.Socket): void {
-    // A peer may reset its connection at any time, also before TLS has listeners of its own.
+    // A peer may reset the connection before TLS has attached its listeners.
     socket.on('error', () => socket.destroy())
     const remote = `${String(socket.remoteAddress)}:${String(socket.remotePort)}`
     const guest: Guest = {

@@ -1,7 +1,7 @@
 /**
- * Our own stream to one peer: probe, dial, Hello both ways, send; and all of it again when it
- * breaks. Every attempt is a stream and a client of its own. A probe that is refused is told at
- * once, each time: the core may not have known yet that this peer was its leader.
+ * Maintains the outbound stream to one peer: probe, dial, exchange Hellos, send, and start over when it breaks. Every
+ * attempt has a new client and stream. Every refused probe is reported, because Raft may not have known at the previous
+ * one that this peer was its leader.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { PeerEvents, PeerLink } from '../ports/index.js'
@@ -14,9 +14,9 @@ import { parseAddress, type HostPort } from '../../base/address.js'
 import { PeerCertificate, probe, shownCertificate, tlsFailure, type Probe } from './probe.js'
 import type { MemberList } from './peer-identity.js'
 
-/** A stream that lasted this long was a good one: the backoff is reset. */
+/** A stream that lasted this long resets the backoff. */
 const steadyAfterMs = 1000
-/** The reason of a failed handshake is looked for this often. */
+/** The shortest interval between diagnoses of a failing handshake. */
 const lookAgainMs = 10_000
 
 export class Dialer {
@@ -33,7 +33,7 @@ export class Dialer {
   #probe: Probe | null = null
   #waiting: NodeJS.Timeout | null = null
   #stopped = false
-  /** For TLS and Hello of the next attempt. */
+  /** The next attempt's timeout for TLS and Hello. */
   #helloTimeoutMs: number
   #hello: Hello | null = null
   #lastError: string | null = null
@@ -80,12 +80,12 @@ export class Dialer {
     void this.#dial()
   }
 
-  /** Takes what the peer is to be told; null while no stream stands: it would be lost anyway. */
+  /** The peer's send queue. Null while there is no stream; messages are then dropped. */
   get outbox(): Outbox | null {
     return this.#stream?.outbox ?? null
   }
 
-  /** The peer has just been heard, or has just gone: do not wait for the end of the backoff. */
+  /** Dials now instead of waiting out the backoff. Called when the peer's inbound stream opens or closes. */
   hurry(): void {
     if (this.#waiting === null) return
     clearTimeout(this.#waiting)
@@ -93,7 +93,7 @@ export class Dialer {
     void this.#dial()
   }
 
-  /** What the peer said of itself on a stream of its own. */
+  /** Records the Hello from the peer's inbound stream. */
   heard(hello: Hello): void {
     this.#hello = hello
   }
@@ -160,7 +160,7 @@ export class Dialer {
           this.#events.displaced(error)
           return
         }
-        // The next process of this node may have taken its place: it is not disturbed.
+        // Do not redial while stopping, which could disturb this node's next process.
         if (this.#presence.isLeaving) return
         if (stoodMs === null) {
           const { helloTimeoutMaxMs } = this.#timing
@@ -170,7 +170,7 @@ export class Dialer {
         }
         if (stoodMs >= steadyAfterMs) this.#backoff.reset()
         this.#events.disconnected(this.#peer.id, error)
-        // At once, for the sake of the probe: a refusal is how the death of a leader is learned.
+        // Redial at once: a refused probe is the fastest way to learn that a leader has died.
         void this.#dial()
       },
     })
@@ -186,7 +186,7 @@ export class Dialer {
     }, this.#backoff.nextMs())
   }
 
-  /** Its port is open, and still there is no stream. */
+  /** Finds out and logs why a peer with an open port gives no stream. */
   async #noteUnconnected(error: CountersignError): Promise<void> {
     const now = performance.now()
     if (this.#lastError !== null && now - this.#lookedAtMs < lookAgainMs) return
@@ -195,7 +195,7 @@ export class Dialer {
     await this.#certificate.lookNow()
     const why = await tlsFailure(this.#options, this.#peer, this.#address, helloTimeoutMs)
     if (this.#stopped || this.outbox !== null) return
-    // What gRPC says has the time of each attempt in it, and would be another reason each time.
+    // Strip the timestamp from gRPC's message, or each attempt would look like a new reason.
     const message = why ?? error.message.replace(/ \(\d{4}-[^)]*Z\)/, '')
     this.#note(new CountersignError(error.code, message, { cause: error }))
   }
@@ -210,7 +210,7 @@ export class Dialer {
   }
 }
 
-/** The same code is our own verdict on a peer that was removed: that one names the peer. */
+/** This node also raises NODE_REMOVED for a removed peer, but that error names the peer. */
 function saysThatWeAreRemoved({ code, details }: CountersignError, peer: KnownPeer): boolean {
   return code === 'NODE_REMOVED' && details['nodeId'] !== peer.id
 }

@@ -1,4 +1,4 @@
-/** A stream that another node dialled: who is it, what does it say, and when to close it. */
+/** A stream that another node dialled. Authenticates the peer, passes on its frames, and closes on a fault. */
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type { PeerEvents } from '../ports/index.js'
@@ -18,12 +18,12 @@ import {
 export type Call = ServerDuplexStream<Uint8Array, Uint8Array>
 
 interface InboundEvents {
-  /** Hears what the peer says, once it is known who it is. */
+  /** Receives the frames of the authenticated peer. */
   readonly node: Pick<PeerEvents, 'frame'>
-  /** Until this is decided the other side waits for our Hello, and says nothing more. */
+  /** Decides on admission. Meanwhile the peer waits for this node's Hello and sends nothing. */
   arrives(peer: KnownPeer): Promise<Admission>
   identified(peer: KnownPeer, hello: Hello): void
-  /** Called once; `why` is null when the stream ended without a fault of the other side. */
+  /** Called once. `why` is null unless the peer was at fault. */
   ended(peer: KnownPeer | null, why: CountersignError | null): void
 }
 
@@ -36,10 +36,10 @@ export class InboundStream {
   #peer: KnownPeer | null = null
   #isIdentified = false
   #run: KnownRun | null = null
-  /** Who waits for a word of this stream's process. */
+  /** Callbacks waiting for the answer to a roll call. */
   #asking: ((presence: Presence) => void)[] = []
   #ended = false
-  /** The host from which the other side dials. */
+  /** The host that the peer dials from. */
   readonly address: string
 
   constructor(
@@ -54,8 +54,8 @@ export class InboundStream {
     this.#memberList = memberList
     this.#presence = presence
     this.#events = events
-    // Asked now: after a reset the connection does not know its own address any more. It is `host:port`, and IPv4 on
-    // a socket for both is told as IPv6.
+    // Read the address now, because it is unavailable after a reset. It is `host:port`, and a dual-stack socket reports
+    // IPv4 in IPv6 form.
     const remote = call.getPeer()
     this.address = remote.slice(0, remote.lastIndexOf(':')).replace(/^::ffff:/, '')
   }
@@ -75,7 +75,7 @@ export class InboundStream {
     this.#end(null, new CountersignError('BUSY', 'A newer stream of the same node took over.'))
   }
 
-  /** The cluster has changed, and this peer is none any more. */
+  /** Closes the stream with an error that is not the peer's fault, such as its removal. */
   dismiss(why: CountersignError): void {
     this.#end(null, why)
   }
@@ -84,12 +84,12 @@ export class InboundStream {
     return this.#peer
   }
 
-  /** Null: an older build, which does not say which process speaks. */
+  /** Null for an older build, which does not identify its process. */
   get run(): KnownRun | null {
     return this.#run
   }
 
-  /** `other` says that it is this peer. */
+  /** Sends a roll call, because the given process claims to be the same node. */
   presence({ address, run }: SpeakingProcess, withinMs: number): Promise<Presence> {
     if (this.#ended) return Promise.resolve('silent')
     return new Promise((resolve) => {
@@ -108,7 +108,7 @@ export class InboundStream {
     for (const answer of this.#asking.splice(0)) answer(presence)
   }
 
-  /** Ends without a word to anybody: the whole server goes. */
+  /** Ends the stream without any event, because the whole server is stopping. */
   forget(): void {
     this.#ended = true
     this.#answered('silent')
@@ -120,7 +120,7 @@ export class InboundStream {
     try {
       frame = decodeFrame(bytes)
     } catch (thrown) {
-      // A bad frame closes its stream and nothing more.
+      // A bad frame closes only its stream.
       this.#refuse(CountersignError.from(thrown))
       return
     }

@@ -1,6 +1,6 @@
-/** Bounds of the peer port and of what waits for a peer. docs/limits.md says what happens above. */
+/** Limits of the peer port and the send queues. docs/limits.md says what happens above each. */
 
-/** Connections that have not said a good Hello yet: far more than all nodes of a cluster need. */
+/** Connections without a valid Hello yet. Far more than all nodes of a cluster need. */
 export const strangersMax = 64
 
 /** Frames and bytes that a stream may hold unflushed before messages queue. */
@@ -11,8 +11,8 @@ export const unflushedBytesMax = 8 * 1024 * 1024
 export const queuedMessagesMax = 512
 export const queuedBytesMax = 16 * 1024 * 1024
 
-/** Peers that fetch from this node at one time: snapshots and entries. */
+/** Concurrent fetches that this node serves. */
 export const fetchesMax = 4
 
-/** Of these by one peer: it resumes while its last call ends, and never keeps all from the others. */
+/** Concurrent fetches per peer. A peer can resume while its last call is ending, but cannot take all slots. */
 export const fetchesOfOneMax = 2

@@ -1,21 +1,21 @@
 /**
  * Two processes with one node id could vote twice, and acknowledge entries that the other does not have. So when a
- * process says Hello for a node that is already connected, it waits while the first one is asked whether it is still
- * there. If it is, the younger of the two must stop. If it is not (after a restart or a network cut), or is shutting
- * down, the new one takes its place.
+ * process sends a Hello for a node that is already connected, it waits while the first one gets a roll call. If the
+ * first answers, the younger of the two must stop. If it does not (after a restart or a network cut), or is shutting
+ * down, the new one replaces it.
  *
- * Age is how long a process has run: start counters are copied with the disk, and wall clocks differ. If the newer
- * stream simply won, two copies would push each other out for ever. A lying peer can stop a process by calling it the
- * younger one, but such a peer can stop the cluster anyway.
+ * Age is how long a process has run, because start counters are copied with the disk and wall clocks differ. If the
+ * newer stream simply won, two copies would push each other out forever. A dishonest peer can stop a process by calling
+ * it the younger one, but such a peer can stop the cluster anyway.
  */
 import { randomBytes } from 'node:crypto'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { Run } from '../../wire/index.js'
 
-/** On a stream that stands. */
+/** A process with an open stream. */
 interface StandingProcess extends SpeakingProcess {
-  /** Is it still there, now that `other` says that it is the same node? */
+  /** Checks whether the process is still alive, now that `other` claims to be the same node. */
   presence(other: SpeakingProcess, withinMs: number): Promise<Presence>
   dismiss(why: CountersignError): void
 }
@@ -23,18 +23,17 @@ interface StandingProcess extends SpeakingProcess {
 interface OneIdentityPorts {
   readonly nowMs: () => number
   readonly rollCallMs: number
-  /** Who speaks for this node now. */
+  /** Returns the process that is currently connected as this node. */
   readonly standing: (node: NodeId) => StandingProcess | undefined
-  /** Two processes are this node; the one at `address` was told to stop. */
+  /** Called when two processes run as this node. The one at `address` is told to stop. */
   readonly copied: (node: NodeId, address: string) => void
 }
 
 const admitted: Admission = { kind: 'admitted' }
 
 /**
- * Two streams say that they are of the same node: is that one process which dials again, or are there two? And
- * which of the two is the younger one? A clock is of no use for that, since each machine has its own: each says how
- * long it runs, and a node that hears both compares.
+ * Decides whether to admit a stream for a node that may already have one. It is either the same process dialling again,
+ * or a second process. Each reports how long it has run, so the two ages can be compared on this node's clock.
  */
 export async function admitOne(
   { nowMs, rollCallMs, standing, copied }: OneIdentityPorts,
@@ -45,11 +44,11 @@ export async function admitOne(
     const other = standing(node)
     if (other === undefined || isSameProcess(other.run, comer.run)) return admitted
     const presence = await other.presence(comer, rollCallMs)
-    // Meanwhile somebody else may have taken its place.
+    // Another stream may have replaced it meanwhile.
     if (standing(node) !== other) continue
     if (presence !== 'present') return admitted
     const [younger, elder] = isYounger(comer.run, other.run) ? [comer, other] : [other, comer]
-    // Else it may be an attempt that this very process has given up.
+    // With equal ids, it may only be an attempt that the same process has abandoned.
     if (younger.run?.id !== elder.run?.id) copied(node, younger.address)
     const error = copiedError(node, elder, nowMs())
     if (younger === comer) return { kind: 'refused', error }
@@ -58,7 +57,7 @@ export async function admitOne(
   }
 }
 
-/** For the younger one: where the elder is. */
+/** The error for the younger process. It names the older one's address. */
 export function copiedError(
   nodeId: NodeId,
   { run, address }: SpeakingProcess,
@@ -69,26 +68,26 @@ export function copiedError(
   return new CountersignError('NODE_COPIED', message, { details: { nodeId, address } })
 }
 
-/** A process as one listener knows it. */
+/** A process as the receiver of its Hello knows it. */
 export interface KnownRun extends Pick<Run, 'id' | 'attempt'> {
-  /** By the monotonic clock of the listener. */
+  /** In the receiver's monotonic clock. */
   readonly startedMs: number
 }
 
 export interface SpeakingProcess {
-  /** Null: an older build, which does not say. */
+  /** Null for an older build, which does not identify its process. */
   readonly run: KnownRun | null
-  /** Where it dials from. */
+  /** The address that it dials from. */
   readonly address: string
 }
 
-/** Whether a process still speaks for its node. `leaving`: not for long. */
+/** The result of a roll call. `leaving` means that the process is shutting down. */
 export type Presence = 'present' | 'leaving' | 'silent'
 
-/** What becomes of somebody who has proved who he is. */
+/** The decision on an authenticated stream. */
 export type Admission =
   | { readonly kind: 'admitted' }
-  /** He is answered, and nothing more is heard from him. */
+  /** The stream gets a Hello back, but its further frames are not accepted. */
   | { readonly kind: 'greeted' }
   | { readonly kind: 'refused'; readonly error: CountersignError }
 
@@ -96,13 +95,13 @@ export function knownRun({ id, attempt, ageMs }: Run, nowMs: number): KnownRun {
   return { id, attempt, startedMs: nowMs - ageMs }
 }
 
-/** An older build does not say which process speaks: it is taken for the same one. */
+/** An older build does not identify its process, and is assumed to be the same one. */
 export function isSameProcess(standing: KnownRun | null, comer: KnownRun | null): boolean {
   if (standing === null || comer === null) return true
   return comer.id === standing.id && comer.attempt > standing.attempt
 }
 
-/** Of two that are alive. Of a machine that was copied while it ran, the one that comes later goes. */
+/** Compares two live processes. If a running machine was cloned, the one that connects later counts as younger. */
 export function isYounger(comer: KnownRun | null, standing: KnownRun | null): boolean {
   if (comer === null || standing === null) return true
   if (comer.id === standing.id) return true
@@ -111,9 +110,8 @@ export function isYounger(comer: KnownRun | null, standing: KnownRun | null): bo
 }
 
 /**
- * The process that speaks. The folder of a node, or its whole machine, can be copied, and then two processes
- * have one identity: only what each draws for itself tells them apart. A machine that is copied while it runs
- * takes that along, too; but no process gives one number of an attempt twice.
+ * Identifies this process. A node's folder or machine can be copied, so only a random id tells two processes apart. A
+ * clone of a running machine has the same id too, but one process never repeats an attempt number.
  */
 export class OwnRun {
   readonly #ageMs: () => number
@@ -124,22 +122,22 @@ export class OwnRun {
     this.#ageMs = ageMs
   }
 
-  /** For the Hello of one more stream. */
+  /** Returns the identity for the Hello of a new stream. */
   next(): Run {
     this.#attempt += 1
     return { id: this.id, attempt: this.#attempt, ageMs: Math.round(this.#ageMs()) }
   }
 
-  /** As a listener with this monotonic clock would know it. */
+  /** Returns this process as a receiver with this monotonic clock would know it. */
   known(nowMs: number): KnownRun {
     return { id: this.id, attempt: this.#attempt, startedMs: nowMs - Math.round(this.#ageMs()) }
   }
 }
 
-/** One for the whole process: a node that repairs its log first opens its port twice. */
+/** Shared by the whole process, because a node that first repairs its log starts two transports. */
 export const ownRun = new OwnRun(() => performance.now())
 
-/** This process as the others know it: which one it is, and whether it is on its way out. */
+/** This process's identity, and whether it is shutting down. */
 export class OwnPresence {
   readonly run: OwnRun
   #isLeaving = false
@@ -148,7 +146,7 @@ export class OwnPresence {
     this.run = run
   }
 
-  /** Another process may take its place from now on: that is no copy, but the next one. */
+  /** If true, another process with this node's id is its successor, not a copy. */
   get isLeaving(): boolean {
     return this.#isLeaving
   }

@@ -1,4 +1,4 @@
-/** What the transport needs to know, and what it starts from where nothing else is said. */
+/** The transport's options and default timing. */
 import type { PeerMember } from '../ports/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type { OwnRun } from './one-identity.js'
@@ -8,39 +8,39 @@ export interface PeersOptions {
   readonly nodeId: NodeId
   readonly incarnation: string
   readonly featureLevelMax: number
-  /** host:port where this node serves clients; the others hand it on as a hint. */
+  /** This node's client address (host:port). Peers pass it on as the leader hint. */
   readonly clientAddress: string
-  /** Where people find its web page; the pages of the others link to it. */
+  /** The URL of this node's web page. The other nodes' pages link to it. */
   readonly pageUrl?: string | undefined
-  /** host:port to listen on. Port 0 takes a free one: {@link GrpcPeers.listeningPort} says which. */
+  /** host:port to listen on. Port 0 picks a free one; see {@link GrpcPeers.listeningPort}. */
   readonly listen: string
-  /** All other nodes at the start, with the incarnations that genesis (or the log) knows. */
+  /** The other nodes at startup, with their incarnations from genesis or the log. */
   readonly peers: readonly KnownPeer[]
   /** PEM. The certificate carries the DNS name `<nodeId>.node`. */
   readonly tls: PeerIdentity
-  /** A stream that takes nothing for this long is closed. */
+  /** A stream that accepts no data for this long is closed. */
   readonly electionTimeoutMs: number
   /** Uniform in [0, 1). */
   readonly random: () => number
   readonly log?: TransportLog
   readonly timing?: Partial<TransportTiming>
-  /** Absent: that of this process. */
+  /** Default: this process's identity. */
   readonly process?: OwnRun
 }
 
 export type KnownPeer = PeerMember
 
-/** Its fields are read again for each connection. */
+/** TLS material in PEM. The fields are read again for each connection. */
 export interface PeerIdentity {
   /** One CA or several. */
   readonly ca: string
   readonly certificate: string
   readonly key: string
-  /** Calls back when the fields have changed; returns the end of that. Absent: they never do. */
+  /** Subscribes to changes of the fields, and returns the unsubscribe function. Absent if they never change. */
   readonly onRenewed?: (listener: () => void) => () => void
 }
 
-/** What is said of oneself, and how it is proved. */
+/** The options needed to send a Hello and authenticate. */
 export type Speaker = Pick<
   PeersOptions,
   'clusterId' | 'nodeId' | 'incarnation' | 'featureLevelMax' | 'clientAddress' | 'pageUrl' | 'tls'
@@ -53,24 +53,24 @@ interface TransportLog {
 }
 
 export interface TransportTiming {
-  /** TCP connect, and then TLS and Hello together, must be done within this time, both ways. */
+  /** Timeout for the TCP connect, and then for TLS and both Hellos together. */
   readonly helloTimeoutMs: number
   /**
-   * The time for TLS and Hello doubles up to this with each attempt that fails: on machines with too much to
-   * do they would else be cut off and begun again for ever, which is the dearest part of a connection.
+   * The timeout for TLS and Hello doubles with each failed attempt, up to this. On overloaded machines the handshake,
+   * the most expensive part of a connection, would otherwise restart forever.
    */
   readonly helloTimeoutMaxMs: number
   readonly backoffMinMs: number
   readonly backoffMaxMs: number
-  /** HTTP/2 pings on a standing stream: how a host that vanished without a reset is noticed. */
+  /** Interval of HTTP/2 pings, which detect a host that vanished without a reset. */
   readonly keepaliveMs: number
-  /** A node that is no member any more keeps its streams this long, to hear of it. */
+  /** A removed node keeps its streams this long, so that it can learn of its removal. */
   readonly removedGraceMs: number
-  /** Who does not answer within this time when another process says that it is the same node is gone. */
+  /** A process that does not answer a roll call within this time is considered gone. */
   readonly rollCallMs: number
-  /** So often a node looks who answers at its own address. */
+  /** How often a node checks which process answers at its own address. */
   readonly ownAddressMs: number
-  /** A fetch that brings nothing for this long is given up. */
+  /** A fetch that receives nothing for this long is abandoned. */
   readonly fetchStallMs: number
 }
 
@@ -86,6 +86,5 @@ export const defaultTiming: TransportTiming = {
   fetchStallMs: 5000,
 }
 
-/** The version of the peer protocol that this build speaks, as a range. 2: nodes tell their vitals. 3: and
- * how far their disks are. */
+/** The peer protocol versions that this build supports. Version 2 adds vitals, version 3 disk reports. */
 export const protocol = { min: 1, max: 3 } as const

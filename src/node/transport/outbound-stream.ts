@@ -1,4 +1,4 @@
-/** One client, one stream, from dialling to its end. */
+/** One outbound stream with its gRPC client, from dialling to its end, and its send queue. */
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
 import type { HostPort } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
@@ -26,11 +26,11 @@ import type { OwnPresence } from './one-identity.js'
 type Stream = ClientDuplexStream<Uint8Array, Uint8Array>
 
 interface OutboundEvents {
-  /** `certificate`: DER, as the peer has shown it. */
+  /** Called when Hellos are exchanged. `certificate` is the peer's, in DER. */
   standing(hello: Hello, certificate: Uint8Array | undefined): void
-  /** Another process, which dials the same peer from `address`, says that it is this node. */
+  /** Another process dials the same peer from `address` and claims to be this node. */
   copySeen?(address: string): void
-  /** Called once. `stoodMs` is null when it never stood. */
+  /** Called once. `openMs` is how long the stream was open; null if it never opened. */
   ended(error: CountersignError, stoodMs: number | null): void
 }
 
@@ -151,17 +151,16 @@ export class OutboundStream {
 interface OutboxOptions {
   /** Writes one frame; `flushed` is called when the stream has passed it on. */
   readonly write: (frame: Uint8Array, flushed: () => void) => void
-  /** The stream is of no use any more. Called once. */
+  /** Called once when the stream has to be abandoned. */
   readonly stuck: (why: string) => void
   readonly stuckAfterMs: number
 }
 
 /**
- * What waits for one stream. While the stream takes what it is given, a drain of messages leaves
- * at once as one frame. When it does not, messages queue here, within bounds: a newer heartbeat
- * replaces a queued one, and a queue that grows past its window, or that does not empty within an
- * election timeout, gives the stream up. Nothing else is ever dropped within a stream, so what
- * arrives is a FIFO without holes; after a loss there is a new stream and a new session.
+ * The send queue of one stream. While the stream keeps up, each drain's messages go out at once as one frame. Otherwise
+ * they queue here, and a newer heartbeat replaces a queued one. If the queue exceeds its limit, or does not empty
+ * within an election timeout, the stream is abandoned. No other Raft message is dropped within a stream, so delivery is
+ * FIFO without gaps. After a loss there is a new stream and a new session.
  */
 export class Outbox {
   readonly #options: OutboxOptions
@@ -186,7 +185,10 @@ export class Outbox {
     this.#watchQueue()
   }
 
-  /** Stamps, cosignatures, statements: small, rare, and said again; dropped while the stream is full. */
+  /**
+   * Sends a frame other than Raft messages. These are small, rare and retried, so they are dropped while the stream is
+   * full.
+   */
   sendApart(frame: Frame): void {
     if (this.#closed || !this.#streamHasRoom()) return
     this.#write(encodeFrame(frame))
@@ -261,7 +263,7 @@ export class Outbox {
   }
 }
 
-/** A newer heartbeat says all that the queued one did; so does its reply, in the same session. */
+/** A newer heartbeat supersedes a queued one. So does a newer reply in the same session. */
 function replaces(newer: Message, queued: Message): boolean {
   if (newer.kind === 'heartbeat') return queued.kind === 'heartbeat' && queued.term <= newer.term
   return (
@@ -272,7 +274,7 @@ function replaces(newer: Message, queued: Message): boolean {
   )
 }
 
-/** One drain is one frame, unless it is too large for one: then it is cut between messages. */
+/** Splits a drain's messages into frames. Usually they fit into one. */
 export function cutFrames(messages: readonly Message[]): readonly (readonly Message[])[] {
   const frames: Message[][] = []
   let current: Message[] = []

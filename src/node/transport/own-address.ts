@@ -1,7 +1,7 @@
 /**
- * Where no other node sees both, as in a cluster of one node, a node and its copy can still find each other: the
- * cluster knows one address of the node, and only one of the two is there. So a node asks at its own address, before
- * it opens its port and then again and again, who answers.
+ * Detects a copy of this node when no peer sees both processes, as in a cluster of one. The cluster knows one address
+ * for the node, and only one of the two can be there. So the node dials its own address, before it opens its port and
+ * then periodically.
  */
 import { CountersignError } from '../../base/errors.js'
 import type { PeerEvents } from '../ports/index.js'
@@ -18,7 +18,10 @@ import { parseAddress } from '../../base/address.js'
 import { probe } from './probe.js'
 import { MemberList } from './peer-identity.js'
 
-/** Both ends of a TLS handshake are this process: it costs as much as seconds of rest. */
+/**
+ * Checks skipped while a peer is connected. A check runs both ends of a TLS handshake, which costs as much as seconds
+ * of idling.
+ */
 const skippedWhileSeenMax = 5
 
 export class OwnAddress {
@@ -45,7 +48,7 @@ export class OwnAddress {
     this.#events = events
   }
 
-  /** Asks once. Rejects with NODE_COPIED when this process has to stop. */
+  /** Checks once. Rejects with NODE_COPIED if this process must stop. */
   async ask(): Promise<void> {
     const { nodeId: id, incarnation } = this.#options
     const address = parseAddress(this.#memberList.ownAddress)
@@ -58,7 +61,7 @@ export class OwnAddress {
         ...([this.#options, this.#timing, onlySelf, this.#presence, self, address] as const),
         {
           standing: ({ run }) => {
-            // Who is the elder hears it from nobody else.
+            // If this process is the older one, this is its only way to learn of the copy.
             if (run?.id !== this.#presence.run.id) {
               this.#events.copySeen({ node: id, address: self.address })
             }
@@ -74,7 +77,7 @@ export class OwnAddress {
     if (why?.code === 'NODE_COPIED') throw why
   }
 
-  /** From now on, until {@link stop}. `isSeen`: a peer hears this process, and would hear a copy too. */
+  /** Checks periodically until {@link stop}. `isSeen` is true if a connected peer would notice a copy too. */
   watch(isSeen: () => boolean, skipped = 0): void {
     this.#timer = setTimeout(() => {
       if (skipped < skippedWhileSeenMax && isSeen()) {
@@ -98,7 +101,7 @@ export class OwnAddress {
     this.#stream?.close()
   }
 
-  /** Somebody says that he is this very node: most often it is this process. */
+  /** Handles a stream that claims to be this node. Usually it comes from this process's own check. */
   arrives(comer: SpeakingProcess): Admission {
     const { nodeId } = this.#options
     const nowMs = performance.now()

@@ -1,16 +1,16 @@
-/** Who is at the other end? Both sides ask this of the first frame, before anything else is read. */
+/** Authenticates the other end of a connection. Both sides check the first frame before they read anything else. */
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { Hello } from '../../wire/index.js'
 import type { KnownMembers, PeerMember } from '../ports/index.js'
 import { protocol, type KnownPeer, type PeersOptions, type Speaker } from './options.js'
 
-/** The name in the certificate of a node. The ordinary host-name check of TLS is about this name. */
+/** Returns the DNS name in a node's certificate, which TLS verifies as the host name. */
 export function certificateName(nodeId: string): string {
   return `${nodeId}.node`
 }
 
-/** `peerAddress`: where those find this node who have not heard of it yet. */
+/** `peerAddress` lets nodes that do not know this one yet dial back. */
 export function ownHello(options: Omit<Speaker, 'tls'>, peerAddress = ''): Hello {
   return {
     clusterId: options.clusterId,
@@ -31,22 +31,22 @@ interface ClaimedIdentity {
   readonly certificateNames: readonly string[]
 }
 
-/** Who may be at the other end. */
+/** The nodes that may be at the other end. */
 export interface IdentityRules {
   readonly clusterId: string
   readonly peers: readonly KnownPeer[]
-  /** Ids that were used once and are never used again. */
+  /** Ids of removed nodes, which are never used again. */
   readonly removed?: readonly NodeId[]
-  /** A joining node does not know the members yet: any certificate of the cluster’s CA will do. */
+  /** Accepts any certificate of the cluster's CA, as a joining node must. */
   readonly anyone?: boolean
 }
 
 type Identified = { readonly kind: 'peer'; readonly peer: KnownPeer } | PeerRefused
 
 /**
- * The known peer that this is, or why not: which field, ours, theirs. `expected` is the peer that
- * was dialled; null on the accepting side, where any known peer may come. The certificate proves
- * the name before anything that depends on the name is answered.
+ * Returns the known peer, or a refusal with the field that differs and both values. `expected` is the peer that was
+ * dialled; null on the accepting side, where any known peer may connect. The certificate must prove the name before
+ * anything that depends on the name is revealed.
  */
 export function identifyPeer(
   rules: IdentityRules,
@@ -104,15 +104,15 @@ function refused(field: string, ours: string, theirs: string): PeerRefused {
   }
 }
 
-/** What a peer says is shown in a status text and in logs: printable ASCII only, and not long. */
+/** A peer's text appears in status and logs, so it is truncated and limited to printable ASCII. */
 function quoted(text: string): string {
   const printable = text.slice(0, 100).replace(/[^ -~]/gu, '?')
   return `"${printable}"`
 }
 
 /**
- * DNS names of Node's text form, `DNS:a, DNS:b, IP Address:...`. Node puts a name with unusual
- * characters in double quotes; a certificate of ours has none, so such a text yields no names.
+ * Parses the DNS names from Node's text form, `DNS:a, DNS:b, IP Address:...`. Node quotes a name with unusual
+ * characters. The cluster's certificates have none, so a text with quotes yields no names.
  */
 export function certificateNames(subjectAltName: string | undefined): readonly string[] {
   if (subjectAltName === undefined || subjectAltName.includes('"')) return []
@@ -122,7 +122,7 @@ export function certificateNames(subjectAltName: string | undefined): readonly s
     .map((name) => name.slice('DNS:'.length))
 }
 
-/** The nodes that this one may talk to, as the cluster stands now: genesis first, then the log. */
+/** The nodes that this one may currently talk to: first from genesis, later from the log. */
 export class MemberList {
   readonly #options: PeersOptions
   #known: KnownMembers
@@ -138,13 +138,13 @@ export class MemberList {
     }
   }
 
-  /** This node itself is left out of what it is given. */
+  /** Replaces the list. This node itself is filtered out. */
   set(known: KnownMembers): void {
     const members = known.members.filter(({ id }) => id !== this.#options.nodeId)
     this.#known = { ...known, members }
   }
 
-  /** As it is told to others; empty while it is not known. */
+  /** The address announced to peers; empty while unknown. */
   get ownAddress(): string {
     return this.#known.ownAddress ?? ''
   }
@@ -157,7 +157,7 @@ export class MemberList {
     return this.#known.members
   }
 
-  /** Is a peer that was identified before still one? */
+  /** True if a peer that was authenticated earlier is still allowed. */
   admits(peer: KnownPeer): boolean {
     const { members, anyone } = this.#known
     const member = members.find(({ id }) => id === peer.id)
@@ -171,8 +171,8 @@ export class MemberList {
   }
 
   /**
-   * A present member, this node itself among them: who may ask for what is no member's business of
-   * every day. A node that knows no members yet lets nobody in.
+   * Authenticates a current member, including this node, for operator calls. Unlike `identify`, it never accepts an
+   * unknown node.
    */
   identifyMember(claimed: ClaimedIdentity): Identified {
     const { members, removed, joins } = this.#known
@@ -182,7 +182,7 @@ export class MemberList {
     return identifyPeer({ ...this.#options, peers, removed }, null, claimed)
   }
 
-  /** This node itself, or a copy of it. */
+  /** Authenticates this node itself, or a copy of it. */
   identifyOwn(claimed: ClaimedIdentity): Identified {
     const { nodeId: id, incarnation } = this.#options
     const peers = [{ id, incarnation, address: this.ownAddress }]

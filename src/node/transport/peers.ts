@@ -1,7 +1,7 @@
 /**
- * The port `Peers` over gRPC with mutual TLS. Each node dials every other and sends its own
- * messages on the stream that it dialled, so each direction is FIFO and every node notices by
- * itself when another is gone. Who the others are changes while it runs.
+ * Implements `Peers` over gRPC with mutual TLS. Each node dials every other and sends its messages on the stream that
+ * it dialled. So each direction is FIFO, and every node detects a dead peer by itself. The set of peers can change at
+ * run time.
  */
 import type { Message, NodeId } from '../../raft/index.js'
 import type { KnownMembers, PeerEvents, PeerLink, PeerMember, Peers } from '../ports/index.js'
@@ -18,12 +18,12 @@ import { parseAddress } from '../../base/address.js'
 import { MemberList } from './peer-identity.js'
 
 export interface GrpcPeers extends Peers {
-  /** The port of the listening socket, for those who listened on port 0. */
+  /** The actual port, for callers that listen on port 0. */
   listeningPort(): number
   counters(): AcceptorCounters
 }
 
-/** Throws CONFIG_INVALID for an address or key material that cannot be used. */
+/** Throws CONFIG_INVALID for an unusable address or key material. */
 export function createPeers(options: PeersOptions): GrpcPeers {
   const timing: TransportTiming = { ...defaultTiming, ...options.timing }
   const memberList = new MemberList(options)
@@ -101,7 +101,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     acceptor?.dismissStrangers((id) => leaving.has(id))
   }
 
-  /** It may still learn from us that it is gone; then nothing more passes. */
+  /** Drops a removed peer after a grace period, in which it can learn of its removal. */
   function leaveLater(id: NodeId): void {
     if (leaving.has(id)) return
     const leave = (): void => {
@@ -112,7 +112,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     leaving.set(id, setTimeout(leave, timing.removedGraceMs))
   }
 
-  /** An older build closes the stream at a frame that it does not know. */
+  /** Sends only to a peer that supports this feature level. An older build closes the stream on an unknown frame. */
   function sendSince(level: number, to: NodeId, frame: Frame): void {
     const dialer = dialers.get(to)
     if ((dialer?.link().hello?.featureLevelMax ?? 0) >= level) dialer?.outbox?.sendApart(frame)

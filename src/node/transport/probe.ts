@@ -1,7 +1,7 @@
 /**
- * A plain TCP dial: is the process behind this address gone? grpc-js cannot tell: during its
- * backoff it answers from its last error without dialling, so a peer that is back still looks
- * refused. A host that is frozen or unplugged refuses nothing, and is `silent`.
+ * Probes a peer with a plain TCP connection, to see whether its process is gone. grpc-js cannot tell: during its
+ * backoff it returns its last error without dialling, so a peer that is back still looks down. A frozen or unplugged
+ * host refuses nothing, and is `silent`.
  */
 import { X509Certificate } from 'node:crypto'
 import net from 'node:net'
@@ -49,8 +49,8 @@ export function probe(address: HostPort, timeoutMs: number): Probe {
 const lookAgainMs = 60_000
 
 /**
- * The certificate that a peer shows now. A stream that stands knows only that of its beginning. Null when none is
- * shown in time. Nothing is said to the peer, so it need not be trusted.
+ * Fetches a peer's current certificate; an open stream knows only the one it started with. Returns null on a timeout or
+ * error. Nothing is sent to the peer, so it is not verified.
  */
 export function shownCertificate(
   { ca, certificate, key }: PeerIdentity,
@@ -76,7 +76,7 @@ export function shownCertificate(
   })
 }
 
-/** What is known of one peer's certificate. One that ends soon is looked at again until it is renewed. */
+/** Tracks one peer's certificate. One that expires soon is fetched periodically until it is renewed. */
 export class PeerCertificate {
   readonly #look: () => Promise<CertificateSummary | null>
   #latest: CertificateSummary | null = null
@@ -91,7 +91,7 @@ export class PeerCertificate {
     return this.#latest
   }
 
-  /** `der`: as the stream has it. */
+  /** Records the certificate of a new stream. */
   seen(der: Uint8Array | undefined): void {
     if (der !== undefined) this.#take(summaryOf(new X509Certificate(der)))
   }
@@ -114,7 +114,7 @@ export class PeerCertificate {
 
   #lookLater(): void {
     clearTimeout(this.#timer)
-    // A look that was under way comes back after the end.
+    // A fetch may complete after `stop`.
     if (this.#isStopped) return
     if (this.#latest === null || this.#latest.endsAtMs - Date.now() > warnDays * dayMs) return
     this.#timer = setTimeout(() => {
@@ -123,12 +123,12 @@ export class PeerCertificate {
   }
 }
 
-/** A server checks its client after the handshake, and closes the connection of one that it does not accept. */
+/** How long to wait for a rejection. A server checks its client after the handshake, and then closes the connection. */
 const verdictMs = 500
 
 /**
- * Why TLS with a peer fails. gRPC says no more than that it could not connect, so one handshake is made without it.
- * A sentence; null when nothing is wrong with the certificates, or nothing is heard.
+ * Diagnoses a TLS failure with a direct handshake, because gRPC reports only that it could not connect. Returns a
+ * sentence; null if the certificates are fine or the peer does not answer.
  */
 export function tlsFailure(
   { tls }: Pick<PeersOptions, 'tls'>,
@@ -152,7 +152,7 @@ export function tlsFailure(
         end(`${expiredText(peer.id, ca)} This node refuses it.`)
         return
       }
-      // Without an error of its own the socket failed, not the check of the certificate.
+      // Without an authorization error, the socket failed and not the certificate check.
       const { authorizationError } = socket
       const isCertificate = (authorizationError as unknown) !== null
       end(isCertificate ? `The certificate of ${peer.id} is not accepted here: ${message}.` : null)
@@ -176,7 +176,7 @@ export function tlsFailure(
   })
 }
 
-/** What has expired when the certificate of a node is refused for that, and what to do. */
+/** Says whether the CA or the node's certificate has expired, and how to renew it. */
 function expiredText(node: string, ca: string): string {
   const isCa = certificatesIn(ca).every(({ validTo }) => Date.parse(validTo) <= Date.now())
   return isCa

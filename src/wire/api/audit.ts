@@ -21,20 +21,20 @@ export const auditMethods = {
     'Audit/GetReceipt',
     request(() => v1.GetReceiptRequest, {
       changeId: text,
-      /** Not validated yet; empty: certified. */
+      /** The server validates it. Empty means `certified`. */
       level: text,
       local: flag,
       lineage: optional(flag),
     }),
-    /** A file (src/audit/receipt/). */
+    /** The receipt file (src/audit/receipt/). */
     answer(() => v1.GetReceiptResponse, { receipt: bytes }),
   ),
   getCheckpoint: unary(
     'Audit/GetCheckpoint',
     request(() => v1.GetCheckpointRequest, {
-      /** Leaves; 0: none. */
+      /** Size of the tree that the caller knows; 0 for none. */
       known: uint64,
-      /** Leaves; 0: those of the checkpoint in the answer. */
+      /** Tree size to prove consistency with; 0 for the checkpoint in the answer. */
       size: uint64,
     }),
     answer(() => v1.GetCheckpointResponse, {

@@ -19,7 +19,7 @@ import { refused } from './refusals.js'
 
 const v1 = countersign.v1
 
-/** Of one request or answer: a larger one would hold up the calls behind it. */
+/** Size limit of one request or answer. A larger one would delay the calls behind it. */
 export const streamedBytesMax = 16 * 1024
 export const callsInBatchMax = 64
 
@@ -58,7 +58,7 @@ const streamedPaths: ReadonlySet<string> = new Set(
   [...submitting, configMethods.get].map(({ path }) => path),
 )
 
-/** The calls that come in great numbers, and are small. */
+/** True for the small, frequent calls that may share a stream. */
 export function isStreamed(path: string): boolean {
   return streamedPaths.has(path)
 }

@@ -1,4 +1,4 @@
-/** A change as readers see it: summary, revisions, decisions, activation, explanation. */
+/** Codecs for the view of a change: summary, revisions, decisions, activation, explanation. */
 import type {
   ActionView,
   Activation,
@@ -81,7 +81,7 @@ export const waitingReview = message(() => v1.WaitingReview, {
   ...reviewState,
 }) satisfies Both<WaitingReview>
 
-// ---- what people signed -----------------------------------------------------------------------
+// ---- signed messages --------------------------------------------------------------------------
 
 const revision = message(() => v1.Revision, {
   revision: number,
@@ -125,7 +125,7 @@ const action = message(() => v1.Action, {
   message: spread(signedMessage),
 }) satisfies Both<ActionView>
 
-// ---- what became of it ------------------------------------------------------------------------
+// ---- outcome ----------------------------------------------------------------------------------
 
 const closed = message(() => v1.Closed, { at: uint64, index: uint64, reason: optional(refused) })
 
@@ -135,7 +135,7 @@ const activation = message(() => v1.Activation, {
   contentDigest: text,
   index: uint64,
   at: uint64,
-  // Of changes alone: what else takes effect has no ChangeView.
+  // Only the modes of changes. Other activations have no ChangeView.
   mode: word<Activation['mode']>('auto', 'manual', 'tick', 'rollback'),
   rulesDigest: text,
   riskDigest: text,
@@ -227,7 +227,7 @@ export const changeSummary = message(() => v1.ChangeSummary, {
   rollout: optional(rolloutSummary),
 }) satisfies Both<ChangeSummary>
 
-/** The change itself says more of its review and its rollout. */
+/** The summary without review and rollout, which the full change carries in more detail. */
 const ownSummary = custom<Omit<ChangeSummary, 'review' | 'rollout'>, V1Summary>(
   changeSummary.toWire,
   (wire, name) => {
@@ -241,7 +241,7 @@ export const change = message(() => v1.Change, {
   rulesDigest: text,
   rulesJson: as('rules', rules),
   riskDigest: text,
-  // A node that is older than this field has no reports.
+  // An older node omits this field, and has no risk reports.
   tier: custom(tierOrNone.toWire, (wire, name) => tierOrNone.fromWire(wire || 'none', name)),
   reports: list(report),
   revisions: list(revision),

@@ -101,7 +101,7 @@ const transition = message(() => v1.PreviewedTransition, {
   message: optional(text),
 })
 
-/** Of the events only these cross the wire. */
+/** Only `stateChanged` events are sent. */
 const transitions = custom<PreviewView['events'], V1Transition[]>(
   (events) => events.filter((event) => event.kind === 'stateChanged').map(transition.toWire),
   (wire, name) =>
@@ -137,13 +137,13 @@ const risk = custom<Json | null, Uint8Array>(
 // ---- the service ------------------------------------------------------------------------------
 
 const listRequest = request(() => v1.ListChangesRequest, {
-  /** Empty: all. Not validated yet. */
+  /** Empty means all states. The server validates them. */
   states: texts,
   prefix: text,
   author: text,
-  /** 0: the server's default. */
+  /** 0 means the server's default. */
   limit: number,
-  /** 0: from the newest. */
+  /** 0 starts at the newest change. */
   before: uint64,
   local: flag,
   idPrefix: text,
@@ -165,7 +165,7 @@ export const changesMethods = {
     request(() => v1.GetChangeRequest, {
       changeId: text,
       local: flag,
-      /** Empty: nobody in particular. */
+      /** The person who asks; empty if anonymous. */
       asker: text,
     }),
     answer(() => v1.GetChangeResponse, { change, revision: uint64 }),
@@ -176,7 +176,7 @@ export const changesMethods = {
     answer(() => v1.ListChangesResponse, {
       changes: list(changeSummary),
       revision: uint64,
-      /** 0: no more. */
+      /** 0 on the last page. */
       next: uint64,
     }),
   ),

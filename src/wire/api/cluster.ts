@@ -89,7 +89,7 @@ const certificate = message(() => v1.CertificateStatus, {
   problem: orNull(text),
 })
 
-/** States that this build does not know are left out: counts are for people. */
+/** States that this build does not know are skipped. The counts are only for display. */
 const changesByState = custom<
   StatusView['changesByState'],
   countersign.v1.StateCount.$Properties[]
@@ -170,7 +170,7 @@ const autopilot = message(() => v1.AutopilotInForce, {
       (wire) => {
         const decoded = decodeCanonical(wire ?? new Uint8Array())
         if (decoded.kind !== 'ok') throw malformed('The autopilot is not canonical JSON')
-        // Its form was validated before it came into force.
+        // The document was validated before it came into force.
         return decoded.value as unknown as AutopilotInForce['document']
       },
     ),
