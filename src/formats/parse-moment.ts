@@ -24,7 +24,7 @@ export function parseMoment(text: string, nowMs: number, zone: string = localZon
       `For the start of a range, write only ${rest}. For a time zone, put a space before it: ${rest} ${ahead}.`,
     )
   }
-  const distance = distanceOf(text, ahead)
+  const distance = parseOffset(text, ahead)
   return inZone(text, rest, nowMs + distance, 'UTC') - distance
 }
 
@@ -40,7 +40,7 @@ function wordsOf(text: string): string {
 }
 
 /** Converts an offset such as `+05:30` to milliseconds. Real zones range from -12:00 to +14:00. */
-function distanceOf(text: string, ahead: string): number {
+function parseOffset(text: string, ahead: string): number {
   const [hours = 0, minutes = 0] = ahead.slice(1).split(':').map(Number)
   const distance = (hours * 60 + minutes) * (ahead.startsWith('-') ? -60_000 : 60_000)
   if (minutes < 60 && distance >= -12 * 3_600_000 && distance <= 14 * 3_600_000) return distance
@@ -75,7 +75,7 @@ function plainMoment(words: string, nowMs: number): number | undefined {
   // Date.parse would turn 31 April into 1 May.
   if (!isDate({ year, month, day })) throw noSuchDay(words)
   const ahead = /[+-]\d\d:\d\d$/.exec(words)?.[0]
-  if (ahead !== undefined) distanceOf(words, ahead)
+  if (ahead !== undefined) parseOffset(words, ahead)
   const ms = Date.parse(words.replace(' ', 'T'))
   return Number.isFinite(ms) ? ms : undefined
 }
@@ -168,7 +168,7 @@ function timeIn(text: string, words: string): { readonly time: TimeOfDay; readon
   return { time: { hour: isHalf ? (hour % 12) + afternoon : hour, minute }, rest }
 }
 
-interface Asked {
+interface DateContext {
   readonly today: WallClock
   readonly time: TimeOfDay
   readonly nowMs: number
@@ -177,8 +177,8 @@ interface Asked {
 
 type Day = Pick<WallClock, 'year' | 'month' | 'day'>
 
-function dayOf(text: string, words: string, asked: Asked): Day {
-  const { today, time } = asked
+function dayOf(text: string, words: string, context: DateContext): Day {
+  const { today, time } = context
   const date = words.toLowerCase().replace(/^on /, '').replace(/,/g, '')
   const isPast = time.hour * 60 + time.minute <= today.hour * 60 + today.minute
   if (date === '') return daysAfter(today, isPast ? 1 : 0)
@@ -190,7 +190,9 @@ function dayOf(text: string, words: string, asked: Asked): Day {
   if (dotted !== null) {
     return { year: Number(dotted[3]), month: Number(dotted[2]), day: Number(dotted[1]) }
   }
-  return weekday(text, date, isPast, today) ?? namedMonth(date, asked) ?? slashed(text, date, time)
+  return (
+    weekday(text, date, isPast, today) ?? namedMonth(date, context) ?? slashed(text, date, time)
+  )
 }
 
 function weekday(text: string, date: string, isPast: boolean, today: WallClock): Day | undefined {
@@ -208,7 +210,7 @@ function weekday(text: string, date: string, isPast: boolean, today: WallClock):
 }
 
 /** Parses `24 dec` or `december 24 2026`. Without a year, the next such date is meant. */
-function namedMonth(date: string, { today, time, nowMs, zone }: Asked): Day | undefined {
+function namedMonth(date: string, { today, time, nowMs, zone }: DateContext): Day | undefined {
   const form =
     /^(?:(\d\d?)(?:st|nd|rd|th|\.)? ([a-z]{3,9})|([a-z]{3,9}) (\d\d?)(?:st|nd|rd|th)?)(?: (\d{4}))?$/
   const [, before, nameAfter, nameBefore, after, year] = form.exec(date) ?? []
@@ -291,7 +293,7 @@ function isZone(name: string): boolean {
  */
 export function offsetOfZone(zone: unknown): number {
   const name = typeof zone === 'string' ? normalizeSigns(zone) : ''
-  if (/^[+-][01]\d:[0-5]\d$/.test(name)) return distanceOf(name, name)
+  if (/^[+-][01]\d:[0-5]\d$/.test(name)) return parseOffset(name, name)
   if (name === 'Z' || name === 'UTC') return 0
   if (!name.includes('/') || !isZone(name)) {
     throw badInput(

@@ -31,11 +31,11 @@ import {
   writeNodeFolder,
 } from './cluster-folder.js'
 import type { NodeRequest } from './node-request.js'
-import { nodeFile, type NodePlace } from './node-addresses.js'
+import { nodeFile, type NodeEndpoints } from './node-addresses.js'
 
 export interface AddedNodeRequest {
   readonly cluster: ClusterDirectory
-  readonly place: NodePlace
+  readonly place: NodeEndpoints
   readonly owner: string
   readonly role: 'voter' | 'learner'
   readonly folder: string

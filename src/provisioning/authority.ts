@@ -199,12 +199,12 @@ async function privateKeyPem(keys: webcrypto.CryptoKeyPair): Promise<string> {
 }
 
 /** Returns the default path of the CA's private key. During a CA rotation, that is the new CA's key. */
-export function usualKeyFile(directory: string): string {
-  const coming = path.join(directory, comingKeyName)
+export function defaultCaKeyFile(directory: string): string {
+  const coming = path.join(directory, newCaKeyName)
   return existsSync(coming) ? coming : path.join(directory, 'ca.key.pem')
 }
 
-export const comingKeyName = 'ca.new.key.pem'
+export const newCaKeyName = 'ca.new.key.pem'
 
 /** Loads a cluster's CA from its folder and the separately stored key (PEM). Throws INPUT_INVALID. */
 export async function authorityOf(cluster: ClusterDirectory, keyFile: string): Promise<Authority> {

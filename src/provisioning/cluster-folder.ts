@@ -42,12 +42,12 @@ import {
   makeGenesis,
   withAnalyser,
   withDetectors,
-  type Founding,
+  type GenesisPlan,
 } from './genesis.js'
 import type { NodeRequest, PlannedNode, PublicHalf } from './node-request.js'
-import { hostPort, nodeFile, type NodePlace } from './node-addresses.js'
+import { hostPort, nodeFile, type NodeEndpoints } from './node-addresses.js'
 
-export interface FoundingRequest {
+export interface CreateClusterRequest {
   readonly directory: string
   readonly places: readonly PlannedNode[]
   /** The address to bind instead of the node's own host, such as `0.0.0.0` in containers. */
@@ -56,14 +56,14 @@ export interface FoundingRequest {
   readonly alsoNames: readonly string[]
   /** Node folders that are not at `<directory>/nodes/<id>`, keyed by node id. */
   readonly elsewhere: ReadonlyMap<string, string>
-  readonly founding: Founding
+  readonly founding: GenesisPlan
   /** People's private keys to write into the folder. Only the example cluster has any. */
   readonly peopleKeys: ReadonlyMap<string, Signer>
   readonly wallMs: number
   readonly progress: (what: string) => void
 }
 
-export interface Founded {
+export interface CreatedCluster {
   readonly clusterId: string
   readonly genesis: Genesis
   readonly directory: string
@@ -75,11 +75,11 @@ export interface Founded {
   }[]
 }
 
-export async function foundCluster(request: FoundingRequest): Promise<Founded> {
+export async function createCluster(request: CreateClusterRequest): Promise<CreatedCluster> {
   await refuseExisting([request.directory, ...request.elsewhere.values()])
   const hasOwnAnalysers = request.founding.people.some(({ id }) => id === analyserId)
   const hasOwnDetectors = request.founding.groups.some(({ name }) => name === detectorsGroup)
-  const nodes = request.places.map((place): FoundingNode => {
+  const nodes = request.places.map((place): NewNode => {
     if (place.request !== undefined)
       return { place, handed: place.request, keys: place.request.keys }
     const analyser = hasOwnAnalysers ? null : generateSigner()
@@ -171,7 +171,7 @@ export async function foundCluster(request: FoundingRequest): Promise<Founded> {
   }
 }
 
-type FoundingNode = { readonly place: NodePlace } & (
+type NewNode = { readonly place: NodeEndpoints } & (
   | { readonly handed: null; readonly keys: NodeKeys }
   | { readonly handed: NodeRequest; readonly keys: NodeRequest['keys'] }
 )
@@ -204,8 +204,8 @@ export interface NodeKeys {
   readonly incarnation: string
 }
 
-interface Material {
-  readonly request: FoundingRequest
+interface ClusterFolderContent {
+  readonly request: CreateClusterRequest
   readonly authority: Authority
   readonly genesisBytes: Uint8Array
   readonly clusterId: string
@@ -225,13 +225,13 @@ export function newNodeKeys(): NodeKeys {
 type DocumentKeys = Readonly<Record<'node' | 'log' | 'cosigner', PublicHalf>> &
   Pick<NodeKeys, 'incarnation'>
 
-function genesisNode(place: NodePlace, keys: DocumentKeys): GenesisNode {
+function genesisNode(place: NodeEndpoints, keys: DocumentKeys): GenesisNode {
   return nodeDocument(place, keys, { owner: 'founder', role: 'voter' })
 }
 
 /** Builds the membership document of a node. */
 export function nodeDocument(
-  place: Pick<NodePlace, 'id' | 'host' | 'peerPort'>,
+  place: Pick<NodeEndpoints, 'id' | 'host' | 'peerPort'>,
   keys: DocumentKeys,
   { owner, role }: Pick<GenesisNode, 'owner' | 'role'>,
 ): GenesisNode {
@@ -292,7 +292,7 @@ export async function writeNodeFolder(folder: string, material: NodeFolder): Pro
   await syncFolder(folder)
 }
 
-async function writeClusterFolder(folder: string, material: Material): Promise<void> {
+async function writeClusterFolder(folder: string, material: ClusterFolderContent): Promise<void> {
   const { request, authority, genesisBytes, clusterId } = material
   const ca = await authorityPem(authority)
   await writeFileSynced(path.join(folder, 'genesis.json'), genesisBytes)
@@ -319,8 +319,8 @@ async function writeClusterFolder(folder: string, material: Material): Promise<v
 
 /** Returns the names that clients may dial. A node that binds 0.0.0.0 also answers on its host's loopback. */
 export function namesOf(
-  place: Pick<NodePlace, 'host'>,
-  request: Pick<FoundingRequest, 'listen' | 'alsoNames'>,
+  place: Pick<NodeEndpoints, 'host'>,
+  request: Pick<CreateClusterRequest, 'listen' | 'alsoNames'>,
 ): string[] {
   const { listen } = request
   const wildcard = listen !== undefined && ['0.0.0.0', '::'].includes(listen)

@@ -12,12 +12,17 @@ import { readDocument } from '../formats/documents/read-document.js'
 import { badInput } from '../base/failures.js'
 import { replaceFile } from '../base/replace-file.js'
 import { exists } from '../base/durable-files.js'
-import { hostPort, parsePlace, placeText, type NodePlace } from './node-addresses.js'
+import {
+  hostPort,
+  parseNodeEndpoints,
+  endpointsText,
+  type NodeEndpoints,
+} from './node-addresses.js'
 
 export type Member = Pick<GenesisNode, 'id' | 'address' | 'incarnation' | 'nodeKey'>
 
 export interface Enrolment {
-  readonly place: NodePlace
+  readonly place: NodeEndpoints
   /** The text of genesis.json. */
   readonly genesis: string
   /** The CA in PEM, like `certificate`. */
@@ -46,7 +51,7 @@ export async function writeEnrolment(
   await mkdir(path.dirname(file), { recursive: true })
   await replaceFile(
     file,
-    `${JSON.stringify({ format: 1, node: placeText(place), ...rest }, null, 2)}\n`,
+    `${JSON.stringify({ format: 1, node: endpointsText(place), ...rest }, null, 2)}\n`,
   )
 }
 
@@ -59,7 +64,7 @@ export async function readEnrolment(file: string): Promise<Enrolment> {
     )
   }
   const enrolment: Enrolment = {
-    place: parsePlace(fields.text('node')),
+    place: parseNodeEndpoints(fields.text('node')),
     ...(fields.any('restored') === true && { restored: true }),
     genesis: fields.text('genesis'),
     ca: fields.text('ca'),
@@ -79,7 +84,10 @@ export async function readEnrolment(file: string): Promise<Enrolment> {
 }
 
 /** Returns an enrolled node's entry for cluster.json, or null if the cluster folder has no enrolment for it. */
-export async function enrolledPlace(directory: string, id: string): Promise<ClusterNode | null> {
+export async function enrolledClusterNode(
+  directory: string,
+  id: string,
+): Promise<ClusterNode | null> {
   const file = enrolmentFileOf(directory, id)
   if (!(await exists(file))) return null
   const { host, clientPort, statusPort } = (await readEnrolment(file)).place

@@ -18,14 +18,14 @@ import { readTextFile } from '../formats/documents/read-text.js'
 import { badInput } from '../base/failures.js'
 import { withAccounts } from '../cli/people/accounts.js'
 import { decodeKeyRequest, descriptionIn, type KeyRequest } from '../cli/people/key-request-file.js'
-import type { Founding } from './genesis.js'
+import type { GenesisPlan } from './genesis.js'
 
-export async function readFounding(file: string): Promise<Founding> {
-  return foundingIn(await readDocument(file), path.dirname(file))
+export async function readGenesisPlan(file: string): Promise<GenesisPlan> {
+  return genesisPlanIn(await readDocument(file), path.dirname(file))
 }
 
 /** Files that the document names are resolved relative to `folder`. */
-export async function foundingIn(document: Json, folder: string): Promise<Founding> {
+export async function genesisPlanIn(document: Json, folder: string): Promise<GenesisPlan> {
   const fields = new Fields(document, '')
   let people = fields.list('people').map(person)
   const keys: PersonKey[] = []
@@ -41,12 +41,12 @@ export async function foundingIn(document: Json, folder: string): Promise<Foundi
   const defaults = fields.has('defaults')
     ? new Fields(fields.any('defaults'), 'defaults')
     : undefined
-  const founding: Founding = {
+  const founding: GenesisPlan = {
     name: fields.text('name'),
     people,
     keys,
     groups: fields.list('groups').map(group),
-    policies: (await documents(fields, 'policies', folder)) as unknown as Founding['policies'],
+    policies: (await documents(fields, 'policies', folder)) as unknown as GenesisPlan['policies'],
     ...(fields.has('schemas') && {
       schemas: (await documents(fields, 'schemas', folder)) as unknown as Genesis['schemas'],
     }),
@@ -108,7 +108,8 @@ async function key(
   const written = file === undefined ? descriptionIn(fields, fields.text('publicKey')) : undefined
   const listed = fields.texts('uses')
   fields.end()
-  const handed = file === undefined ? undefined : await readHandedKey(path.resolve(folder, file))
+  const handed =
+    file === undefined ? undefined : await readPublicKeyFile(path.resolve(folder, file))
   const maker = handed?.request?.person ?? owner
   if (maker !== owner)
     throw badInput(`${where}: ${file ?? ''} is a key of ${maker}, not of ${owner}.`)
@@ -130,7 +131,7 @@ async function key(
   }
 }
 
-function group(item: Json, index: number): Founding['groups'][number] {
+function group(item: Json, index: number): GenesisPlan['groups'][number] {
   const fields = new Fields(item, `groups[${index}]`)
   const found = {
     name: fields.text('name'),
@@ -167,14 +168,14 @@ function oneOf<Word extends string>(fields: Fields, name: string, words: readonl
 }
 
 /** A public key as its owner supplies it: a request from `key new`, a PEM file, or bare base64. */
-interface HandedKey extends KeyDescription {
+interface SuppliedKey extends KeyDescription {
   readonly keyId: string
   /** Only a request names the key's owner and proves possession of the private key. */
   readonly request?: Pick<KeyRequest, 'person' | 'uses' | 'accounts'>
 }
 
 /** Throws INPUT_INVALID. */
-export async function readHandedKey(file: string): Promise<HandedKey> {
+export async function readPublicKeyFile(file: string): Promise<SuppliedKey> {
   const text = await readTextFile(file)
   if (text.includes('PRIVATE KEY')) {
     const request = file.replace(/(\.key)?\.pem$/, '.key-request.json')

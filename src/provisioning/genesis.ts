@@ -14,7 +14,7 @@ import { compareCodeUnits } from '../signing/index.js'
 import { parseTime } from '../base/time-text.js'
 
 /** The choices that people make for a new cluster. `init` adds the nodes, the time and the defaults. */
-export interface Founding {
+export interface GenesisPlan {
   readonly name: string
   readonly people: readonly Person[]
   readonly keys: readonly PersonKey[]
@@ -37,7 +37,7 @@ export interface Founding {
 }
 
 export function makeGenesis(
-  founding: Founding,
+  founding: GenesisPlan,
   nodes: readonly GenesisNode[],
   createdAt: number,
 ): Genesis {
@@ -70,7 +70,7 @@ export function makeGenesis(
  * The example cluster: three people who approve for each other, and an agent that alice sponsors. It has no cool-off,
  * so a fourth person can be added and approve a minute later.
  */
-export function exampleFounding(keys: readonly PersonKey[]): Founding {
+export function exampleGenesisPlan(keys: readonly PersonKey[]): GenesisPlan {
   return {
     name: 'example',
     people: [
@@ -130,7 +130,7 @@ export function exampleFounding(keys: readonly PersonKey[]): Founding {
 export const pipelineId = 'pipeline'
 
 /** Adds what `countersign gate` and `countersign admission` need: a pipeline, and the rules of docs/deployments.md. */
-export function withDeployments(founding: Founding, key: PersonKey): Founding {
+export function withDeployments(founding: GenesisPlan, key: PersonKey): GenesisPlan {
   const need = [{ count: 2, group: 'operators' }]
   const one = [{ count: 1, group: 'operators' }]
   const pipeline: Person = {
@@ -165,7 +165,7 @@ export function withDeployments(founding: Founding, key: PersonKey): Founding {
 }
 
 /** Gives each human of the example a GitHub account of the same name, if the feature level supports accounts. */
-export function withExampleAccounts(founding: Founding, level = featureLevelMax): Founding {
+export function withExampleAccounts(founding: GenesisPlan, level = featureLevelMax): GenesisPlan {
   if (!hasFeature(level, 'safeguards')) return founding
   const people = founding.people.map((person) =>
     person.kind === 'human' ? { ...person, accounts: [`github:${person.id}`] } : person,
@@ -176,7 +176,7 @@ export function withExampleAccounts(founding: Founding, level = featureLevelMax)
 /** The service that signs risk reports, with one key on each node (docs/decisions/034). */
 export const analyserId = 'analyser'
 
-export function withAnalyser(founding: Founding, keys: readonly PersonKey[]): Founding {
+export function withAnalyser(founding: GenesisPlan, keys: readonly PersonKey[]): GenesisPlan {
   if (keys.length === 0) return founding
   const analyser: Person = {
     id: analyserId,
@@ -200,9 +200,9 @@ export function detectorOf(nodeId: string): string {
 }
 
 export function withDetectors(
-  founding: Founding,
+  founding: GenesisPlan,
   detectors: readonly { readonly node: string; readonly key: PersonKey }[],
-): Founding {
+): GenesisPlan {
   if (detectors.length === 0) return founding
   const people = detectors.map(({ node, key }): Person => ({
     id: key.person,

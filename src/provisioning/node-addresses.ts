@@ -2,7 +2,7 @@
 import { isIP } from 'node:net'
 import { usage } from '../base/failures.js'
 
-export interface NodePlace {
+export interface NodeEndpoints {
   readonly id: string
   /** The DNS name or IP address that peers and clients dial. */
   readonly host: string
@@ -16,7 +16,7 @@ const ports = { peer: 7100, client: 7200, status: 7300 } as const
 /**
  * Returns three nodes on loopback. Node n has the ports base+n, base+100+n and base+200+n, such as 7101, 7201 and 7301.
  */
-export function loopbackPlaces(basePort: number = ports.peer): NodePlace[] {
+export function loopbackNodes(basePort: number = ports.peer): NodeEndpoints[] {
   return [1, 2, 3].map((number) => ({
     id: `node-${number}`,
     host: '127.0.0.1',
@@ -34,7 +34,7 @@ export function parseBasePort(text: string): number {
   return port
 }
 
-export function parsePlace(text: string): NodePlace {
+export function parseNodeEndpoints(text: string): NodeEndpoints {
   const split = text.indexOf('=')
   const id = text.slice(0, split)
   const rest = text.slice(split + 1)
@@ -54,13 +54,19 @@ export function parsePlace(text: string): NodePlace {
   return { id, host, peerPort, clientPort, statusPort }
 }
 
-/** The inverse of {@link parsePlace}. */
-export function placeText({ id, host, peerPort, clientPort, statusPort }: NodePlace): string {
+/** The inverse of {@link parseNodeEndpoints}. */
+export function endpointsText({
+  id,
+  host,
+  peerPort,
+  clientPort,
+  statusPort,
+}: NodeEndpoints): string {
   return `${id}=${hostPort(host, peerPort)}:${clientPort}:${statusPort}`
 }
 
 /** Refuses a repeated id, and two nodes with the same address. */
-export function checkPlaces(places: readonly NodePlace[]): void {
+export function checkNodeEndpoints(places: readonly NodeEndpoints[]): void {
   const ids = new Set<string>()
   const taken = new Set<string>()
   for (const place of places) {
@@ -94,7 +100,7 @@ function badPlace(text: string, why: string): Error {
 }
 
 /** Builds a node's node.json, leaving out what has a good default. Paths are relative, so the folder can be moved. */
-export function nodeFile(place: NodePlace, listen: string | undefined): object {
+export function nodeFile(place: NodeEndpoints, listen: string | undefined): object {
   const bind = listen ?? place.host
   return {
     nodeId: place.id,

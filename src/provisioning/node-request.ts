@@ -20,7 +20,13 @@ import {
 import { Fields } from '../formats/documents/fields.js'
 import { readDocument } from '../formats/documents/read-document.js'
 import { badInput } from '../base/failures.js'
-import { checkPlaces, isHost, parsePlace, placeText, type NodePlace } from './node-addresses.js'
+import {
+  checkNodeEndpoints,
+  isHost,
+  parseNodeEndpoints,
+  endpointsText,
+  type NodeEndpoints,
+} from './node-addresses.js'
 
 export const nodeRequestSuffix = '.node-request.json'
 
@@ -31,7 +37,7 @@ export type EachNodeKey<Key> = Readonly<Record<(typeof nodeKeyNames)[number], Ke
 export type PublicHalf = Pick<Signer, 'keyId' | 'publicKeySpki'>
 
 export interface NodeRequest {
-  readonly place: NodePlace
+  readonly place: NodeEndpoints
   /** The address that the node binds, if it differs from its host. */
   readonly listen?: string
   readonly keys: EachNodeKey<PublicHalf> & { readonly incarnation: string }
@@ -40,7 +46,7 @@ export interface NodeRequest {
 }
 
 /** A node of a new cluster. Without a request, its keys are made where the command runs. */
-export interface PlannedNode extends NodePlace {
+export interface PlannedNode extends NodeEndpoints {
   readonly request?: NodeRequest
   /** The name of the request file, as the user typed it. */
   readonly file?: string
@@ -70,7 +76,7 @@ export function signNodeRequest(
 function bodyOf({ place, listen, keys, tlsKey }: NodeRequest): JsonObject {
   return {
     format: 1,
-    node: placeText(place),
+    node: endpointsText(place),
     ...(listen !== undefined && { listen }),
     incarnation: keys.incarnation,
     keys: { ...eachNodeKey((name) => toBase64(keys[name].publicKeySpki)), tls: toBase64(tlsKey) },
@@ -110,7 +116,7 @@ function decodeNodeRequest(document: Json, file: string): NodeRequest {
     return { keyId: keyIdOf(publicKeySpki), publicKeySpki }
   })
   const request: NodeRequest = {
-    place: parsePlace(fields.text('node')),
+    place: parseNodeEndpoints(fields.text('node')),
     ...(listen !== undefined && { listen }),
     keys: { ...halves, incarnation },
     tlsKey: bytesIn(keys, 'tls'),
@@ -155,7 +161,7 @@ export function requestCode({ place, keys }: NodeRequest): string {
 export function requestLine(request: NodeRequest): string {
   const { place, listen } = request
   const binds = listen === undefined ? '' : `, listens on ${listen}`
-  return `${placeText(place)}${binds}  short code ${requestCode(request)}`
+  return `${endpointsText(place)}${binds}  short code ${requestCode(request)}`
 }
 
 export function isRequestFile(text: string): boolean {
@@ -170,8 +176,10 @@ export async function planNodes(
   const nodes: PlannedNode[] = []
   for (const text of texts) {
     const request = isRequestFile(text) ? await readNodeRequest(resolve(text)) : undefined
-    nodes.push(request === undefined ? parsePlace(text) : { ...request.place, request, file: text })
+    nodes.push(
+      request === undefined ? parseNodeEndpoints(text) : { ...request.place, request, file: text },
+    )
   }
-  checkPlaces(nodes)
+  checkNodeEndpoints(nodes)
   return nodes
 }

@@ -19,7 +19,7 @@ import { askEveryNode } from '../cli/nodes/ask-every-node.js'
 import type { Session } from '../cli/session.js'
 import { escapeLine } from '../cli/terminal-text.js'
 
-interface Spread {
+interface CaDistribution {
   readonly nodes: readonly {
     readonly id: string
     readonly state: 'done' | 'behind' | 'no answer'
@@ -28,15 +28,15 @@ interface Spread {
   readonly lines: readonly string[]
 }
 
-export async function spreadCa(
+export async function distributeCa(
   session: Session,
   { nodes, directory }: ClusterDirectory,
   trusted: string,
   /** Returns whether a node has loaded the new CAs, or null if the node cannot report that. */
-  isDone: (answer: Answer) => boolean | null,
-): Promise<Spread> {
+  isDone: (answer: NodeCertificates) => boolean | null,
+): Promise<CaDistribution> {
   const file = path.join(directory, 'ca.pem')
-  const places = await nodePlaces(directory)
+  const places = await nodeCertificateFiles(directory)
   for (const { ca } of places.values()) {
     if (ca !== null) await replaceFile(ca, trusted)
   }
@@ -53,15 +53,17 @@ export async function spreadCa(
       return { id, state } as const
     })
     const open = nodes.filter((_, at) => states[at]?.state !== 'done')
-    const shown = await Promise.all(open.map((node) => shownBy(node, session.eachNodeMs)))
-    if (shown.every((one) => one === 'nobody') || performance.now() > endAtMs) {
+    const shown = await Promise.all(
+      open.map((node) => presentedCertificate(node, session.eachNodeMs)),
+    )
+    if (shown.every((one) => one === 'refused') || performance.now() > endAtMs) {
       return { nodes: states, lines: states.flatMap((one) => lineFor(one, file)) }
     }
     await delay(askEveryMs)
   }
 }
 
-function lineFor({ id, state }: Spread['nodes'][number], file: string): readonly string[] {
+function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): readonly string[] {
   if (state === 'done') return []
   const why = state === 'behind' ? 'has not loaded the new ca.pem' : 'does not answer'
   return [
@@ -73,23 +75,23 @@ function lineFor({ id, state }: Spread['nodes'][number], file: string): readonly
 const loadedWithinMs = 10_000
 const askEveryMs = 500
 
-type Answer = Pick<StatusView, 'nodeId' | 'certificates'>
+type NodeCertificates = Pick<StatusView, 'nodeId' | 'certificates'>
 
 /** Returns the certificates that each running node uses and trusts. Nodes that do not answer are left out. */
-export async function askNodes(session: Session): Promise<ReadonlyMap<string, Answer>> {
+export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
   const client = await session.client({ proven: false, asNobody: true })
   const statuses = await askEveryNode(client, session.eachNodeMs)
   return new Map(statuses.map((status) => [status.nodeId, status]))
 }
 
 /** Returns null for a node of an older build, which does not report its CAs. */
-export function trusts({ certificates }: Answer, authority: string): boolean | null {
+export function trusts({ certificates }: NodeCertificates, authority: string): boolean | null {
   const known = certificates.filter(({ kind }) => kind === 'ca')
   return known.length === 0 ? null : known.some(({ fingerprint }) => fingerprint === authority)
 }
 
 /** Returns the fingerprint of the CA that issued the node's own certificate. */
-export function issuerUsedBy({ nodeId, certificates }: Answer): string | null {
+export function issuerUsedBy({ nodeId, certificates }: NodeCertificates): string | null {
   return certificates.find(({ kind, name }) => kind === 'node' && name === nodeId)?.issuer ?? null
 }
 
@@ -101,22 +103,22 @@ export function hostOf({ client }: Pick<ClusterNode, 'client'>): string {
  * Returns the certificate that a node presents, even an expired one. It is not verified, because no data is sent.
  * Returns 'refused' if nothing listens at the address, and null for any other failure.
  */
-export function shownBy(
+export function presentedCertificate(
   { client }: ClusterNode,
   waitMs: number,
-): Promise<X509Certificate | null | 'nobody'> {
+): Promise<X509Certificate | null | 'refused'> {
   const { host, port } = splitAddress(client)
   return new Promise((resolve) => {
     const to = { host, port, ALPNProtocols: ['h2'] }
     const socket = connect({ ...to, rejectUnauthorized: false })
-    const end = (shown: X509Certificate | null | 'nobody'): void => {
+    const end = (shown: X509Certificate | null | 'refused'): void => {
       clearTimeout(timer)
       socket.destroy()
       resolve(shown)
     }
     const timer = setTimeout(end, waitMs, null)
     socket.on('error', ({ code }: NodeJS.ErrnoException) => {
-      end(code === 'ECONNREFUSED' ? 'nobody' : null)
+      end(code === 'ECONNREFUSED' ? 'refused' : null)
     })
     socket.once('secureConnect', () => {
       end(socket.getPeerX509Certificate() ?? null)
@@ -130,8 +132,8 @@ export type Use = 'in use' | 'not yet' | 'no answer'
 export async function useOf(node: ClusterNode, fingerprint: string, eachMs: number): Promise<Use> {
   const endAtMs = performance.now() + loadedWithinMs
   for (;;) {
-    const shown = await shownBy(node, eachMs)
-    if (shown === 'nobody') return 'no answer'
+    const shown = await presentedCertificate(node, eachMs)
+    if (shown === 'refused') return 'no answer'
     if (shown !== null && summaryOf(shown).fingerprint === fingerprint) return 'in use'
     if (performance.now() > endAtMs) return shown === null ? 'no answer' : 'not yet'
     await delay(askEveryMs)
@@ -139,7 +141,7 @@ export async function useOf(node: ClusterNode, fingerprint: string, eachMs: numb
 }
 
 /** The certificate files of a node or an edge. */
-export interface CertificatePlace {
+export interface CertificateFiles {
   /** The node's id, or null for a server-only certificate such as an edge's. */
   readonly node: string | null
   readonly ca: string | null
@@ -152,20 +154,20 @@ export interface CertificatePlace {
 }
 
 /** Returns the certificate files of the nodes in this cluster folder, keyed by node id. */
-export async function nodePlaces(
+export async function nodeCertificateFiles(
   directory: string,
-): Promise<ReadonlyMap<string, CertificatePlace>> {
+): Promise<ReadonlyMap<string, CertificateFiles>> {
   const nodes = path.join(directory, 'nodes')
-  const places = new Map<string, CertificatePlace>()
+  const places = new Map<string, CertificateFiles>()
   for (const id of (await readdir(nodes).catch(() => [])).sort()) {
-    const place = await placeIn(path.join(nodes, id))
+    const place = await certificateFilesIn(path.join(nodes, id))
     if (place !== null) places.set(place.node ?? id, place)
   }
   return places
 }
 
 /** Reads the certificate paths from the folder's node.json. Returns null if there is no node.json. */
-export async function placeIn(folder: string): Promise<CertificatePlace | null> {
+export async function certificateFilesIn(folder: string): Promise<CertificateFiles | null> {
   const file = path.join(folder, 'node.json')
   const text = await readFile(file)
     .then(textIn)

@@ -8,7 +8,7 @@ import { decodeGenesis } from '../../src/approval/index.js'
 import {
   analyserId,
   detectorOf,
-  exampleFounding,
+  exampleGenesisPlan,
   examplePeople,
   makeGenesis,
   withAnalyser,
@@ -121,7 +121,7 @@ export class InProcessCluster {
       options.detectors === true ? nodes.map(({ id }) => this.#foundDetector(id)) : []
     const founding = withDetectors(
       withAnalyser(
-        { ...exampleFounding(keys), ...options.founding },
+        { ...exampleGenesisPlan(keys), ...options.founding },
         analyses === true ? analysers : [],
       ),
       detectors,

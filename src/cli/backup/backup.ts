@@ -5,7 +5,7 @@ import { CountersignError } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
 import { logAddress } from '../../client/audit-log/log-client.js'
 import { readTrustPolicy, type TrustedLog } from '../audit/trust.js'
-import { keepMaterial, logFolder } from '../../provisioning/restore/backup-folder.js'
+import { writeClusterFiles, logFolder } from '../../provisioning/restore/backup-folder.js'
 import { askNodes, type BackupTarget } from './backup-target.js'
 import { copyLog, type CopiedLog } from '../../provisioning/restore/copy-log.js'
 import type { OpenSession } from '../command-module.js'
@@ -70,7 +70,7 @@ async function backUp(
   const order = target.answers.map(({ nodeId }) => nodeId).reverse()
   const nodes = cluster.nodes.toSorted((a, b) => order.indexOf(b.id) - order.indexOf(a.id))
   await mkdir(backup, { recursive: true, mode: 0o700 })
-  await keepMaterial(backup, cluster)
+  await writeClusterFiles(backup, cluster)
   const copied = await copyLog(session, {
     folder: logFolder(backup, log.epoch),
     policy: log.policy,

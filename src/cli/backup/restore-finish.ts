@@ -10,7 +10,7 @@ import { badInput } from '../../base/failures.js'
 import {
   addSourceOptions,
   endedCluster,
-  foundNodes,
+  createRestoredNodes,
   livingNodes,
   livingText,
   type SourceOptions,
@@ -63,7 +63,7 @@ export function define(command: Command, open: OpenSession): void {
           },
         )
       }
-      await foundNodes(directory, ended.clusterId, { ...begun, name }, (id) => {
+      await createRestoredNodes(directory, ended.clusterId, { ...begun, name }, (id) => {
         output.progress(`creating ${id}`)
       })
       // After a drill they go on with their cluster.

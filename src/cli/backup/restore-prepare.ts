@@ -10,12 +10,12 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { planEpoch } from '../../state-machine/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { keepMaterial } from '../../provisioning/restore/backup-folder.js'
+import { writeClusterFiles } from '../../provisioning/restore/backup-folder.js'
 import { readClusterDirectory } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { addedNode, enrolledNode, type AddedNodeRequest } from '../../provisioning/added-node.js'
-import { usualKeyFile } from '../../provisioning/authority.js'
+import { defaultCaKeyFile } from '../../provisioning/authority.js'
 import { exists } from '../../base/durable-files.js'
 import { planNodes, requestLine } from '../../provisioning/node-request.js'
 import type { NodeAt } from '../../provisioning/node-certificate.js'
@@ -96,7 +96,7 @@ export function define(command: Command, open: OpenSession): void {
       const places = await planNodes(node, session.resolve)
       // The material may be lost with everything else.
       if (backup !== undefined && !(await exists(path.join(directory, 'cluster.json')))) {
-        await keepMaterial(directory, await readClusterDirectory(session.resolve(backup)))
+        await writeClusterFiles(directory, await readClusterDirectory(session.resolve(backup)))
       }
       const cluster = await session.cluster()
       const ended = await endedCluster(session, options)
@@ -134,7 +134,9 @@ export function define(command: Command, open: OpenSession): void {
           dataLater: true,
           folder,
           authorityKeyFile:
-            options.caKey === undefined ? usualKeyFile(directory) : session.resolve(options.caKey),
+            options.caKey === undefined
+              ? defaultCaKeyFile(directory)
+              : session.resolve(options.caKey),
           ...(options.listen !== undefined && { listen: options.listen }),
           alsoNames: options.alsoName ?? [],
           nowMs: environment.wallMs(),

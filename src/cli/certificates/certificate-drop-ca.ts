@@ -2,11 +2,11 @@ import { rename } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
-import { askNodes, issuerUsedBy, spreadCa } from '../../provisioning/replace-certificates.js'
+import { askNodes, issuerUsedBy, distributeCa } from '../../provisioning/replace-certificates.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
-import { comingKeyName } from '../../provisioning/authority.js'
+import { newCaKeyName } from '../../provisioning/authority.js'
 import { exists } from '../../base/durable-files.js'
 
 interface Options {
@@ -47,13 +47,13 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       // Before the wait for the nodes: an interruption there must leave the key of the remaining CA in place.
-      const coming = path.join(directory, comingKeyName)
+      const coming = path.join(directory, newCaKeyName)
       const usual = path.join(directory, 'ca.key.pem')
       if (await exists(coming)) {
         if (await exists(usual)) await rename(usual, path.join(directory, 'ca.old.key.pem'))
         await rename(coming, usual)
       }
-      const spread = await spreadCa(
+      const spread = await distributeCa(
         session,
         cluster,
         `${kept.toString().trimEnd()}\n`,

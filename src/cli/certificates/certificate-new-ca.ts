@@ -2,11 +2,11 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
-import { spreadCa, trusts } from '../../provisioning/replace-certificates.js'
+import { distributeCa, trusts } from '../../provisioning/replace-certificates.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
-import { authorityPem, comingKeyName, makeAuthority } from '../../provisioning/authority.js'
+import { authorityPem, newCaKeyName, makeAuthority } from '../../provisioning/authority.js'
 import { refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 
 interface Options {
@@ -15,7 +15,7 @@ interface Options {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .option('--out <file>', `file for its private key (default: <dir>/${comingKeyName})`)
+    .option('--out <file>', `file for its private key (default: <dir>/${newCaKeyName})`)
     .addHelpText('after', remarks)
     .action(async ({ out }: Options) => {
       const session = open()
@@ -26,7 +26,7 @@ export function define(command: Command, open: OpenSession): void {
           'Continue with `countersign certificate renew`, then `countersign certificate drop-ca`.',
         )
       }
-      const usual = path.join(session.directory, comingKeyName)
+      const usual = path.join(session.directory, newCaKeyName)
       const keyFile = out === undefined ? usual : session.resolve(out)
       // What an interrupted run has left is the key of no CA that anybody knows.
       if (out === undefined) await rm(usual, { force: true })
@@ -36,7 +36,7 @@ export function define(command: Command, open: OpenSession): void {
       await writeFileSynced(keyFile, privateKey, 0o600)
       const [made] = certificatesIn(certificate)
       const fingerprint = made === undefined ? '' : summaryOf(made).fingerprint
-      const spread = await spreadCa(
+      const spread = await distributeCa(
         session,
         cluster,
         `${cluster.ca.trimEnd()}\n${certificate}`,

@@ -8,13 +8,13 @@ import {
   hostOf,
   namesIn,
   namesOf,
-  nodePlaces,
-  placeIn,
+  nodeCertificateFiles,
+  certificateFilesIn,
   replaceFile,
-  shownBy,
+  presentedCertificate,
   trusts,
   useOf,
-  type CertificatePlace,
+  type CertificateFiles,
   type Use,
 } from '../../provisioning/replace-certificates.js'
 import type { ClusterDirectory } from '../../client/index.js'
@@ -26,7 +26,7 @@ import {
   certifyNodeKey,
   issueNodeCertificate,
   issueServerCertificate,
-  usualKeyFile,
+  defaultCaKeyFile,
   type Authority,
   type Validity,
 } from '../../provisioning/authority.js'
@@ -60,7 +60,7 @@ export function define(command: Command, open: OpenSession): void {
       const cluster = await session.cluster()
       const keyFile =
         options.caKey === undefined
-          ? usualKeyFile(session.directory)
+          ? defaultCaKeyFile(session.directory)
           : session.resolve(options.caKey)
       const authority = await authorityOf(cluster, keyFile)
       const validity = validityOf(authority, options.days, session.environment.wallMs())
@@ -107,7 +107,7 @@ files within seconds, and no connection is interrupted. The old files are kept
 as *.old. This also works after the old certificates have expired.
 A node with a file in <dir>/enrolments keeps its key, which stays on its machine.`
 
-function stepsFor(place: CertificatePlace, use: Use | null): readonly string[] {
+function stepsFor(place: CertificateFiles, use: Use | null): readonly string[] {
   if (place.copyTo !== undefined) {
     const from = shellWord(path.dirname(place.certificate))
     const to = shellWord(place.node ?? '')
@@ -147,14 +147,14 @@ async function placesOf(
   session: Session,
   cluster: ClusterDirectory,
   what: readonly string[],
-): Promise<readonly CertificatePlace[]> {
+): Promise<readonly CertificateFiles[]> {
   const { directory, resolve } = session
-  const known = await nodePlaces(directory)
+  const known = await nodeCertificateFiles(directory)
   const all = new Set([...cluster.nodes.map(({ id }) => id), ...known.keys()])
   const ids = what.length === 0 ? [...all] : what
   return Promise.all(
-    ids.map(async (name): Promise<CertificatePlace> => {
-      const place = known.get(name) ?? (await placeIn(resolve(name)))
+    ids.map(async (name): Promise<CertificateFiles> => {
+      const place = known.get(name) ?? (await certificateFilesIn(resolve(name)))
       if (place !== null) return place
       if (name.endsWith('.pem')) {
         const certificate = resolve(name)
@@ -182,7 +182,7 @@ async function placesOf(
 
 /** Those of now; of a node that is elsewhere, what it shows, and at least where it is dialled. */
 async function namesFor(
-  { node: id, certificate, kept }: CertificatePlace,
+  { node: id, certificate, kept }: CertificateFiles,
   { nodes }: ClusterDirectory,
   waitMs: number,
 ): Promise<readonly string[]> {
@@ -195,8 +195,8 @@ async function namesFor(
       'To create one for an edge: `countersign edge certificate`.',
     )
   }
-  const shown = await shownBy(node, waitMs)
-  const names = shown === null || shown === 'nobody' ? null : namesOf(shown.subjectAltName)
+  const shown = await presentedCertificate(node, waitMs)
+  const names = shown === null || shown === 'refused' ? null : namesOf(shown.subjectAltName)
   // A node that keeps its keys does not choose its names, and anybody can answer in its place.
   return [...(namesOf(kept?.subjectAltName) ?? names ?? []), hostOf(node)]
 }
@@ -214,7 +214,7 @@ async function issue(
     names,
     validity,
   }: {
-    readonly place: CertificatePlace
+    readonly place: CertificateFiles
     readonly names: readonly string[]
     readonly validity: Validity
   },
@@ -225,7 +225,7 @@ async function issue(
   return { certificate: await certifyNodeKey(authority, subject, kept.tlsKey) }
 }
 
-async function put(place: CertificatePlace, pair: Renewed, ca: string): Promise<void> {
+async function put(place: CertificateFiles, pair: Renewed, ca: string): Promise<void> {
   const { ca: caFile } = place
   const trusted =
     caFile === null

@@ -14,12 +14,12 @@ import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
 import { parseTyped, readValues } from '../../formats/settings/read-values.js'
 import {
   inFormat,
-  isNames,
-  Misread,
+  isRawMap,
+  ParseError,
   remarksOn,
   shortened,
   valueAt,
-  type Written,
+  type RawValue,
 } from '../../formats/settings/scalars.js'
 import { badInput, usage } from '../../base/failures.js'
 import { momentText, parseMoment, parseMomentInFile } from '../../formats/parse-moment.js'
@@ -133,7 +133,7 @@ export async function readRequest(
   if (options.file === undefined) return given
   const written = await readValues(session.resolve(options.file), 'yaml')
   const document = changeDocument(written)
-  if (isNames(written)) {
+  if (isRawMap(written)) {
     const { set = null } = document as Readonly<Record<string, Json>>
     remark(session, remarksOn(written.get('set') ?? null, maskedValue('', set), 'set'))
   }
@@ -146,7 +146,7 @@ async function fromOptions(
   nowMs: number,
 ): Promise<ChangeRequest> {
   const remarks: string[] = []
-  const put = (at: string, written: Written): ProposedOp => {
+  const put = (at: string, written: RawValue): ProposedOp => {
     const value = valueAt(at, written)
     for (const each of remarksOn(written, maskedValue(at, value), at)) remarks.push(each)
     return { action: 'put', path: at, value }
@@ -240,11 +240,11 @@ export function jsonOrString(text: string): Json {
   return valueAt('', typed(text))
 }
 
-function typed(text: string, at = ''): Written {
+function typed(text: string, at = ''): RawValue {
   try {
     return parseTyped(text)
   } catch (error) {
-    if (error instanceof Misread) throw usage(`--set ${at}: invalid value: ${error.message}.`)
+    if (error instanceof ParseError) throw usage(`--set ${at}: invalid value: ${error.message}.`)
     throw error
   }
 }
@@ -266,11 +266,11 @@ function parseAssert(text: string): ChangeRequest['asserts'][number] {
 }
 
 /** The file of `--file`: its values by the rule for texts, the rest as YAML has it. docs/cli.md describes it. */
-function changeDocument(written: Written): Json {
-  if (!isNames(written)) return inFormat(written)
+function changeDocument(written: RawValue): Json {
+  if (!isRawMap(written)) return inFormat(written)
   return Object.fromEntries(
     [...written].map(([field, item]) => {
-      if (field !== 'set' || !isNames(item)) return [field, inFormat(item)]
+      if (field !== 'set' || !isRawMap(item)) return [field, inFormat(item)]
       return [field, Object.fromEntries([...item].map(([at, value]) => [at, valueAt(at, value)]))]
     }),
   )

@@ -9,7 +9,7 @@ import {
   putBack,
   putInPlace,
   runReload,
-  type Placing,
+  type InstallOptions,
 } from '../../daemons/file-agent/put-in-place.js'
 import { readPlan } from '../../daemons/file-agent/read-plan.js'
 import { failureJson, type Output } from '../output.js'
@@ -35,7 +35,7 @@ export function define(command: Command, open: OpenSession): void {
       const plan = reload && planned !== undefined ? { ...writing, reload: planned } : writing
       const { clusterId } = await session.cluster()
       const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
-      const run: Placing['run'] = (reload) => runReload(reload, environment.variables)
+      const run: InstallOptions['run'] = (reload) => runReload(reload, environment.variables)
       const placing = { plan, memory, run }
       if (memory.loss !== null) {
         const lost = `${escapeLine(plan.memory)} ${escapeLine(memory.loss)}`
@@ -91,13 +91,13 @@ resuming. Plan and templates: docs/reading-configuration.md#file-agent`
 
 /** After a failure the previous files stay, and the same configuration is retried with backoff. */
 class Attempts {
-  readonly #placing: Placing
+  readonly #placing: InstallOptions
   readonly #session: Session
   #last: Configuration | null = null
   #pauseMs = 0
   #againAtMs = Infinity
 
-  constructor(placing: Placing, session: Session) {
+  constructor(placing: InstallOptions, session: Session) {
     this.#placing = placing
     this.#session = session
   }
@@ -135,7 +135,7 @@ class Attempts {
  * previous files. A second signal ends the agent at once, and the next start restores them.
  */
 async function learnAndPlace(
-  { plan, memory, run }: Placing,
+  { plan, memory, run }: InstallOptions,
   configuration: Configuration,
   { output, environment }: Session,
 ): Promise<readonly string[]> {

@@ -1,6 +1,10 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
-import { authorityOf, issueServerCertificate, usualKeyFile } from '../../provisioning/authority.js'
+import {
+  authorityOf,
+  issueServerCertificate,
+  defaultCaKeyFile,
+} from '../../provisioning/authority.js'
 import { refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 
 interface Options {
@@ -19,7 +23,7 @@ export function define(command: Command, open: OpenSession): void {
     )
     .action(async (names: readonly string[], options: Options) => {
       const session = open()
-      const keyFile = options.caKey ?? usualKeyFile(session.directory)
+      const keyFile = options.caKey ?? defaultCaKeyFile(session.directory)
       const authority = await authorityOf(await session.cluster(), session.resolve(keyFile))
       const files = [`${options.out}.pem`, `${options.out}.key.pem`].map(session.resolve)
       const [certificateFile = '', privateKeyFile = ''] = files

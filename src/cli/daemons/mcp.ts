@@ -8,7 +8,7 @@ import { escapeLine } from '../terminal-text.js'
 import { proposingTools, readAgent, type Agent } from '../../daemons/mcp/proposing-tools.js'
 import { configurationResources } from '../../daemons/mcp/resources.js'
 import { serve } from '../../daemons/mcp/server.js'
-import { Shown } from '../../daemons/mcp/views.js'
+import { SeenRevisions } from '../../daemons/mcp/views.js'
 import { evidenceTools, readingTools } from '../../daemons/mcp/reading-tools.js'
 import type { Session } from '../session.js'
 import { version } from '../../base/version.js'
@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
       output.note(
         agent === null ? 'serving, read only' : `serving the agent ${escapeLine(agent.person)}`,
       )
-      const shown = new Shown()
+      const shown = new SeenRevisions()
       const offer = {
         version: version(),
         instructions: agent === null ? reading : `${reading} ${proposing}`,

@@ -8,7 +8,7 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { takeStep } from '../../client/federation/courier.js'
 import {
-  againAfterMs,
+  retryAfterMs,
   lookMs,
   openRoutes,
   readFollowed,
@@ -94,7 +94,7 @@ async function bringAll(
       const step = `${route.name} ${there.changeId} ${next}`
       if (next === 'none' || nowMs < Math.max(dueAt, resting.get(step) ?? 0)) continue
       // A receipt is some work for the other cluster, and most of what cannot come never will.
-      resting.set(step, nowMs + againAfterMs)
+      resting.set(step, nowMs + retryAfterMs)
       try {
         const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
         if (here === undefined) continue

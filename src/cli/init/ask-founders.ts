@@ -9,14 +9,18 @@ import { badInput, cancelled } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { analyserId, detectorOf } from '../../provisioning/genesis.js'
-import { readHandedKey } from '../../provisioning/genesis-file.js'
+import { readPublicKeyFile } from '../../provisioning/genesis-file.js'
 import {
   isRequestFile,
   nodeRequestSuffix,
   planNodes,
   type PlannedNode,
 } from '../../provisioning/node-request.js'
-import { loopbackPlaces, parsePlace, placeText } from '../../provisioning/node-addresses.js'
+import {
+  loopbackNodes,
+  parseNodeEndpoints,
+  endpointsText,
+} from '../../provisioning/node-addresses.js'
 
 export interface Asked extends Answers {
   readonly places: readonly PlannedNode[]
@@ -77,7 +81,7 @@ async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
     requests.length === 0 ? 'three nodes on this machine' : escapeLine(requests.join(' '))
   return ask(session, `Machines, separated by spaces [${usually}]:`, (text) => {
     const words = text === '' ? requests : wordsIn(text)
-    return words.length === 0 ? loopbackPlaces() : planNodes(words.map(nodeIn), session.resolve)
+    return words.length === 0 ? loopbackNodes() : planNodes(words.map(nodeIn), session.resolve)
   })
 }
 
@@ -85,7 +89,7 @@ async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
 function nodeIn(word: string, at: number): string {
   if (isRequestFile(word)) return word
   try {
-    return placeText(parsePlace(word.includes('=') ? word : `node-${at + 1}=${word}`))
+    return endpointsText(parseNodeEndpoints(word.includes('=') ? word : `node-${at + 1}=${word}`))
   } catch {
     throw badInput(
       `"${word}" is not a host name or an IP address.`,
@@ -246,7 +250,7 @@ export function genesisFileText(answers: Answers): string {
 
 /** The request of a person who is to approve. `file` is the resolved path, `typed` the path as entered. */
 export async function readFounder(file: string, typed: string): Promise<Founder> {
-  const { request, keyId, ...key } = await readHandedKey(file)
+  const { request, keyId, ...key } = await readPublicKeyFile(file)
   if (request === undefined) {
     throw badInput(
       `${typed} does not say whose key it is.`,

@@ -28,7 +28,7 @@ import {
 } from './ask-founders.js'
 import type { Founded } from '../../provisioning/cluster-folder.js'
 import { requestLine, type PlannedNode } from '../../provisioning/node-request.js'
-import { hostPort, loopbackPlaces, placeText } from '../../provisioning/node-addresses.js'
+import { hostPort, loopbackNodes, endpointsText } from '../../provisioning/node-addresses.js'
 
 export interface Choices {
   readonly name?: string
@@ -77,7 +77,7 @@ export async function choose(
   }
   const chosen: Asked = isAsked
     ? await askFounders(session, given)
-    : { ...usual, founders: [], places: loopbackPlaces(), ...given }
+    : { ...usual, founders: [], places: loopbackNodes(), ...given }
   refuseTooFew(chosen.founders, chosen.approvals)
   const { draft } = options
   if (draft !== undefined) {
@@ -166,10 +166,10 @@ function optionsOf(chosen: Asked): string[] {
 }
 
 function nodeOptions({ places }: Asked): string[] {
-  const isUsual = JSON.stringify(places) === JSON.stringify(loopbackPlaces())
+  const isUsual = JSON.stringify(places) === JSON.stringify(loopbackNodes())
   if (isUsual) return []
   return places.map(
-    (place) => `--node ${place.file === undefined ? placeText(place) : shellWord(place.file)}`,
+    (place) => `--node ${place.file === undefined ? endpointsText(place) : shellWord(place.file)}`,
   )
 }
 

@@ -6,24 +6,28 @@ import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { addChoices, choose, nextSteps, type Choices } from './choose.js'
 import {
-  exampleFounding,
+  exampleGenesisPlan,
   examplePeople,
   pipelineId,
   warningsOf,
   withDeployments,
   withExampleAccounts,
-  type Founding,
+  type GenesisPlan,
 } from '../../provisioning/genesis.js'
 import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
-import { foundingIn, readFounding } from '../../provisioning/genesis-file.js'
-import { foundCluster, genesisKey, type Founded } from '../../provisioning/cluster-folder.js'
+import { genesisPlanIn, readGenesisPlan } from '../../provisioning/genesis-file.js'
+import {
+  createCluster,
+  genesisKey,
+  type CreatedCluster,
+} from '../../provisioning/cluster-folder.js'
 import {
   planNodes,
   requestCode,
   requestLine,
   type PlannedNode,
 } from '../../provisioning/node-request.js'
-import { hostPort, loopbackPlaces, parseBasePort } from '../../provisioning/node-addresses.js'
+import { hostPort, loopbackNodes, parseBasePort } from '../../provisioning/node-addresses.js'
 import type { Session } from '../session.js'
 import { countOption, gather } from '../shared-options.js'
 import { shortCode, type Signer } from '../../signing/index.js'
@@ -80,7 +84,7 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, directory, environment } = session
       const given = await placesOf(session, options)
-      const elsewhere = placementOf(options.place ?? [], given ?? loopbackPlaces(), session.resolve)
+      const elsewhere = placementOf(options.place ?? [], given ?? loopbackNodes(), session.resolve)
       const lost = options.ifMissing === true ? await lostOf(directory, elsewhere) : null
       if (lost !== null) {
         const warnings = lost.map(lossOf)
@@ -105,9 +109,9 @@ export function define(command: Command, open: OpenSession): void {
       const done = environment.onInterrupt(() => {
         stop.abort()
       })
-      let founded: Founded
+      let founded: CreatedCluster
       try {
-        founded = await foundCluster({
+        founded = await createCluster({
           directory,
           places,
           ...definedFields({ listen: options.listen }),
@@ -177,7 +181,7 @@ async function placesOf(session: Session, options: Options): Promise<PlannedNode
   if (options.node !== undefined && options.basePort !== undefined) {
     throw usage('Use --base-port or --node, not both. --node sets its own ports.')
   }
-  if (options.basePort !== undefined) return loopbackPlaces(parseBasePort(options.basePort))
+  if (options.basePort !== undefined) return loopbackNodes(parseBasePort(options.basePort))
   if (options.node === undefined) return undefined
   return planNodes(options.node, session.resolve)
 }
@@ -232,7 +236,7 @@ function lossOf(what: string): string {
 }
 
 interface Begun {
-  readonly founding: Founding
+  readonly founding: GenesisPlan
   readonly peopleKeys: ReadonlyMap<string, Signer>
   readonly places: readonly PlannedNode[]
 }
@@ -250,12 +254,12 @@ async function foundingOf(
   if (!example && genesisFile === undefined) {
     const chosen = await choose(session, options, given)
     if (chosen === null) return null
-    const founding = await foundingIn(chosen.document, '')
+    const founding = await genesisPlanIn(chosen.document, '')
     return { founding, peopleKeys: new Map(), places: chosen.places }
   }
-  const places = given ?? loopbackPlaces()
+  const places = given ?? loopbackNodes()
   if (genesisFile !== undefined) {
-    const founding = await readFounding(session.resolve(genesisFile))
+    const founding = await readGenesisPlan(session.resolve(genesisFile))
     return { founding, peopleKeys: new Map(), places }
   }
   const peopleKeys = new Map<string, Signer>()
@@ -267,6 +271,6 @@ async function foundingOf(
   const pipeline = generateSigner()
   peopleKeys.set(pipelineId, pipeline)
   const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
-  const founding = withExampleAccounts(exampleFounding(keys), options.featureLevel)
+  const founding = withExampleAccounts(exampleGenesisPlan(keys), options.featureLevel)
   return { founding: withDeployments(founding, pipelineKey), peopleKeys, places }
 }

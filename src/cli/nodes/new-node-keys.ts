@@ -18,7 +18,7 @@ import {
   signNodeRequest,
   type NodeRequest,
 } from '../../provisioning/node-request.js'
-import { isHost, parsePlace } from '../../provisioning/node-addresses.js'
+import { isHost, parseNodeEndpoints } from '../../provisioning/node-addresses.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 
@@ -30,7 +30,7 @@ export interface NodeKeyOptions {
 
 export async function newNodeKeys(session: Session, options: NodeKeyOptions): Promise<void> {
   const { listen } = options
-  const place = parsePlace(options.node)
+  const place = parseNodeEndpoints(options.node)
   if (listen !== undefined && !isHost(listen)) {
     throw usage(`--listen ${listen} is not an address.`, 'Write it like 0.0.0.0, without a port.')
   }

@@ -13,7 +13,7 @@ import { composeChange } from '../changes/compose-change.js'
 import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import { addedNode, enrolledNode, serviceSteps } from '../../provisioning/added-node.js'
-import { usualKeyFile } from '../../provisioning/authority.js'
+import { defaultCaKeyFile } from '../../provisioning/authority.js'
 import { enrolmentFileOf } from '../../provisioning/enrolment.js'
 import {
   readNodeRequest,
@@ -21,7 +21,7 @@ import {
   requestLine,
   type NodeRequest,
 } from '../../provisioning/node-request.js'
-import { hostPort, type NodePlace } from '../../provisioning/node-addresses.js'
+import { hostPort, type NodeEndpoints } from '../../provisioning/node-addresses.js'
 import { proposeChange } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
@@ -89,7 +89,7 @@ export async function proposeNewNode(
     role,
     authorityKeyFile:
       options.caKey === undefined
-        ? usualKeyFile(session.directory)
+        ? defaultCaKeyFile(session.directory)
         : session.resolve(options.caKey),
     alsoNames: options.alsoName ?? [],
     members: members.filter((node) => node.id !== id && node.id !== instead),
@@ -254,7 +254,7 @@ export function reportAsItIs(session: Session, json: object, sentence: string): 
   )
 }
 
-function placeOf(id: string, options: NewNodeOptions): NodePlace {
+function placeOf(id: string, options: NewNodeOptions): NodeEndpoints {
   if (!isId(id)) throw badInput(`"${id}" is not a valid id. Use a-z, 0-9 and "-".`)
   const { peer: address } = options
   if (address === undefined) {
@@ -267,7 +267,7 @@ function placeOf(id: string, options: NewNodeOptions): NodePlace {
     throw usage(`--peer ${address} is not host:port.`, 'Write it like 10.0.0.14:7100.')
   }
   const { host, port: peerPort } = splitAddress(address)
-  const place: NodePlace = {
+  const place: NodeEndpoints = {
     id,
     host,
     peerPort,

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { accountOption, readAccounts } from './accounts.js'
 import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from './key-request-file.js'
-import { openNamedKey, usualKeyFile } from './own-key.js'
+import { openNamedKey, defaultCaKeyFile } from './own-key.js'
 
 interface Options {
   readonly uses: string
@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
       const uses = usesOf(options.uses)
       const accounts = readAccounts(options.account)
       const cluster = await clusterFor(session, options.clusterId)
-      const named = session.options.key ?? usualKeyFile(session, person)
+      const named = session.options.key ?? defaultCaKeyFile(session, person)
       const key = await openNamedKey(session, named, { person })
       await writeKeyRequest(session, { ...key, person, uses, accounts }, cluster)
     })

@@ -68,7 +68,7 @@ export class OwnKey {
   /** Undefined: the person has no key here and reads as everybody, or a touch would prove nothing that is asked for. */
   async readAs(reader: Omit<ReadAs, 'signer'>): Promise<ReadAs<AsyncSigner> | undefined> {
     const session = this.#session
-    const named = session.options.key ?? usualKeyFile(session, reader.person)
+    const named = session.options.key ?? defaultCaKeyFile(session, reader.person)
     if (!named.startsWith(agentPrefix) && !existsSync(session.resolve(named))) {
       if (session.options.key !== undefined) return undefined
       // Reading must work without it, as for a person who has no key at all.
@@ -92,7 +92,7 @@ export class OwnKey {
     const session = this.#session
     const { key } = session.options
     const person = session.person() ?? this.#onlyPerson()
-    const hasFile = person !== undefined && existsSync(usualKeyFile(session, person))
+    const hasFile = person !== undefined && existsSync(defaultCaKeyFile(session, person))
     const mayBeInAgent = key === undefined ? !hasFile : key === agentPrefix || person === undefined
     const found = mayBeInAgent ? await this.#inAgent(person) : undefined
     if (found !== undefined) return found
@@ -100,7 +100,9 @@ export class OwnKey {
       const { environment, directory } = session
       throw usage('It is not clear who signs.', nextWithoutPerson(environment, directory))
     }
-    const { signer } = await openNamedKey(session, key ?? usualKeyFile(session, person), { person })
+    const { signer } = await openNamedKey(session, key ?? defaultCaKeyFile(session, person), {
+      person,
+    })
     return { person, signer }
   }
 
@@ -173,7 +175,7 @@ export class OwnKey {
   }
 }
 
-export function usualKeyFile({ directory }: KeyContext, person: string): string {
+export function defaultCaKeyFile({ directory }: KeyContext, person: string): string {
   if (!isId(person)) {
     throw badInput(`"${person}" is not a valid id. Use lower-case letters, digits and "-".`)
   }

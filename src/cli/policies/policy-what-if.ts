@@ -22,7 +22,7 @@ import {
   readChanges,
   whyNotPassed,
   type AffectedChange,
-  type Circumstances,
+  type GovernanceSnapshot,
 } from '../../client/review/what-if.js'
 
 interface Options {
@@ -50,8 +50,8 @@ export function define(command: Command, open: OpenSession): void {
         ...(options.without ?? []).map((person) => withoutPerson(governed, person)),
       ]
       if (documents.length === 0) throw usage('Give a policy file, --delete or --without.')
-      const now: Circumstances = { genesis, governed, standings }
-      const then: Circumstances = { ...now, governed: overlay(governed, documents) }
+      const now: GovernanceSnapshot = { genesis, governed, standings }
+      const then: GovernanceSnapshot = { ...now, governed: overlay(governed, documents) }
       const refused = checkAfterState(
         then.governed,
         genesis.floor,

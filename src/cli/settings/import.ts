@@ -23,7 +23,7 @@ import { refuseProductionChange } from '../drill.js'
 import type { Session } from '../session.js'
 import {
   sourceOf,
-  withdrawOvertaken,
+  withdrawOutdated,
   type EarlierChange,
 } from '../../client/import/earlier-imports.js'
 import {
@@ -38,7 +38,7 @@ import {
   planImport,
   planLines,
   type ImportPlan,
-  type Wish,
+  type ImportRequest,
 } from '../../client/import/plan-import.js'
 import { leftOutLines, type LeftOut } from '../../client/import/read-folder.js'
 import {
@@ -98,7 +98,7 @@ export function define(command: Command, open: OpenSession): void {
       const author = await session.author()
       const client = await session.client()
       const services = [...new Set(options.sealSecrets)]
-      const wish: Wish = {
+      const wish: ImportRequest = {
         settings,
         leftOut,
         author,
@@ -153,7 +153,7 @@ interface Done {
 }
 
 interface Task {
-  readonly wish: Wish
+  readonly wish: ImportRequest
   readonly options: Options & { readonly title: string }
   readonly done: Done
 }
@@ -218,7 +218,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
     prepared.length > 0 ? proposalQuestion(prepared) : decisionQuestion('withdraw', titles),
   )
   for (const each of overtaken) {
-    await withdrawOvertaken(session, client, each)
+    await withdrawOutdated(session, client, each)
     done.withdrawn.push(each)
   }
   await proposeAll(session, client, prepared, done.changes)
@@ -246,7 +246,7 @@ async function withdrawOlderRuns(
   const { overtaken } = await planImport(client, wish)
   for (const each of overtaken) {
     if (each.change.openedIndex > openedIndex) continue
-    await withdrawOvertaken(session, client, each)
+    await withdrawOutdated(session, client, each)
     done.withdrawn.push(each)
   }
 }

@@ -177,12 +177,12 @@ async function fill(
     await store.appendHashes(Array.from({ length: tileWidthMax }, (_, at) => hashIn(tile, at)))
   }
   for await (const { tile, bundle } of bundlesAhead(options, store.head.size, size, isFresh)) {
-    if (bundle.kind === 'refused') return entriesOf(`bundle ${tile.index}: ${bundle.why}`)
+    if (bundle.kind === 'refused') return entriesMismatch(`bundle ${tile.index}: ${bundle.why}`)
     const known = store.lastEntries
     const other = known.findIndex((entry, at) => !isSameBytes(entry, bundle.value[at]))
     if (other >= 0) {
       const index = tile.index * BigInt(tileWidthMax) + BigInt(other)
-      return entriesOf(`entry ${index} has changed`)
+      return entriesMismatch(`entry ${index} has changed`)
     }
     const fresh = bundle.value.slice(known.length)
     await options.mirror.keepParts(await fetchParts(options.client, fresh))
@@ -196,7 +196,7 @@ async function fill(
     options.onFetched(store.head.size, size)
   }
   if (!isSameHash(store.head.root, root)) {
-    return entriesOf(
+    return entriesMismatch(
       `the entries do not match the signed root (they hash to ${shortId(toHex(store.head.root))})`,
     )
   }
@@ -207,7 +207,7 @@ async function fill(
   }
 }
 
-function entriesOf(found: string): Mismatch {
+function entriesMismatch(found: string): Mismatch {
   return { kind: 'entries', found }
 }
 

@@ -132,7 +132,7 @@ export class LogClient {
         signal.throwIfAborted()
         const failure = failureOf(where, thrown)
         const isOverdue = isImpatient && isTimeout(thrown)
-        if (attempt === attemptsMax || isOverdue || !isWorthTrying(thrown)) throw failure
+        if (attempt === attemptsMax || isOverdue || !isRetryable(thrown)) throw failure
         await wait(backoffMs * 2 ** (attempt - 1), signal)
       }
     }
@@ -167,7 +167,7 @@ export class LogClient {
 /** Reads the index of the first retained entry from a node's error body. Returns 0 if the body has none. */
 function statedStart(body: Uint8Array): number {
   try {
-    const { error } = JSON.parse(new TextDecoder().decode(body)) as Partial<Refused>
+    const { error } = JSON.parse(new TextDecoder().decode(body)) as Partial<ErrorBody>
     const start = error?.details?.entriesFrom
     return Number.isSafeInteger(start) ? Number(start) : 0
   } catch {
@@ -176,7 +176,7 @@ function statedStart(body: Uint8Array): number {
   }
 }
 
-interface Refused {
+interface ErrorBody {
   readonly error: { readonly details?: { readonly entriesFrom?: unknown } }
 }
 
@@ -203,7 +203,7 @@ async function readBounded(response: Response, bytesMax: number): Promise<Answer
 }
 
 /** A 4xx status will not change within seconds, except for 408 and 429. */
-function isWorthTrying(thrown: unknown): boolean {
+function isRetryable(thrown: unknown): boolean {
   if (!(thrown instanceof BadStatus)) return true
   return thrown.status >= 500 || thrown.status === 429 || thrown.status === 408
 }

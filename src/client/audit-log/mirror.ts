@@ -73,7 +73,7 @@ export async function inclusionIn(
   const path = await tiles.read(size, (read) => proveInclusion(index, size, read))
   const proof = { index, size, leafHash: hash, path, root }
   if (verifyInclusion(proof) && verifyInclusionByShape(proof)) return proof
-  throw unfit(mirror)
+  throw mirrorDamaged(mirror)
 }
 
 async function consistencyTo(
@@ -84,10 +84,10 @@ async function consistencyTo(
   const path = await mirror.tiles.read(size, (read) => proveConsistency(older.first, size, read))
   const proof = { ...older, second: size, secondRoot: root, path }
   if (verifyConsistency(proof) && verifyConsistencyByShape(proof)) return proof
-  throw unfit(mirror)
+  throw mirrorDamaged(mirror)
 }
 
-function unfit({ directory }: Source) {
+function mirrorDamaged({ directory }: Source) {
   return tilesDamaged(
     join(directory, 'tile'),
     'does not match the checkpoint; `countersign audit fsck` finds the damaged file',

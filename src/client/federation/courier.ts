@@ -34,7 +34,7 @@ export interface Author {
   readonly nowMs: number
 }
 
-interface Shown {
+interface VerifiedOrigin {
   readonly proven: ProvenOrigin
   readonly origin: NonNullable<ProposeInput['origin']>
   /** The detached values that the original change wrote, keyed by digest. */
@@ -63,10 +63,10 @@ export async function takeStep(
     await here.withdraw(await signAsync(composeAction({ ...about, action: 'withdraw' }), signer))
     return (await here.getChange(changeId)).value
   }
-  const shown = await showOrigin(route, followed.cluster, there, author.nowMs)
+  const verified = await fetchOrigin(route, followed.cluster, there, author.nowMs)
   const change =
     next === 'propose'
-      ? await carried(route, followed.cluster, shown)
+      ? await carried(route, followed.cluster, verified)
       : await inverse(surveyed, route)
   if (change.ops.length === 0) return undefined
   const { nextId: changeId } = next === 'propose' ? surveyed.here : surveyed.back
@@ -76,7 +76,7 @@ export async function takeStep(
     ...change,
     changeId,
     asserts,
-    origin: shown.origin,
+    origin: verified.origin,
     title: titleOf({ reason: change.title ?? `${name}: ${there.title}` }) ?? name,
   })
   const signed = await signAsync(message, signer)
@@ -88,12 +88,12 @@ export async function takeStep(
 }
 
 /** Fetches the proof of origin and verifies it as the local nodes will, so that a bad one is never sent. */
-async function showOrigin(
+async function fetchOrigin(
   { name: from, there }: Route,
   cluster: FederatedCluster,
   { changeId, contentDigest }: ChangeSummary,
   now: number,
-): Promise<Shown> {
+): Promise<VerifiedOrigin> {
   const decoded = decodeReceiptFile(await there.receipt(changeId))
   if (decoded.kind === 'refused' || decoded.value.kind !== 'receipt') {
     throw new CountersignError('ORIGIN_INVALID', `${from} did not send a valid receipt.`)
@@ -119,7 +119,7 @@ type Carried = Pick<ProposeInput, 'ops' | 'base' | 'kind' | 'target'> & { readon
 async function carried(
   { here }: Route,
   cluster: FederatedCluster,
-  { proven, parts }: Shown,
+  { proven, parts }: VerifiedOrigin,
 ): Promise<Carried> {
   const ops = carriedOps(proven.body.ops, cluster)
   const { base } = await readCurrent(
@@ -136,7 +136,7 @@ async function carried(
   }
 }
 
-function proposedOp(op: Op, parts: Shown['parts']): ProposedOp {
+function proposedOp(op: Op, parts: VerifiedOrigin['parts']): ProposedOp {
   if (op.action === 'delete' || 'sealed' in op) return op
   if ('value' in op) return { ...op, detach: false }
   const part = parts.get(op.detached.digest)

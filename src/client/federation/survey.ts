@@ -98,7 +98,7 @@ async function proposalsOf(
     const change = await changeAt(here, nextId)
     if (change === undefined || attempt === proposalsMax) return { nextId, ...(last && { last }) }
     last = change
-    if (!mayComeAgain(change.state)) return { nextId, last }
+    if (!mayProposeAgain(change.state)) return { nextId, last }
   }
 }
 
@@ -118,7 +118,7 @@ async function changeAt(
 /** The local action that follows from a change's state in the other cluster. */
 export type NextStep = 'propose' | 'withdraw' | 'take-back' | 'none'
 
-export interface Standing {
+export interface ChangeStates {
   /** The change's state in the followed cluster. */
   readonly there: ChangeState
   /** The state of its latest local proposal. */
@@ -128,15 +128,15 @@ export interface Standing {
 }
 
 /** A proposal that ended without a decision may be made again, based on the current values. */
-function mayComeAgain(state: ChangeState | undefined): boolean {
+function mayProposeAgain(state: ChangeState | undefined): boolean {
   return state === undefined || state === 'STALE' || state === 'EXPIRED'
 }
 
-export function nextStep({ there, here, back }: Standing): NextStep {
-  if (there === 'ACTIVE') return mayComeAgain(here) ? 'propose' : 'none'
+export function nextStep({ there, here, back }: ChangeStates): NextStep {
+  if (there === 'ACTIVE') return mayProposeAgain(here) ? 'propose' : 'none'
   if (there !== 'ROLLED_BACK') return 'none'
   if (here !== undefined && isOpenState(here)) return 'withdraw'
-  return here === 'ACTIVE' && mayComeAgain(back) ? 'take-back' : 'none'
+  return here === 'ACTIVE' && mayProposeAgain(back) ? 'take-back' : 'none'
 }
 
 /** A followed cluster, with clients for it and for the local cluster. */
@@ -199,7 +199,7 @@ const changesMax = 200
 /** The most proposals for one change, when each goes stale or expires before people decide. */
 const proposalsMax = 20
 /** The wait before a failed step is retried. */
-export const againAfterMs = 10 * 60 * 1000
+export const retryAfterMs = 10 * 60 * 1000
 /** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
 export const soonMs = 60 * 1000
 /** The interval at which the followed clusters are polled. */

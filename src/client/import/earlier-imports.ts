@@ -79,7 +79,7 @@ export async function earlierChanges(
  * Returns true if the import's own change no longer matches the files. `wanted` has the value of each path according to
  * the files. `isUnread` is true for a path that a skipped file might set.
  */
-export function isOvertaken(
+export function isOutdated(
   { isOwn, written }: EarlierChange,
   wanted: ReadonlyMap<string, string>,
   isUnread: (path: string) => boolean,
@@ -107,7 +107,7 @@ export const isSealed = (line: string): boolean => line.startsWith('(sealed for 
 
 const deleted = contentLine({ kind: 'deleted' })
 
-export async function withdrawOvertaken(
+export async function withdrawOutdated(
   session: Session,
   client: CountersignClient,
   { change, opened }: EarlierChange,

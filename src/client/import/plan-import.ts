@@ -12,7 +12,7 @@ import type { Author } from '../../cli/session.js'
 import { escapeLine } from '../../cli/terminal-text.js'
 import {
   earlierChanges,
-  isOvertaken,
+  isOutdated,
   isSameOrSealed,
   isSealed,
   isUntouched,
@@ -24,7 +24,7 @@ import { mayHold, type LeftOut } from './read-folder.js'
 import { compareSettings, plainOf, type Setting } from './read-settings.js'
 import { pathsWithSecrets } from './secrets.js'
 
-export interface Wish {
+export interface ImportRequest {
   readonly settings: readonly Setting[]
   readonly leftOut: readonly LeftOut[]
   readonly origin: ImportOrigin
@@ -56,8 +56,11 @@ export interface ImportPlan {
   readonly remarks: readonly string[]
 }
 
-export async function planImport(client: CountersignClient, wish: Wish): Promise<ImportPlan> {
-  const { settings, leftOut, origin, prune, author } = wish
+export async function planImport(
+  client: CountersignClient,
+  request: ImportRequest,
+): Promise<ImportPlan> {
+  const { settings, leftOut, origin, prune, author } = request
   const { value: entries } = await client.list(origin.below, { reader: 'tree' })
   const compared = compareSettings(settings, entries)
   const isUnread = (path: string): boolean => leftOut.some((each) => mayHold(each, path))
@@ -67,7 +70,7 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
   const plain = compared.differences.filter(
     ({ path, after }) => after !== undefined || (prune && !isKept.has(path)),
   )
-  const { differences: wanted, again } = await sealSecrets(plain, settings, entries, wish)
+  const { differences: wanted, again } = await sealSecrets(plain, settings, entries, request)
 
   const inEffect = new Map(entries.map(({ path, content }) => [path, content]))
   const lines = new Map(wanted.map((item) => [item.path, writtenBy(item)]))
@@ -80,7 +83,7 @@ export async function planImport(client: CountersignClient, wish: Wish): Promise
     )
   }
   const earlier = await earlierChanges(client, { ...author, ...origin })
-  const old = new Set(earlier.filter((each) => isOvertaken(each, lines, isUnread)))
+  const old = new Set(earlier.filter((each) => isOutdated(each, lines, isUnread)))
   const overtaken = [...old].filter(({ change }) => isUntouched(change))
   const remaining = earlier.filter((each) => !overtaken.includes(each))
   const waitingAt = groupedBy(
@@ -120,7 +123,7 @@ async function sealSecrets(
   differences: readonly DiffView[],
   settings: readonly Setting[],
   entries: readonly EntryView[],
-  { sealFor, alsoSecret = new Set() }: Wish,
+  { sealFor, alsoSecret = new Set() }: ImportRequest,
 ): Promise<{ readonly differences: readonly DiffView[]; readonly again: number }> {
   if (sealFor.length === 0) return { differences, again: 0 }
   const different = new Set(differences.map(({ path }) => path))

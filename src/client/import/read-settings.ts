@@ -11,7 +11,7 @@ import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { DiffView, EntryContent, EntryView } from '../../state-machine/index.js'
 import { readFailure } from '../index.js'
 import { formatOf, readValues } from '../../formats/settings/read-values.js'
-import { isNames, remarksOn, valueAt, type Written } from '../../formats/settings/scalars.js'
+import { isRawMap, remarksOn, valueAt, type RawValue } from '../../formats/settings/scalars.js'
 import { badInput, usage } from '../../base/failures.js'
 import { contentLine } from '../../cli/present/content.js'
 import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'
@@ -21,7 +21,7 @@ export interface Setting {
   readonly path: string
   readonly value: Json
   /** The value as written in the file. Its type is decided again when it is compared with an active value. */
-  readonly written: Written
+  readonly written: RawValue
   /** The file's path relative to the imported folder. */
   readonly file: string
 }
@@ -85,7 +85,7 @@ function stemOf(name: string): string | undefined {
 }
 
 function settingsIn(
-  document: Written,
+  document: RawValue,
   shown: string,
   { below, levels }: Placing,
 ): readonly Setting[] {
@@ -112,10 +112,10 @@ function extensionOf(name: string): string {
 }
 
 function flat(
-  branch: ReadonlyMap<string, Written>,
+  branch: ReadonlyMap<string, RawValue>,
   above: string,
   levels: number,
-): readonly (readonly [string, Written])[] {
+): readonly (readonly [string, RawValue])[] {
   if (levels === 0) return [[above, branch]]
   return [...branch].flatMap(([name, value]) => {
     const at = `${above}/${name}`
@@ -123,11 +123,11 @@ function flat(
   })
 }
 
-const isBranch = (written: Written): written is ReadonlyMap<string, Written> =>
-  isNames(written) && written.size > 0
+const isBranch = (written: RawValue): written is ReadonlyMap<string, RawValue> =>
+  isRawMap(written) && written.size > 0
 
-const isEmpty = (written: Written): boolean =>
-  written === null || (isNames(written) && written.size === 0)
+const isEmpty = (written: RawValue): boolean =>
+  written === null || (isRawMap(written) && written.size === 0)
 
 /** The options with which `import` and `drift` map files to paths. */
 export interface PlacingOptions {

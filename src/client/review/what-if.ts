@@ -31,7 +31,7 @@ import { cut, table } from '../../cli/columns.js'
 import { escapeLine } from '../../cli/terminal-text.js'
 
 /** The people, keys and policies at one point in time. */
-export interface Circumstances {
+export interface GovernanceSnapshot {
   readonly genesis: Genesis
   readonly governed: Governed
   readonly standings: ReadonlyMap<string, KeyStanding>
@@ -46,7 +46,7 @@ interface Outlook {
   readonly lost: readonly Id[]
 }
 
-export function evaluateOpenChange(change: ChangeView, after: Circumstances): Outlook {
+export function evaluateOpenChange(change: ChangeView, after: GovernanceSnapshot): Outlook {
   const hardest = bindingOf(change, after, 'high')
   const voided =
     whyNotAdmitted(change, after, hardest) ??
@@ -81,7 +81,7 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
   // An approval is bound to the rules that the approver saw.
   const sameRules = rulesDigest(binding.rules) === change.rulesDigest
   const kept = approvers.filter(
-    (person) => sameRules && withKey.has(person) && mayFill(person, after, binding),
+    (person) => sameRules && withKey.has(person) && mayApprove(person, after, binding),
   )
   const lost = approvers.filter((person) => !kept.includes(person))
   const missing = whyNotReached(change, after, binding, kept)
@@ -96,16 +96,15 @@ export function evaluateOpenChange(change: ChangeView, after: Circumstances): Ou
 }
 
 /** Returns why the approvers of an activated change would not have been enough, or null if they would. */
-export function whyNotPassed(change: ChangeView, circumstances: Circumstances): Refusal | null {
+export function whyNotPassed(change: ChangeView, snapshot: GovernanceSnapshot): Refusal | null {
   const tier = change.activation?.tier ?? 'none'
-  const binding = bindingOf(change, circumstances, tier === 'none' ? 'high' : tier)
+  const binding = bindingOf(change, snapshot, tier === 'none' ? 'high' : tier)
   const approvers = (change.activation?.counted ?? [])
-    .filter(({ keyId }) => isKeyAdmitted(circumstances.governed.key(keyId) ?? {}, binding.rules))
+    .filter(({ keyId }) => isKeyAdmitted(snapshot.governed.key(keyId) ?? {}, binding.rules))
     .map(({ person }) => person)
-    .filter((person) => mayFill(person, circumstances, binding))
+    .filter((person) => mayApprove(person, snapshot, binding))
   return (
-    whyNotAdmitted(change, circumstances, binding) ??
-    whyNotReached(change, circumstances, binding, approvers)
+    whyNotAdmitted(change, snapshot, binding) ?? whyNotReached(change, snapshot, binding, approvers)
   )
 }
 
@@ -116,7 +115,7 @@ interface Binding {
 }
 
 /** Returns the rules for a change. The tier is `atRisk` if any rule depends on risk, and otherwise low. */
-function bindingOf(change: ChangeView, { governed }: Circumstances, atRisk: Tier): Binding {
+function bindingOf(change: ChangeView, { governed }: GovernanceSnapshot, atRisk: Tier): Binding {
   const rules = effectiveRules(governed, change)
   const tier = rules.some(({ rule }) => rule.risk !== undefined) ? atRisk : 'low'
   return { rules, tier, groups: seatGroups(rules, tier) }
@@ -124,7 +123,7 @@ function bindingOf(change: ChangeView, { governed }: Circumstances, atRisk: Tier
 
 function whyNotAdmitted(
   { author: id, sponsor, paths }: ChangeView,
-  { governed }: Circumstances,
+  { governed }: GovernanceSnapshot,
   { rules }: Binding,
 ): Refusal | null {
   const author = governed.person(id)
@@ -142,7 +141,7 @@ function whyNotAdmitted(
 
 function whyNotReached(
   change: ChangeView,
-  { genesis, governed }: Circumstances,
+  { genesis, governed }: GovernanceSnapshot,
   { rules, tier }: Binding,
   approvers: readonly Id[],
 ): Refusal | null {
@@ -159,7 +158,7 @@ function whyNotReached(
   return refusal('NOT_APPROVED', missing, { groups: named })
 }
 
-function mayFill(person: Id, { governed }: Circumstances, { groups }: Binding): boolean {
+function mayApprove(person: Id, { governed }: GovernanceSnapshot, { groups }: Binding): boolean {
   const holdsGroup = groups.some((group) => membersOf(governed, group).has(person))
   return holdsGroup && isActiveHuman(governed.person(person))
 }
@@ -167,10 +166,10 @@ function mayFill(person: Id, { governed }: Circumstances, { groups }: Binding): 
 /** Returns the people who can approve: not an author or sponsor, and with a key that is older than the change. */
 function eligible(
   change: ChangeView,
-  circumstances: Circumstances,
+  snapshot: GovernanceSnapshot,
   binding: Binding,
 ): readonly Id[] {
-  const { governed, standings } = circumstances
+  const { governed, standings } = snapshot
   const authors = new Set<Id>()
   for (const { author } of change.revisions) {
     const person = governed.person(author)
@@ -190,7 +189,7 @@ function eligible(
     if (isOld) withKey.add(person)
   }
   return [...withKey].filter(
-    (person) => !authors.has(person) && mayFill(person, circumstances, binding),
+    (person) => !authors.has(person) && mayApprove(person, snapshot, binding),
   )
 }
 

@@ -6,7 +6,7 @@ import type { CountersignError } from '../../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
 import { listenOn } from '../../server/http/index.js'
 import { decide, imageFieldsOf, type Decision } from './decide.js'
-import { CopyReader, staleUnder, type PolicyState } from './knowledge.js'
+import { CopyReader, policyIfStale, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { policiesPrefix } from './policy-schema.js'
 import { readReview, reviewAnswer, type Review } from './review.js'
@@ -121,9 +121,9 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
 
   function answer(body: Buffer): object {
     const beganMs = elapsedMs()
-    const knowledge = reader.now()
-    const review = readReview(body, (kind) => imageFieldsOf(kind, knowledge))
-    const decision = decide(review, knowledge)
+    const current = reader.now()
+    const review = readReview(body, (kind) => imageFieldsOf(kind, current))
+    const decision = decide(review, current)
     metrics.decided(decision, (elapsedMs() - beganMs) / 1000)
     // The objects stay out of the log: the environment of a container may hold secrets.
     const { object: _object, oldObject: _oldObject, ...request } = review
@@ -149,9 +149,9 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
   }
 
   function status(): AdmissionStatus {
-    const knowledge = reader.now()
-    const { state } = knowledge
-    const stale = staleUnder(knowledge) !== null
+    const current = reader.now()
+    const { state } = current
+    const stale = policyIfStale(current) !== null
     // After a long downtime, stay unready for a few seconds: the other replicas are more current, and catching up is
     // usually quick.
     const isCatchingUp = stale && elapsedMs() - startedMs < admissionLimits.catchUpMs

@@ -1,7 +1,7 @@
 /** Decides whether one image may run in one namespace, and words the reason for the person who deploys it. */
 import { lengthInWords } from '../../approval/index.js'
 import { deploymentPath, readReference } from '../../client/deployments/index.js'
-import { staleUnder, type Knowledge } from './knowledge.js'
+import { policyIfStale, type AdmissionState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { exceptionFor, momentText, targetOf, type Policy } from './policy.js'
 
@@ -35,15 +35,15 @@ export function checkImage(
   image: string | null,
   namespace: string,
   policy: Policy,
-  knowledge: Knowledge,
+  current: AdmissionState,
 ): Verdict {
   if (image === null || image.length > admissionLimits.imageLengthMax) return notAnImage
-  const verdict = checkApproval(image, namespace, policy, knowledge)
+  const verdict = checkApproval(image, namespace, policy, current)
   if (verdict.reason === 'approved') return verdict
   const exception = exceptionFor(policy, namespace, image)
   if (exception === null) return verdict
   const { reason, untilMs } = exception
-  if (untilMs > knowledge.nowMs) {
+  if (untilMs > current.nowMs) {
     const until = untilMs === Infinity ? '' : ` until ${momentText(untilMs)}`
     return {
       allowed: true,
@@ -58,13 +58,13 @@ function checkApproval(
   image: string,
   namespace: string,
   policy: Policy,
-  knowledge: Knowledge,
+  current: AdmissionState,
 ): Verdict {
   if (!plainImage.test(image)) return notAnImage
   const target = targetOf(policy, namespace)
   if (target === null) {
     const where = namespace === '' ? 'An object without a namespace' : `The namespace ${namespace}`
-    const next = `Add it to \`namespaces\` in ${knowledge.policyPath}, or add an exception.`
+    const next = `Add it to \`namespaces\` in ${current.policyPath}, or add an exception.`
     return denied('no-target', `${where} has no target.`, next)
   }
   const gate = (reference: string) => `countersign gate ${reference} --for ${target}`
@@ -82,21 +82,21 @@ function checkApproval(
     return invalid(`${image} is not a name with a SHA-256 digest.`)
   }
   const key = { target, digest: reference.digest }
-  const approval = knowledge.approvalOf(key)
+  const approval = current.approvalOf(key)
   if (approval.kind === 'restricted') {
     return denied('restricted', `The webhook may not read ${deploymentPath(key)}.`, nameReader)
   }
-  const fail = staleUnder(knowledge)?.fail
+  const fail = policyIfStale(current)?.fail
   if (fail === 'closed') {
     const next = `Restore its connection to Countersign.${approval.kind === 'approved' ? '' : ` Then run: ${gate(image)}`}`
-    return denied('fail-closed', `${copyAge(knowledge)}, and the policy fails closed.`, next)
+    return denied('fail-closed', `${copyAge(current)}, and the policy fails closed.`, next)
   }
   if (approval.kind === 'approved') {
     return { allowed: true, reason: 'approved', changeId: approval.changeId }
   }
   // An outage can hide a new approval, but it does not undo a known revocation.
-  if (fail === 'open' && knowledge.isCutOff && approval.kind === 'absent') {
-    const why = `Admitted without an approval. ${copyAge(knowledge)}, and the policy fails open.`
+  if (fail === 'open' && current.isCutOff && approval.kind === 'absent') {
+    const why = `Admitted without an approval. ${copyAge(current)}, and the policy fails open.`
     return { allowed: true, reason: 'fail-open', why }
   }
   const reason = approval.kind === 'revoked' ? 'revoked' : 'not-approved'
@@ -105,7 +105,7 @@ function checkApproval(
 
 export const nameReader = 'Start it with --as, as a reader that /sys/readers/ names.'
 
-export function copyAge({ ageMs }: Knowledge): string {
+export function copyAge({ ageMs }: AdmissionState): string {
   return `The webhook's copy of the approvals is ${lengthInWords(ageMs)} old`
 }
 

@@ -6,7 +6,7 @@ import { membersOf } from '../../base/unknown-json.js'
 import { escapeLine, escapeSentence } from '../../client/review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
 import { builtInKinds, imagesIn, type ImageFields, type ImageUse } from './images.js'
-import { staleUnder, type Knowledge, type PolicyState } from './knowledge.js'
+import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { tooManyValues, type Answer, type Review } from './review.js'
 
@@ -45,12 +45,12 @@ interface Checked extends ImageUse {
 }
 
 /** Returns the image fields of a kind, or undefined if it is neither built in nor in the policy. */
-export function imageFieldsOf(kind: string, { state }: Knowledge): ImageFields | undefined {
+export function imageFieldsOf(kind: string, { state }: AdmissionState): ImageFields | undefined {
   const ofPolicy = state.kind === 'active' ? state.policy.kinds.get(kind) : undefined
   return builtInKinds.get(kind) ?? ofPolicy
 }
 
-export function decide(review: Review, knowledge: Knowledge): Decision {
+export function decide(review: Review, current: AdmissionState): Decision {
   const { operation, kind, object, namespace } = review
   if (operation === 'DELETE' || operation === 'CONNECT') return allow('no-images')
   if (object === tooManyValues) {
@@ -60,8 +60,8 @@ export function decide(review: Review, knowledge: Knowledge): Decision {
   if ((operation !== 'CREATE' && operation !== 'UPDATE') || membersOf(object) !== object) {
     return deny('invalid-object', 'The review does not create or update an object.')
   }
-  const { state, policyPath } = knowledge
-  const fields = imageFieldsOf(kind, knowledge)
+  const { state, policyPath } = current
+  const fields = imageFieldsOf(kind, current)
   if (fields === undefined) {
     if (state.kind !== 'active') return withoutPolicy(state.kind, policyPath)
     const next = `Add it to \`kinds\` in ${policyPath}, or remove it from the rules of the webhook.`
@@ -88,16 +88,16 @@ export function decide(review: Review, knowledge: Knowledge): Decision {
   }
   const check = (use: ImageUse): Checked => ({
     ...use,
-    verdict: checkImage(use.image, namespace, state.policy, knowledge),
+    verdict: checkImage(use.image, namespace, state.policy, current),
   })
-  if (fresh.length > 0) return conclude(fresh.map(check), knowledge)
+  if (fresh.length > 0) return conclude(fresh.map(check), current)
 
   // Warn now: this object's pods are checked later, and their denial would show only in its events.
   const doomed = kind === 'Pod' ? [] : uses.slice(0, imagesMax).map(check)
   const warnings = doomed.flatMap(({ place, verdict }) =>
     verdict.allowed ? [] : [line(place, `New pods will be denied. ${verdict.why}`)],
   )
-  return { ...allow('unchanged'), warnings: fewOf(warnings) }
+  return { ...allow('unchanged'), warnings: truncated(warnings) }
 }
 
 /** The key includes the container, so that a revoked image running in one container cannot start in another. */
@@ -105,27 +105,27 @@ function keyOf({ place, image }: ImageUse): string {
   return JSON.stringify([place, image])
 }
 
-function conclude(checked: readonly Checked[], knowledge: Knowledge): Decision {
+function conclude(checked: readonly Checked[], current: AdmissionState): Decision {
   const images = checked.map(({ place, image, verdict }) => ({
     place: shortPlace(place),
     image: image?.slice(0, imageLengthMax) ?? null,
     reason: verdict.reason,
     ...(verdict.reason === 'approved' && { changeId: verdict.changeId }),
   }))
-  const isStale = staleUnder(knowledge) !== null
-  const aged = `${copyAge(knowledge)}. Newer approvals and revocations are not known.`
+  const isStale = policyIfStale(current) !== null
+  const aged = `${copyAge(current)}. Newer approvals and revocations are not known.`
   const denials = checked.flatMap(({ place, verdict }) =>
     verdict.allowed ? [] : [{ place, ...verdict }],
   )
   const [first] = denials
   if (first !== undefined) {
-    const lines = fewOf(denials.map(({ place, why, next }) => line(place, `${why} ${next}`)))
+    const lines = truncated(denials.map(({ place, why, next }) => line(place, `${why} ${next}`)))
     const all = isStale && first.reason !== 'fail-closed' ? [aged, ...lines] : lines
     return { ...deny(first.reason, ''), message: all.join('\n'), images }
   }
   const reason = allowingReasons.find((each) => images.some((one) => one.reason === each))
   const changes = [...new Set(images.flatMap(({ changeId }) => changeId ?? []))]
-  const warnings = fewOf(
+  const warnings = truncated(
     checked.flatMap(({ place, verdict }) => ('why' in verdict ? [line(place, verdict.why)] : [])),
   )
   return {
@@ -163,7 +163,7 @@ function shortPlace(place: string): string {
   return place.slice(0, 200)
 }
 
-function fewOf(lines: readonly string[]): readonly string[] {
+function truncated(lines: readonly string[]): readonly string[] {
   const more = lines.length - imagesShownMax
   return more > 0 ? [...lines.slice(0, imagesShownMax), `And ${more} more.`] : lines
 }

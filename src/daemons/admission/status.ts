@@ -15,7 +15,7 @@ import {
 } from '../../server/http/index.js'
 import { allowingReasons, denyingReasons, type Decision } from './decide.js'
 import { deadlines, limitConnections } from './in-flight.js'
-import type { PolicyState } from './knowledge.js'
+import type { PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import type { FailMode } from './policy-schema.js'
 

@@ -12,7 +12,7 @@ import { EdgeStore } from '../../storage/index.js'
 import { Alarms, Follower, type Alarm } from './follower.js'
 import type { RestoreSwitch } from './held-restore.js'
 import { seenAtMs } from './known-log.js'
-import { usualPace, type Pace } from './limits.js'
+import { defaultPace, type Pace } from './limits.js'
 import { Replica } from './replica.js'
 
 export interface CopyOptions {
@@ -140,7 +140,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
       alarmed,
       activated,
       stuck: options.stuck ?? (() => undefined),
-      pace: options.pace ?? usualPace,
+      pace: options.pace ?? defaultPace,
     })
     const seenAt = () => replica.confirmed && seenAtMs(replica.confirmed.certified)
     return {

@@ -28,7 +28,7 @@ interface FollowerPorts {
 }
 
 /** The state of the upstream connection. */
-interface Above {
+interface UpstreamState {
   /** The current upstream, or null while there is none. */
   readonly address: string | null
   /** The last error, or null after a success. */
@@ -43,7 +43,7 @@ export class Follower {
   readonly #ports: FollowerPorts
   readonly #stop = new AbortController()
   /** Aborts the current watch. */
-  #leave = new AbortController()
+  #watchAbort = new AbortController()
   #address: string | null = null
   #sinceMs = 0
   #problem: CountersignError | null = null
@@ -59,20 +59,20 @@ export class Follower {
     this.#refusals = new Refusals(tries * (ports.pace.refusedForMs ?? refusedForMs))
   }
 
-  get above(): Above {
+  get above(): UpstreamState {
     const stuck = this.#refusals.stuck(performance.now())
     return { address: this.#address, problem: this.#problem, refused: this.#refused, stuck }
   }
 
   start(): void {
     this.#runs = Promise.all([
-      this.#again(
+      this.#repeat(
         () => this.#follow(),
         () => this.#ports.pace.followAgainMs,
       ),
-      this.#again(
-        () => this.#askForCheckpoint(),
-        () => this.#untilNextQuestionMs(),
+      this.#repeat(
+        () => this.#pollCheckpoint(),
+        () => this.#checkpointIntervalMs(),
       ),
     ])
   }
@@ -83,10 +83,10 @@ export class Follower {
   }
 
   /** Repeats `work` until the edge stops, whatever errors the upstreams cause. */
-  async #again(work: () => Promise<void>, pauseMs: () => number): Promise<void> {
+  async #repeat(work: () => Promise<void>, pauseMs: () => number): Promise<void> {
     const { signal } = this.#stop
     while (!signal.aborted) {
-      await work().catch((thrown: unknown) => this.#met(CountersignError.from(thrown)))
+      await work().catch((thrown: unknown) => this.#onError(CountersignError.from(thrown)))
       await pause(pauseMs(), signal)
     }
   }
@@ -95,15 +95,15 @@ export class Follower {
     try {
       await this.#watch()
     } catch (thrown) {
-      await this.#met(CountersignError.from(thrown))
+      await this.#onError(CountersignError.from(thrown))
     }
     this.#address = null
   }
 
   async #watch(): Promise<void> {
     const { client, replica } = this.#ports
-    this.#leave = new AbortController()
-    const signal = AbortSignal.any([this.#stop.signal, this.#leave.signal])
+    this.#watchAbort = new AbortController()
+    const signal = AbortSignal.any([this.#stop.signal, this.#watchAbort.signal])
     // Several activations may share a revision. They are applied together.
     let batches: ProvenBatch[] = []
     const afterRevision = replica.view.revision
@@ -112,20 +112,22 @@ export class Follower {
         batches.push(provenBatch(event))
         if (event.more) continue
         await replica.activated(batches, this.#proofs(), this.#ports.activated)
-        this.#gotOn()
+        this.#onProgress()
         batches = []
       } else if (event.kind === 'snapshot') {
         // A snapshot proves its values but not that it is complete, so it is accepted only after a restore.
         await replica.restored(event, this.#ports.activated)
-        this.#gotOn()
+        this.#onProgress()
         batches = []
       } else {
-        await this.#noted(event)
+        await this.#onEvent(event)
       }
     }
   }
 
-  async #noted(event: Exclude<WatchEvent, { readonly kind: 'batch' | 'snapshot' }>): Promise<void> {
+  async #onEvent(
+    event: Exclude<WatchEvent, { readonly kind: 'batch' | 'snapshot' }>,
+  ): Promise<void> {
     switch (event.kind) {
       case 'started':
         this.#address = event.address
@@ -133,42 +135,42 @@ export class Follower {
         this.#problem = null
         return
       case 'progress':
-        await this.#ports.replica.heard(event.revision)
+        await this.#ports.replica.progressed(event.revision)
         return
       case 'resuming':
-        await this.#met(event.error)
+        await this.#onError(event.error)
         this.#address = null
     }
   }
 
   /** Poll faster at first, because nothing is served until a checkpoint confirms the copy. */
-  #untilNextQuestionMs(): number {
+  #checkpointIntervalMs(): number {
     const { pace, replica } = this.#ports
     return replica.confirmed === null ? pace.followAgainMs : pace.checkpointEveryMs
   }
 
-  async #askForCheckpoint(): Promise<void> {
+  async #pollCheckpoint(): Promise<void> {
     const { client, replica, wallMs } = this.#ports
     const address = this.#address
     if (address === null) return
     // A stale upstream may itself be partitioned, so try another one.
     const isOld = replica.ageMs(wallMs()) > staleMs && wallMs() - this.#sinceMs > staleMs
-    if (isOld && client.addresses.length > 1) this.#leave.abort()
+    if (isOld && client.addresses.length > 1) this.#watchAbort.abort()
     const how = { deadlineMs: answerMs, signal: this.#stop.signal }
     const { checkpoint, revision } = await client.checkpoint(address, how)
     try {
       await replica.checkpoint(checkpoint, revision, this.#proofs())
     } catch (thrown) {
       if (isRefusal(CountersignError.from(thrown)) && client.addresses.length > 1)
-        this.#leave.abort()
+        this.#watchAbort.abort()
       throw thrown
     }
     this.#problem = null
-    if (replica.isCaughtUp) this.#gotOn()
+    if (replica.isCaughtUp) this.#onProgress()
   }
 
-  #gotOn(): void {
-    this.#refusals.gotOn()
+  #onProgress(): void {
+    this.#refusals.reset()
     this.#reported = ''
   }
 
@@ -190,7 +192,7 @@ export class Follower {
     }
   }
 
-  async #met(error: CountersignError): Promise<void> {
+  async #onError(error: CountersignError): Promise<void> {
     const { alarms, wallMs } = this.#ports
     if (this.#stop.signal.aborted) return
     if (fatal.has(error.code)) {
@@ -198,7 +200,7 @@ export class Follower {
       return
     }
     this.#problem = error
-    this.#refusals.met(error, performance.now())
+    this.#refusals.record(error, performance.now())
     const { stuck } = this.above
     if (stuck !== null && stuck.code !== this.#reported) {
       this.#reported = stuck.code
@@ -206,7 +208,7 @@ export class Follower {
     }
     if (error.code === 'UNPROVEN' || error.code === 'LOG_CONTRADICTED') this.#refused += 1
     const alarm = await alarms.raise(error, this.#address ?? '', wallMs())
-    if (error.code === 'LOG_CONTRADICTED') this.#leave.abort()
+    if (error.code === 'LOG_CONTRADICTED') this.#watchAbort.abort()
     if (alarm !== null) this.#ports.alarmed(alarm)
   }
 }

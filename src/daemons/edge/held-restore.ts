@@ -35,7 +35,7 @@ const overlapMs = 24 * 60 * 60_000
  * Returns true if the old cluster was still signing checkpoints long after the restore was prepared, so the restore was
  * probably abandoned.
  */
-export function isOutlived({ body }: RestoreDocument, checkpointAtMs: number): boolean {
+export function isAbandoned({ body }: RestoreDocument, checkpointAtMs: number): boolean {
   return checkpointAtMs > body.at + overlapMs
 }
 

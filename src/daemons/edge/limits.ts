@@ -22,7 +22,7 @@ export interface Pace {
   readonly refusedForMs?: number
 }
 
-export const usualPace: Pace = { checkpointEveryMs: 5_000, followAgainMs: 1_000 }
+export const defaultPace: Pace = { checkpointEveryMs: 5_000, followAgainMs: 1_000 }
 
 /** How many checkpoints without an activation are kept, so that a downstream edge can get proofs from them. */
 export const passingSizesMax = 256

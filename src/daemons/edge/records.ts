@@ -45,7 +45,7 @@ export function readJson(content: Uint8Array): unknown {
 
 export function stepRecords({ written, gone }: TreeChange): readonly EdgeRecord[] {
   return [
-    ...written.map((step) => jsonRecord(stepKey(step.size), shownStep(step))),
+    ...written.map((step) => jsonRecord(stepKey(step.size), storedStep(step))),
     ...gone.map((size) => ({ key: stepKey(size), content: null })),
   ]
 }
@@ -57,7 +57,7 @@ interface StoredStep {
   readonly isKept: boolean
 }
 
-function shownStep({ size, root, way, isKept }: TreeStep): StoredStep {
+function storedStep({ size, root, way, isKept }: TreeStep): StoredStep {
   const hashes = [...way].map(([name, hash]) => [name, toBase64(hash)] as const)
   return { size: String(size), root: toBase64(root), way: hashes, isKept }
 }
@@ -75,7 +75,7 @@ export interface StoredCheckpoint {
   readonly seenAt: readonly (readonly [string, number])[]
 }
 
-export function shownCheckpoint({ tree, text: note, seenAt }: Certified): StoredCheckpoint {
+export function storedCheckpoint({ tree, text: note, seenAt }: Certified): StoredCheckpoint {
   return { size: String(tree.size), root: toBase64(tree.root), text: note, seenAt: [...seenAt] }
 }
 

@@ -29,12 +29,12 @@ export class Refusals {
     this.#patienceMs = patienceMs
   }
 
-  met(error: CountersignError, nowMs: number): void {
+  record(error: CountersignError, nowMs: number): void {
     if (!isRefusal(error)) return
     this.#run = { fromMs: this.#current(nowMs)?.fromMs ?? nowMs, toMs: nowMs, last: error }
   }
 
-  gotOn(): void {
+  reset(): void {
     this.#run = null
   }
 

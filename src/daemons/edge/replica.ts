@@ -26,7 +26,7 @@ import {
 } from '../../audit/receipt/index.js'
 import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
 import {
-  isOutlived,
+  isAbandoned,
   isSignedByCurrentKeys,
   restoreIn,
   switchOf,
@@ -51,7 +51,7 @@ import {
   readJson,
   readStep,
   receiptIn,
-  shownCheckpoint,
+  storedCheckpoint,
   stepRecords,
   type StoredCheckpoint,
 } from './records.js'
@@ -107,7 +107,7 @@ export class Replica {
   /** A certified checkpoint that the view has not caught up with yet. */
   #next: Confirmed | null = null
   /** The revision up to which the upstream says it has sent everything. */
-  #heard = 0
+  #sentUpTo = 0
   /** Accepted steps of the log that are not on disk yet, for example because their activation was refused. */
   #unwritten: EdgeRecord[] = []
   #last: Promise<unknown> = Promise.resolve()
@@ -190,7 +190,7 @@ export class Replica {
   accepts(restore: RestoreDocument): boolean {
     if (restore.name === this.#restore) return true
     if (this.#confirmed === null) return false
-    if (isOutlived(restore, seenAtMs(this.#confirmed.certified))) return false
+    if (isAbandoned(restore, seenAtMs(this.#confirmed.certified))) return false
     return isSignedByCurrentKeys(this.view, this.#cluster, restore)
   }
 
@@ -218,7 +218,7 @@ export class Replica {
     proofs: Proofs,
     notify: (news: readonly WatchBatch[]) => void,
   ): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const records: EdgeRecord[] = []
       for (const [place, { receipt: bytes, ...batch }] of batches.entries()) {
         // Yield to readers between verifying a large receipt and processing it.
@@ -252,7 +252,7 @@ export class Replica {
     { revision, entries, receipts, reason }: ProvenSnapshot,
     notify: (news: readonly WatchBatch[]) => void,
   ): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const proof = receipts?.get(restoreProofId) ?? receipts?.get(restoreId)
       const restore = restoreIn(proof)
       const begun = proof && restore && checkCluster(receiptIn(proof), this.#trust).cluster?.begun
@@ -264,7 +264,7 @@ export class Replica {
       const signers = latest === undefined ? null : signersOf(receiptIn(latest), this.#trust)
       invariant(signers !== null, 'A verified receipt belongs to another cluster.')
       await this.#store.write([
-        ...(await recordsOfLog(this.#store)),
+        ...(await logDeletions(this.#store)),
         ...[...proofs].map(([id, content]) => ({ key: keys.receipt(id), content })),
         jsonRecord(keys.restored, restored),
       ])
@@ -273,7 +273,7 @@ export class Replica {
       this.#signers = signers
       this.#unwritten = []
       this.#next = null
-      this.#heard = revision
+      this.#sentUpTo = revision
       const news = this.view.restore(restored)
       notify([news])
       if (this.#confirmed !== null) this.#switched?.(switchOf(restore, news))
@@ -285,22 +285,22 @@ export class Replica {
    * like {@link certifiedCheckpoint} and {@link KnownLog.take}.
    */
   checkpoint(note: Uint8Array, revision: number, proofs: Proofs): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const certified = certifiedCheckpoint(this.#signers, note)
       this.#unwritten.push(...stepRecords(await this.#log.take(certified, false, proofs)))
       await this.#write([])
       // Ignore the checkpoint of an upstream that is behind.
       const latest = this.#next ?? this.#confirmed
-      if (latest !== null && !this.#isNews(certified, latest)) return
+      if (latest !== null && !this.#isNewer(certified, latest)) return
       this.#next = { certified, revision }
       await this.#confirm()
     })
   }
 
   /** Records that the upstream has sent everything up to this revision. */
-  heard(revision: number): Promise<void> {
-    return this.#inTurn(() => {
-      this.#heard = Math.max(this.#heard, revision)
+  progressed(revision: number): Promise<void> {
+    return this.#enqueue(() => {
+      this.#sentUpTo = Math.max(this.#sentUpTo, revision)
       return this.#confirm()
     })
   }
@@ -311,7 +311,7 @@ export class Replica {
   }
 
   /** A larger tree is always newer, whatever its time, because the nodes' clocks may have been ahead earlier. */
-  #isNews(seen: Certified, { certified, revision }: Confirmed): boolean {
+  #isNewer(seen: Certified, { certified, revision }: Confirmed): boolean {
     const isOfEndedLog = revision < beginningOf(this.view.revision)
     const isLarger = seen.tree.size > certified.tree.size
     return isOfEndedLog || isLarger || seenAtMs(seen) > seenAtMs(certified)
@@ -319,10 +319,10 @@ export class Replica {
 
   async #confirm(): Promise<void> {
     const next = this.#next
-    if (next === null || Math.max(this.#heard, this.view.revision) < next.revision) return
+    if (next === null || Math.max(this.#sentUpTo, this.view.revision) < next.revision) return
     const { certified, revision } = next
     await this.#store.write([
-      jsonRecord(keys.confirmed, { ...shownCheckpoint(certified), revision }),
+      jsonRecord(keys.confirmed, { ...storedCheckpoint(certified), revision }),
     ])
     const isFirst = this.#confirmed === null
     this.#confirmed = next
@@ -339,10 +339,10 @@ export class Replica {
   #tipRecord(): EdgeRecord {
     const { tip } = this.#log
     invariant(tip !== null, 'No checkpoint is known after one was accepted.')
-    return jsonRecord(keys.tip, shownCheckpoint(tip))
+    return jsonRecord(keys.tip, storedCheckpoint(tip))
   }
 
-  #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
+  #enqueue<Result>(work: () => Promise<Result>): Promise<Result> {
     const turn = this.#last.then(work)
     this.#last = turn.catch(() => undefined)
     return turn
@@ -350,7 +350,7 @@ export class Replica {
 }
 
 /** Returns the deletions that remove all records of an ended log. */
-async function recordsOfLog(store: EdgeStore): Promise<readonly EdgeRecord[]> {
+async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
   for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
     for await (const [key] of store.below(prefix)) before.push({ key, content: null })
@@ -375,7 +375,7 @@ async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | nul
   ]
   if (isDrillName(restore.name) && !named.includes(restore.name)) {
     const rest = [keys.restored, keys.confirmed].map((each) => ({ key: each, content: null }))
-    await store.write([...(await recordsOfLog(store)), ...rest])
+    await store.write([...(await logDeletions(store)), ...rest])
     return null
   }
   if (own === null) await store.write([{ key, content: proof }])

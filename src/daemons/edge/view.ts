@@ -36,10 +36,10 @@ export class View {
   /** The same activations by change id. This is looked up for each watcher and activation. */
   readonly #byChange = new Map<string, WatchBatch[]>()
   /** The paths that the receipts of restored changes reveal. */
-  #told: ReadonlyMap<string, readonly Path[]> = new Map()
+  #revealedPaths: ReadonlyMap<string, readonly Path[]> = new Map()
 
-  constructor(founded: Iterable<readonly [Path, Json]>) {
-    for (const [path, value] of founded) {
+  constructor(genesisValues: Iterable<readonly [Path, Json]>) {
+    for (const [path, value] of genesisValues) {
       this.#put({
         path,
         content: { kind: 'value', value },
@@ -108,7 +108,7 @@ export class View {
     ]
     for (const path of before.keys()) this.#paths.remove(path)
     this.touches = new Touches()
-    this.#told = new Map(told)
+    this.#revealedPaths = new Map(told)
     this.#entries.clear()
     this.#writtenAt.clear()
     for (const entry of entries) {
@@ -121,11 +121,11 @@ export class View {
     this.#byPrefix.clear()
     this.#keep(batch)
     this.#byChange.clear()
-    const isNews = ({ path, content }: WrittenPath): boolean => {
+    const isChanged = ({ path, content }: WrittenPath): boolean => {
       const held = before.get(path)?.content ?? { kind: 'deleted' }
       return canonicalText(held) !== canonicalText(content)
     }
-    return { ...batch, written: written.filter(isNews) }
+    return { ...batch, written: written.filter(isChanged) }
   }
 
   get(path: Path): EntryView | undefined {
@@ -141,7 +141,7 @@ export class View {
   pathsOf(changeId: string): readonly Path[] {
     const batches = this.#byChange.get(changeId) ?? []
     const since = batches.flatMap(({ written }) => written.map(({ path }) => path))
-    return [...(this.#told.get(changeId) ?? []), ...since]
+    return [...(this.#revealedPaths.get(changeId) ?? []), ...since]
   }
 
   /** The log time at which the path got its first value; 0 if that was in genesis, or before a restore. */

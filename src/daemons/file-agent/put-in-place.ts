@@ -9,7 +9,7 @@ import type { Configuration, FormerFile, Memory } from './memory.js'
 import { codeOf, placeFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
 
-export interface Placing {
+export interface InstallOptions {
   readonly plan: Plan
   readonly memory: Memory
   /** Runs the reload command. Returns null on success, and otherwise a description of the failure. */
@@ -18,7 +18,7 @@ export interface Placing {
 
 /** Renders and installs the files, and returns those that changed. The caller must then call `memory.keep()`. */
 export async function putInPlace(
-  { plan, memory, run }: Placing,
+  { plan, memory, run }: InstallOptions,
   { values }: Configuration,
 ): Promise<readonly string[]> {
   const rendered = plan.files.map((file) => ({ ...file, text: file.template.render(values) }))

@@ -51,7 +51,8 @@ export async function readPlan(file: string): Promise<Plan> {
     )
   }
   const [program, ...parameters] = fields.texts('reload').map(fromHome)
-  const identityFile = identity === undefined ? undefined : placeOf(folder, 'identity', identity)
+  const identityFile =
+    identity === undefined ? undefined : resolvePath(folder, 'identity', identity)
   // The agent's own files, which no template may overwrite.
   const taken = new Map([
     [file, 'this plan'],
@@ -61,8 +62,8 @@ export async function readPlan(file: string): Promise<Plan> {
   const planned = fields.list('files').map((item, index) => {
     const each = new Fields(item, `files[${index}]`)
     const name = each.text('template')
-    const template = placeOf(folder, each.place('template'), name)
-    const to = placeOf(folder, each.place('to'), each.text('to'))
+    const template = resolvePath(folder, each.place('template'), name)
+    const to = resolvePath(folder, each.place('to'), each.text('to'))
     const mode = modeOf(each)
     each.end()
     taken.set(template, 'a template')
@@ -97,7 +98,7 @@ async function memoryFile(plan: string, given: string | undefined): Promise<stri
   const name = `${path.basename(plan)}.memory`
   const folder = path.dirname(plan)
   if (given === undefined) return path.join(folder, name)
-  const place = placeOf(folder, 'memory', given)
+  const place = resolvePath(folder, 'memory', given)
   const isFolder = await stat(place).then(
     (found) => found.isDirectory(),
     () => given.endsWith('/'),
@@ -117,7 +118,7 @@ async function readTemplate(file: string): Promise<string> {
 /**
  * Resolves a path in the plan. No shell expands it, so `~user` and variables are refused instead of taken literally.
  */
-function placeOf(folder: string, field: string, text: string): string {
+function resolvePath(folder: string, field: string, text: string): string {
   const given = fromHome(text)
   const [first = ''] = given.split(/[\\/]/, 1)
   if (/^~|^\$\w|^\$\{|^%\w+%$/.test(first)) {

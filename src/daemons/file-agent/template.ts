@@ -39,7 +39,7 @@ export function parseTemplate(text: string, name: string): Template {
   return {
     reads: [...reads],
     mayMean: [...mayMean],
-    render: (values) => whole({ values, prefixes: new Map(), turns: { count: 0 } }),
+    render: (values) => whole({ values, prefixes: new Map(), iterations: { count: 0 } }),
   }
 
   /** Parses up to the `end` or `else` of the block that `opened` began, or to the end of the text. */
@@ -77,12 +77,12 @@ export function parseTemplate(text: string, name: string): Template {
     const isAsTyped = form === 'json' || typeof instead === 'number'
     return (scope) => {
       const found = lookUp(scope, from)
-      if (found === undefined && form === 'json') refuseSlip(tag, from, scope)
+      if (found === undefined && form === 'json') refuseWrongSlash(tag, from, scope)
       const value = found ?? instead
       if (value === undefined || value === null) throw missing(tag, from)
       if (value !== found && isAsTyped) return otherwise ?? ''
       const shown = inForm(value, form as Form)
-      if (shown === undefined) throw unfit(tag, value)
+      if (shown === undefined) throw wrongType(tag, value)
       return shown
     }
   }
@@ -107,7 +107,7 @@ export function parseTemplate(text: string, name: string): Template {
     depth -= 1
     const valueOf = (scope: Scope): Json | undefined => {
       const found = lookUp(scope, from)
-      if (found === undefined) refuseSlip(tag, from, scope)
+      if (found === undefined) refuseWrongSlash(tag, from, scope)
       return found
     }
     if (word === 'if') {
@@ -117,12 +117,12 @@ export function parseTemplate(text: string, name: string): Template {
       const found = valueOf(scope) ?? []
       if (typeof found !== 'object')
         throw fault(tag, `${reference} is neither a list nor an object`)
-      if (sealedIn(found) !== null) throw unfit(tag, found)
+      if (sealedIn(found) !== null) throw wrongType(tag, found)
       const items = Object.entries(found as Readonly<Record<string, Json>>)
       if (items.length === 0) return otherwise(scope)
-      scope.turns.count += items.length
-      if (scope.turns.count > turnsMax) {
-        const many = `the loops repeat more than ${turnsMax} times`
+      scope.iterations.count += items.length
+      if (scope.iterations.count > iterationsMax) {
+        const many = `the loops repeat more than ${iterationsMax} times`
         throw fault(tag, many, 'Nest fewer {{ each }} in each other.')
       }
       return items.map(([key, value]) => body({ ...scope, item: { name: key, value } })).join('')
@@ -147,7 +147,7 @@ export function parseTemplate(text: string, name: string): Template {
   }
 
   /** Refuses a missing or extra trailing slash. Treating it as "not set" would give the service an incomplete file. */
-  function refuseSlip(tag: Tag, { from, keys }: Reference, scope: Scope): void {
+  function refuseWrongSlash(tag: Tag, { from, keys }: Reference, scope: Scope): void {
     if (!from.startsWith('/') || keys.length > 0) return
     if (from.endsWith('/')) {
       const value = from.slice(0, -1)
@@ -184,7 +184,7 @@ export function parseTemplate(text: string, name: string): Template {
     return new CountersignError('UNKNOWN_PATH', message, { details: { next } })
   }
 
-  function unfit(tag: Tag, value: Json) {
+  function wrongType(tag: Tag, value: Json) {
     const sealed = sealedIn(value)
     if (sealed !== null) {
       const why = `the value is sealed (${sealed.keyReference})`
@@ -202,7 +202,7 @@ export function parseTemplate(text: string, name: string): Template {
 
 const depthMax = 32
 /** Nested loops multiply, so without a limit a few lines could keep the agent busy indefinitely. */
-const turnsMax = 5_000_000
+const iterationsMax = 5_000_000
 
 const knownTags =
   'A tag begins with a path, or with text, json, each, if, else or end. For two literal braces, write {{ "{{" }}.'
@@ -235,7 +235,7 @@ function splitLine(text: string, line: number, fault: Fault): readonly (string |
   for (;;) {
     const open = text.indexOf('{{', from)
     const before = text.slice(from, open === -1 ? undefined : open)
-    const slip = slipPattern.exec(before)?.[0]
+    const slip = mistypedTag.exec(before)?.[0]
     if (slip !== undefined) {
       throw fault(
         { line },
@@ -260,7 +260,7 @@ function splitLine(text: string, line: number, fault: Fault): readonly (string |
 }
 
 /** Matches a mistyped tag: one opening brace, or the full-width braces of a Chinese or Japanese keyboard. */
-const slipPattern = (() => {
+const mistypedTag = (() => {
   // The pattern is narrow because other text in braces is common: `{ matchLabels: { name: web }}`, `{ /srv/a: /a }}`.
   const item = String.raw`(?:name|value)(?:#[^\s{}]*)?`
   const path = String.raw`\/[^\s{}]*`
@@ -319,7 +319,7 @@ interface Scope {
   /** Cached results by prefix, because a loop looks up the same prefix many times. */
   readonly prefixes: Map<string, Json | undefined>
   /** The number of iterations of all loops together. */
-  readonly turns: { count: number }
+  readonly iterations: { count: number }
   readonly item?: { readonly name: string; readonly value: Json }
 }
 

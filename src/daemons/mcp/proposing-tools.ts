@@ -26,9 +26,9 @@ import type { Session } from '../../cli/session.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
-import { changeOf, diffOf, previewedRisk, seatsOf, summaryOf, type Shown } from './views.js'
+import { changeOf, diffOf, previewedRisk, seatsOf, summaryOf, type SeenRevisions } from './views.js'
 
-interface Wanted {
+interface ChangeArguments {
   readonly title: string
   readonly reason: string
   readonly set?: JsonObject
@@ -37,7 +37,7 @@ interface Wanted {
   readonly revises?: string
 }
 
-interface Accounted extends Wanted {
+interface ProposalArguments extends ChangeArguments {
   readonly prompt: string
   readonly model?: string
 }
@@ -73,7 +73,7 @@ export function proposingTools(
   session: Session,
   client: CountersignClient,
   agent: Agent,
-  shown: Shown,
+  shown: SeenRevisions,
 ): readonly Tool[] {
   const { person, signer, model } = agent
   const provenance = {
@@ -108,7 +108,7 @@ export function proposingTools(
         }
       },
     }),
-    defineTool<Wanted>({
+    defineTool<ChangeArguments>({
       name: 'preview_change',
       title: 'Preview a change',
       description:
@@ -118,7 +118,7 @@ export function proposingTools(
       run: (given, caller) =>
         advised(() => preview({ ...given, prompt: 'none', model: 'none' }, caller)),
     }),
-    defineTool<Accounted>({
+    defineTool<ProposalArguments>({
       name: 'propose_change',
       title: 'Propose a change',
       description:
@@ -158,7 +158,7 @@ export function proposingTools(
     })
   }
 
-  async function compose(given: Accounted, caller: Caller) {
+  async function compose(given: ProposalArguments, caller: Caller) {
     const { clusterId } = await session.cluster()
     const author = { clusterId, person, keyId: signer.keyId }
     const request = requestOf(given, caller.name, model)
@@ -170,7 +170,7 @@ export function proposingTools(
     return composeChange(client, request, author, nextRevisionOf(change, { clusterId }))
   }
 
-  async function preview(given: Accounted, caller: Caller): Promise<JsonObject> {
+  async function preview(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
     const { message, reviewed } = await compose(given, caller)
     const { value } = await needPreview(client, message, signer)
     const { result, rules, explanation, risk } = value
@@ -187,7 +187,7 @@ export function proposingTools(
     }
   }
 
-  async function propose(given: Accounted, caller: Caller): Promise<JsonObject> {
+  async function propose(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
     const { message, reviewed } = await compose(given, caller)
     shown.refuseMoved(message.body, reviewed.diff)
     refuseUnchanged(reviewed.diff)
@@ -201,7 +201,11 @@ export function proposingTools(
   }
 }
 
-function requestOf(given: Accounted, caller: string, model: string | undefined): ChangeRequest {
+function requestOf(
+  given: ProposalArguments,
+  caller: string,
+  model: string | undefined,
+): ChangeRequest {
   const puts = Object.entries(given.set ?? {}).map(([path, value]: [string, Json]): ProposedOp => ({
     action: 'put',
     path,

@@ -13,7 +13,7 @@ import { checkNamedFile } from '../../cli/receipt/check-file.js'
 import type { Session } from '../../cli/session.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
-import { changeOf, plainContent, summaryOf, type Shown } from './views.js'
+import { changeOf, plainContent, summaryOf, type SeenRevisions } from './views.js'
 
 export const changeArgument = {
   type: 'string',
@@ -31,7 +31,7 @@ const limitArgument = (usual: number) => ({
 export function readingTools(
   session: Session,
   client: CountersignClient,
-  shown: Shown,
+  shown: SeenRevisions,
 ): readonly Tool[] {
   return [
     defineTool<{ readonly path: string; readonly limit: number }>({

@@ -30,7 +30,7 @@ import {
 } from './sdk.js'
 import type { Tool } from './tool.js'
 
-interface Offer {
+interface ServerFeatures {
   readonly version: string
   /** Tells the model what this server is for. */
   readonly instructions: string
@@ -39,7 +39,7 @@ interface Offer {
 }
 
 /** Serves until the input has ended and every request is answered. */
-export async function serve(streams: Streams, offer: Offer): Promise<void> {
+export async function serve(streams: Streams, offer: ServerFeatures): Promise<void> {
   const pipe = new Pipe(streams)
   const connection = serveStdio(() => serverOf(offer), { transport: pipe })
   await pipe.finished
@@ -47,21 +47,21 @@ export async function serve(streams: Streams, offer: Offer): Promise<void> {
 }
 
 /** The lists do not change while the process runs, so clients may cache them. */
-const lasting = { ttlMs: 3_600_000, cacheScope: 'private' } as const
+const cacheable = { ttlMs: 3_600_000, cacheScope: 'private' } as const
 
 /**
  * Uses request handlers instead of `registerTool`, because our tools check their own arguments and word errors for a
  * model.
  */
-function serverOf({ version, instructions, tools, resources }: Offer): McpServer {
+function serverOf({ version, instructions, tools, resources }: ServerFeatures): McpServer {
   const identity = { name: 'countersign', title: 'Countersign', version }
   const whole = new McpServer(identity, {
     capabilities: { tools: {}, resources: {} },
     instructions,
     cacheHints: {
-      'server/discover': lasting,
-      'tools/list': lasting,
-      'resources/templates/list': lasting,
+      'server/discover': cacheable,
+      'tools/list': cacheable,
+      'resources/templates/list': cacheable,
     },
   })
   const { server } = whole
@@ -181,7 +181,7 @@ class Pipe implements Transport {
     }
     let message: JSONRPCMessage
     try {
-      message = parseJSONRPCMessage(completed(value as object))
+      message = parseJSONRPCMessage(withDefaults(value as object))
     } catch {
       this.#refuse(ProtocolErrorCode.InvalidRequest, 'This line is not a JSON-RPC 2.0 message.')
       return
@@ -211,7 +211,7 @@ class Pipe implements Transport {
 }
 
 /** Fills in fields that the protocol requires but that hand-written clients omit. */
-function completed(value: Partial<JSONRPCRequest>): object {
+function withDefaults(value: Partial<JSONRPCRequest>): object {
   const message = { jsonrpc: '2.0', ...value }
   if (value.method !== 'initialize') return message
   const { clientInfo, ...params } = value.params ?? {}

@@ -215,7 +215,7 @@ type Signed = Pick<ProposeBody, 'changeId' | 'revision' | 'base' | 'asserts'>
  * Remembers the revisions that the model has seen: of each path that it read or previewed, and of a change that it is
  * about to revise. The model may propose minutes later, and nothing is signed if one of them has changed since.
  */
-export class Shown {
+export class SeenRevisions {
   readonly #revisions = new Map<string, number>()
 
   read(entries: readonly Readonly<PathRevision>[]): void {

@@ -129,7 +129,7 @@ export class WitnessService {
     if (submission.kind === 'refused') {
       return { status: 400, body: `${submission.why}\n`, next: null }
     }
-    return this.#alone(() => this.#answer(submission.value))
+    return this.#enqueue(() => this.#answer(submission.value))
   }
 
   /** Returns the latest cosigned checkpoint of the log with this origin hash, or null. */
@@ -156,7 +156,7 @@ export class WitnessService {
     return answer
   }
 
-  #alone<Result>(work: () => Promise<Result>): Promise<Result> {
+  #enqueue<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(work)
     this.#last = result.catch(() => undefined)
     return result

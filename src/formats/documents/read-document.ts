@@ -5,8 +5,8 @@ import { badInput } from '../../base/failures.js'
 import { readJson } from '../settings/read-json.js'
 import { depthMax, readTextFile } from './read-text.js'
 import { inPlainWords } from '../settings/read-yaml.js'
-import { inFormat, Misread } from '../settings/scalars.js'
-import { findUnseenSign } from '../settings/unseen-signs.js'
+import { inFormat, ParseError } from '../settings/scalars.js'
+import { findLookAlike } from '../settings/unseen-signs.js'
 
 /** Reads a YAML (or JSON) document under the strict profile. */
 export async function readDocument(file: string): Promise<Json> {
@@ -40,7 +40,7 @@ function parseJson(text: string): YamlResult {
     const fault = findFault(value, '')
     return fault === undefined ? { kind: 'ok', value } : { kind: 'error', message: fault }
   } catch (error) {
-    if (!(error instanceof Misread)) throw error
+    if (!(error instanceof ParseError)) throw error
     const parsed = parseStrict(text)
     if (parsed.kind === 'ok') return parsed
     const { message, line } = error
@@ -61,10 +61,7 @@ function parseStrict(text: string): YamlResult {
     logLevel: 'error',
   })
   const problem =
-    findUnseenSign(document) ??
-    document.errors[0] ??
-    document.warnings[0] ??
-    findForbidden(document)
+    findLookAlike(document) ?? document.errors[0] ?? document.warnings[0] ?? findForbidden(document)
   if (problem !== undefined) {
     return { kind: 'error', message: inPlainWords(problem), line: lineAt(text, problem.pos[0]) }
   }

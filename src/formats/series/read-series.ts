@@ -39,11 +39,11 @@ export async function readSeries(file: string, text?: string): Promise<readonly 
   const tables = await readTables(text ?? (await readSamplesText(file)), file)
   const series = tables.flatMap((table) => seriesOf(table))
   if (series.length === 0) throw badInput(`${file} contains no samples.`)
-  return withOwnNames(series)
+  return withUniqueNames(series)
 }
 
 /** Numbers duplicate names, so that every series can be selected. */
-function withOwnNames(series: readonly MeasuredSeries[]): readonly MeasuredSeries[] {
+function withUniqueNames(series: readonly MeasuredSeries[]): readonly MeasuredSeries[] {
   const times = new Map<string, number>()
   return series.map(({ name, samples }) => {
     const time = (times.get(name) ?? 0) + 1
@@ -59,7 +59,7 @@ export async function readSamplesText(file: string): Promise<string> {
 }
 
 function seriesOf(table: Table): readonly MeasuredSeries[] {
-  const { first, names } = beginOf(table)
+  const { first, names } = findHeader(table)
   const header = names.join('\n')
   const kept = table.rows.flatMap((cells, row) =>
     // Concatenated files repeat their header.
@@ -173,7 +173,7 @@ const timeName =
   /^[_@]?(time|times|timestamp|timestamps|ts|date|date[ _-]?time|day|zeit|datum|zeitpunkt|zeitstempel|uhrzeit|tag|fecha|hora|heure|date et heure|horodatage|data|tijd|datum[ /]+(uhr)?zeit)( ?[([].*[)\]])?$/i
 
 /** Finds the first sample row and the column names. Title rows above the header are skipped. */
-function beginOf({ columns, rows, placeOf }: Table): {
+function findHeader({ columns, rows, placeOf }: Table): {
   readonly first: number
   readonly names: readonly string[]
 } {

@@ -2,7 +2,7 @@
 import { badInput } from '../../base/failures.js'
 import type { Column } from './sample-times.js'
 
-interface Written {
+interface NumberParts {
   /** The digits with their sign and separators. */
   readonly digits: string
   readonly exponent: string
@@ -12,7 +12,7 @@ interface Written {
 const number =
   /^([+-]?(?:\d[\d.,]*(?:[ '][\d.,]+)*|[.,]\d+))(e[+-]?\d+)?(?: ?([%‰°A-Za-zµ€$£][^\d"]{0,20}))?$/i
 
-function writtenAs(cell: string): Written | undefined {
+function numberParts(cell: string): NumberParts | undefined {
   const [, digits, exponent = '', unit = ''] = number.exec(cell.replace(/[−–](?=\d)/, '-')) ?? []
   if (digits === undefined) return undefined
   const isNumber = plainNumber(digits, '.') !== undefined || plainNumber(digits, ',') !== undefined
@@ -24,7 +24,7 @@ export const isMissing = (cell: string): boolean =>
   /^(|-+|nan|null|nil|none|n\/?a|#n\/a|undefined|missing|no data|[+-]?inf(inity)?)$/i.test(cell)
 
 export const looksLikeValue = (cell: string): boolean =>
-  isMissing(cell) || writtenAs(cell) !== undefined
+  isMissing(cell) || numberParts(cell) !== undefined
 
 /** Parses a column, with NaN for a missing sample. `usual` is the decimal separator that the file's format suggests. */
 export function readNumbers(
@@ -36,7 +36,7 @@ export function readNumbers(
     return cells.map(Number)
   const written = cells.map((cell, row) => {
     if (isMissing(cell)) return undefined
-    const found = writtenAs(cell)
+    const found = numberParts(cell)
     if (found !== undefined) return found
     throw badInput(
       `${placeOf(row)}: "${cell.slice(0, 60)}" is not a number.`,
@@ -45,7 +45,7 @@ export function readNumbers(
   })
   const decimal = decimalOf({ cells, placeOf }, written, usual)
   // Dashboards write a zero without a unit.
-  const isBareZero = ({ digits, unit }: Written): boolean =>
+  const isBareZero = ({ digits, unit }: NumberParts): boolean =>
     unit === '' && /^[+-]?[0.,]+$/.test(digits)
   const unit = written.find((each) => each !== undefined && !isBareZero(each))?.unit ?? ''
   return written.map((each, row) => {
@@ -78,7 +78,7 @@ function plainNumber(digits: string, decimal: string): string | undefined {
 /** Detects the decimal separator. `1.234` alone is ambiguous, but other cells may settle it. */
 function decimalOf(
   { cells, placeOf }: Column,
-  written: readonly (Written | undefined)[],
+  written: readonly (NumberParts | undefined)[],
   usual: '.' | ',' | undefined,
 ): '.' | ',' {
   let open: { readonly sign: '.' | ','; readonly row: number } | undefined

@@ -57,7 +57,7 @@ export function readTimes({ cells, placeOf }: Column): readonly number[] {
 }
 
 /** R and some spreadsheets omit the time of day when it is 00:00. */
-function withMidnights(parts: readonly Parts[]): readonly Parts[] {
+function withMidnights(parts: readonly DateParts[]): readonly DateParts[] {
   let near = parts.find(({ clock }) => clock !== undefined)
   if (near === undefined) return parts
   return parts.map((each) => {
@@ -121,21 +121,21 @@ function isCompact(text: string, form: RegExp): boolean {
   return momentOf(compactParts(text, form), 'day first') !== undefined
 }
 
-function compactParts(text: string, form: RegExp): Parts {
+function compactParts(text: string, form: RegExp): DateParts {
   const [, year = '', month = '', day = '', hour, minute = '0', second = '0'] =
     form.exec(text) ?? []
-  const date = { year: Number(year), first: Number(day), second: Number(month), isOpen: false }
+  const date = { year: Number(year), first: Number(day), second: Number(month), isAmbiguous: false }
   if (hour === undefined) return date
   return { ...date, clock: [Number(hour), Number(minute), Number(second), 0] }
 }
 
-/** A parsed date. If `isOpen` is true, it is not known yet whether `first` or `second` is the month. */
-interface Parts {
+/** A parsed date. If `isAmbiguous` is true, it is not known yet whether `first` or `second` is the month. */
+interface DateParts {
   readonly year: number
   /** The day, unless the month is written first. */
   readonly first: number
   readonly second: number
-  readonly isOpen: boolean
+  readonly isAmbiguous: boolean
   /** True if the date is written with dots, which implies that the day comes first. */
   readonly isDotted?: boolean
   readonly clock?: readonly [hour: number, minute: number, second: number, ms: number]
@@ -153,7 +153,7 @@ const clockAndZone =
 
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
 
-function partsOf(written: string): Parts | undefined {
+function partsOf(written: string): DateParts | undefined {
   const text = written.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(?=\d\d)/, '$1-$2-$3T$4:$5:')
   const date = dateOf(text)
   if (date === undefined) return undefined
@@ -169,11 +169,16 @@ function partsOf(written: string): Parts | undefined {
   return { ...date.parts, clock, zone: Number(ahead ?? 0) * 60 + sign * Number(more) }
 }
 
-function dateOf(text: string): { readonly parts: Parts; readonly length: number } | undefined {
+function dateOf(text: string): { readonly parts: DateParts; readonly length: number } | undefined {
   const iso = yearFirst.exec(text)
   if (iso !== null) {
     const [{ length }, year, , month, day] = iso
-    const parts = { year: Number(year), first: Number(day), second: Number(month), isOpen: false }
+    const parts = {
+      year: Number(year),
+      first: Number(day),
+      second: Number(month),
+      isAmbiguous: false,
+    }
     return { parts, length }
   }
   const numbers = yearLast.exec(text)
@@ -182,7 +187,7 @@ function dateOf(text: string): { readonly parts: Parts; readonly length: number 
     const isDotted = sign === '.'
     // 26/03/04 may begin with the year.
     if (year.length === 2 && !isDotted && Number(second) <= 12) return undefined
-    const parts = { first: Number(first), second: Number(second), isOpen: true, isDotted }
+    const parts = { first: Number(first), second: Number(second), isAmbiguous: true, isDotted }
     return { parts: { ...parts, year: Number(year.padStart(4, '20')) }, length }
   }
   const named = dayAndName.exec(text)
@@ -190,7 +195,7 @@ function dateOf(text: string): { readonly parts: Parts; readonly length: number 
     named ?? swapped(nameAndDay.exec(text)) ?? ([{ length: 0 }] as const)
   const month = months.indexOf(name.slice(0, 3).toLowerCase()) + 1
   if (month === 0) return undefined
-  const parts = { year: Number(year), first: Number(day), second: month, isOpen: false }
+  const parts = { year: Number(year), first: Number(day), second: month, isAmbiguous: false }
   return { parts, length }
 }
 
@@ -200,9 +205,9 @@ const swapped = (found: RegExpExecArray | null) =>
 type Order = 'day first' | 'month first'
 
 /** Returns undefined if the day or the time does not exist. */
-function momentOf(parts: Parts, order: Order): number | undefined {
-  const isTurned = parts.isOpen && order === 'month first'
-  const [day, month] = isTurned ? [parts.second, parts.first] : [parts.first, parts.second]
+function momentOf(parts: DateParts, order: Order): number | undefined {
+  const isSwapped = parts.isAmbiguous && order === 'month first'
+  const [day, month] = isSwapped ? [parts.second, parts.first] : [parts.first, parts.second]
   const { year, clock, zone } = parts
   const date = new Date(Date.UTC(year, month - 1, day))
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return undefined
@@ -214,15 +219,15 @@ function momentOf(parts: Parts, order: Order): number | undefined {
     : Date.UTC(year, month - 1, day, hour, minute, second, ms) - zone * 60_000
 }
 
-function orderOf({ cells, placeOf }: Column, parts: readonly Parts[]): Order {
-  const open = parts.filter(({ isOpen, first, second }) => isOpen && first !== second)
+function orderOf({ cells, placeOf }: Column, parts: readonly DateParts[]): Order {
+  const open = parts.filter(({ isAmbiguous, first, second }) => isAmbiguous && first !== second)
   if (open.length === 0) return 'day first'
   const dayFirst = open.some(({ first, isDotted }) => first > 12 || isDotted === true)
   const monthFirst = open.some(({ second }) => second > 12)
   if (dayFirst !== monthFirst) return dayFirst ? 'day first' : 'month first'
   const byMidnight = dayFirst ? undefined : orderByMidnight(parts)
   if (byMidnight !== undefined) return byMidnight
-  const row = parts.findIndex(({ isOpen, first, second }) => isOpen && first !== second)
+  const row = parts.findIndex(({ isAmbiguous, first, second }) => isAmbiguous && first !== second)
   const { year, first, second } = parts[row] ?? { year: 0, first: 0, second: 0 }
   const dateText = (month: number, day: number) =>
     [String(year), String(month).padStart(2, '0'), String(day).padStart(2, '0')].join('-')
@@ -238,7 +243,7 @@ function orderOf({ cells, placeOf }: Column, parts: readonly Parts[]): Order {
 const day = 86_400_000
 
 /** Detects the order from the steps between samples: at midnight the date advances by a day, not by a month. */
-function orderByMidnight(parts: readonly Parts[]): Order | undefined {
+function orderByMidnight(parts: readonly DateParts[]): Order | undefined {
   const longest = (order: Order): number => {
     const times = parts.map((each) => momentOf(each, order) ?? 0)
     return times

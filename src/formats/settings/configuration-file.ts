@@ -7,7 +7,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { Setting } from '../../risk/index.js'
 import { readFailure } from '../../client/index.js'
 import { looksLikeJson } from '../documents/read-document.js'
-import { misreadOf } from './read-json.js'
+import { parseErrorOf } from './read-json.js'
 import { readTextFile } from '../documents/read-text.js'
 import { inPlainWords, parseYamlDocuments } from './read-yaml.js'
 import { badInput } from '../../base/failures.js'
@@ -227,7 +227,7 @@ function readJson(text: string): ConfigurationFile | OddLine {
   try {
     collect(parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body, '')
   } catch (error) {
-    const { line = 1, message } = misreadOf(error)
+    const { line = 1, message } = parseErrorOf(error)
     return { line, why: message }
   }
   return { settings, odd: [] }

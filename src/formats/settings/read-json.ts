@@ -2,27 +2,27 @@
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from '../documents/read-text.js'
 import { numberIn } from '../../base/numbers.js'
-import { Misread, Plain, plainNumber, wholeText, type Written } from './scalars.js'
+import { ParseError, Plain, plainNumber, wholeText, type RawValue } from './scalars.js'
 
-export function readJson(text: string): Written {
+export function readJson(text: string): RawValue {
   try {
     return writtenOf(parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body, 0)
   } catch (error) {
-    throw misreadOf(error)
+    throw parseErrorOf(error)
   }
 
-  function writtenOf(node: ValueNode, depth: number): Written {
+  function writtenOf(node: ValueNode, depth: number): RawValue {
     const { line } = node.loc.start
     if (depth > depthMax) throw tooDeep(line)
     switch (node.type) {
       case 'Object': {
-        const names = new Map<string, Written>()
+        const names = new Map<string, RawValue>()
         for (const { name, value } of node.members) {
           const key = wholeText(
             name.type === 'String' ? name.value : name.name,
             () => name.loc.start.line,
           )
-          if (names.has(key)) throw new Misread(`"${key}" appears twice`, name.loc.start.line)
+          if (names.has(key)) throw new ParseError(`"${key}" appears twice`, name.loc.start.line)
           names.set(key, writtenOf(value, depth + 1))
         }
         return names
@@ -38,16 +38,16 @@ export function readJson(text: string): Written {
       case 'Null':
         return null
       default:
-        throw new Misread(`${node.type} is not a JSON value`, line)
+        throw new ParseError(`${node.type} is not a JSON value`, line)
     }
   }
 }
 
 /** Rewords an error of the JSON parser for people. */
-export function misreadOf(error: unknown): Misread {
+export function parseErrorOf(error: unknown): ParseError {
   // The parser is recursive, so deep nesting overflows the stack.
   if (error instanceof RangeError) return tooDeep()
-  if (error instanceof Misread) return error
+  if (error instanceof ParseError) return error
   if (!(error instanceof Error)) throw error
   const line = 'line' in error && typeof error.line === 'number' ? error.line : undefined
   const said = error.message
@@ -56,7 +56,7 @@ export function misreadOf(error: unknown): Misread {
     // Do not quote the word, because it may be a password.
     .replace(/^Unexpected identifier .*$/s, 'a word without quotes')
   const isInText = /^a word|^Unexpected character/.test(said)
-  return new Misread(isInText ? `${said}. ${quotesOfJson}` : said, line)
+  return new ParseError(isInText ? `${said}. ${quotesOfJson}` : said, line)
 }
 
 const quotesOfJson = 'In JSON, keys and strings need double quotes, and a backslash is written \\\\'
@@ -67,5 +67,5 @@ function jsonNumber(text: string): Plain {
   return new Plain(text, isOfProgram ? (numberIn(text) ?? text) : plainNumber(text), Number(text))
 }
 
-const tooDeep = (line?: number): Misread =>
-  new Misread(`it is nested deeper than ${depthMax}`, line)
+const tooDeep = (line?: number): ParseError =>
+  new ParseError(`it is nested deeper than ${depthMax}`, line)

@@ -10,7 +10,7 @@ import { readTextFile } from '../documents/read-text.js'
 import { readJson } from './read-json.js'
 import { readEnv, readIni, readProperties, type ReadLines } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
-import { Misread, Plain, plainWord, type Written } from './scalars.js'
+import { ParseError, Plain, plainWord, type RawValue } from './scalars.js'
 
 export type Format = 'env' | 'json' | 'yaml' | 'properties' | 'ini'
 
@@ -31,7 +31,7 @@ export function formatOf(file: string): Format | undefined {
 }
 
 /** Reads a file of values. A file without an extension is read as `.env`. */
-export async function readValues(file: string, given = formatOf(file)): Promise<Written> {
+export async function readValues(file: string, given = formatOf(file)): Promise<RawValue> {
   const ending = path.extname(file)
   const format = given ?? (ending === '' ? 'env' : undefined)
   if (format === undefined) {
@@ -44,7 +44,7 @@ export async function readValues(file: string, given = formatOf(file)): Promise<
   try {
     return parseValues(text, format)
   } catch (error) {
-    if (!(error instanceof Misread)) throw error
+    if (!(error instanceof ParseError)) throw error
     const where = error.line === undefined ? file : `${file}, line ${error.line}`
     throw badInput(
       `${where}: ${error.message}.`,
@@ -53,7 +53,7 @@ export async function readValues(file: string, given = formatOf(file)): Promise<
   }
 }
 
-export function parseValues(text: string, format: Format): Written {
+export function parseValues(text: string, format: Format): RawValue {
   switch (format) {
     case 'env':
       return namesOf(readEnv(text))
@@ -70,7 +70,7 @@ export function parseValues(text: string, format: Format): Written {
 }
 
 /** A YAML file that starts with a brace may be JSON. If neither parser accepts it, the JSON error is reported. */
-function readBraces(text: string): Written {
+function readBraces(text: string): RawValue {
   try {
     return readJson(text)
   } catch (error) {
@@ -82,24 +82,24 @@ function readBraces(text: string): Written {
   }
 }
 
-function namesOf({ settings, odd: [odd] }: ReadLines): Written {
-  if (odd !== undefined) throw new Misread(odd.why, odd.line)
-  const names = new Map<string, Written>()
+function namesOf({ settings, odd: [odd] }: ReadLines): RawValue {
+  if (odd !== undefined) throw new ParseError(odd.why, odd.line)
+  const names = new Map<string, RawValue>()
   const places = new Map<string, number>()
   for (const { section, name, text, isQuoted, line } of settings) {
     const place = JSON.stringify([section, name])
     const first = places.get(place)
     if (first !== undefined) {
-      throw new Misread(`${name} appears twice, first in line ${first}`, line)
+      throw new ParseError(`${name} appears twice, first in line ${first}`, line)
     }
     places.set(place, line)
     let branch = names
     if (section !== '') {
       const found = names.get(section)
       if (found !== undefined && !(found instanceof Map)) {
-        throw new Misread(`${section} is the name of both a value and a section`, line)
+        throw new ParseError(`${section} is the name of both a value and a section`, line)
       }
-      branch = (found as Map<string, Written> | undefined) ?? new Map<string, Written>()
+      branch = (found as Map<string, RawValue> | undefined) ?? new Map<string, RawValue>()
       names.set(section, branch)
     }
     branch.set(name, isQuoted ? text : plainWord(text))
@@ -111,7 +111,7 @@ function namesOf({ settings, odd: [odd] }: ReadLines): Written {
 /**
  * Parses a value from the command line: as JSON if it is a list, an object or quoted, and otherwise as unquoted text.
  */
-export function parseTyped(text: string): Written {
+export function parseTyped(text: string): RawValue {
   const trimmed = text.trim()
   if (trimmed === 'null') return new Plain(text, null)
   if (!/^[{["]/.test(trimmed)) {

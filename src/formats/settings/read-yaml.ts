@@ -12,35 +12,28 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { depthMax, documentBytesMax } from '../documents/read-text.js'
-import { findUnseenSign } from './unseen-signs.js'
-import {
-  Misread,
-  Plain,
-  plainNumber,
-  wholeText,
-  type Written,
-  type WrittenNames,
-} from './scalars.js'
+import { findLookAlike } from './unseen-signs.js'
+import { ParseError, Plain, plainNumber, wholeText, type RawValue, type RawMap } from './scalars.js'
 
-export function readYaml(text: string): Written {
+export function readYaml(text: string): RawValue {
   // The parser would take a long time on such nesting and then overflow the stack.
   if (/(?:[-?:][ \t]+|[[{][ \t]*){100}/.test(text)) {
-    throw new Misread(`it is nested deeper than ${depthMax}`)
+    throw new ParseError(`it is nested deeper than ${depthMax}`)
   }
   const counter = new LineCounter()
   const documents = parseYamlDocuments(text, counter)
   const [document, second] = documents.filter(({ contents }) => !isEmpty(contents))
   const lineOf = (offset: number): number => counter.linePos(offset).line
   const problem = documents.flatMap(({ errors }) => errors)[0]
-  if (problem !== undefined) throw new Misread(inPlainWords(problem), lineOf(problem.pos[0]))
+  if (problem !== undefined) throw new ParseError(inPlainWords(problem), lineOf(problem.pos[0]))
   if (document === undefined) return null
   if (second !== undefined) {
     const line = lineOf(second.contents?.range[0] ?? 0)
-    throw new Misread('a second document begins. Use one file for each document', line)
+    throw new ParseError('a second document begins. Use one file for each document', line)
   }
   const written = new Reader(lineOf).read(document)
-  const unseen = findUnseenSign(document)
-  if (unseen !== undefined) throw new Misread(unseen.message, lineOf(unseen.pos[0]))
+  const unseen = findLookAlike(document)
+  if (unseen !== undefined) throw new ParseError(unseen.message, lineOf(unseen.pos[0]))
   return written
 }
 
@@ -89,7 +82,7 @@ const advice: Readonly<Record<string, string>> = {
 const tagPrefix = 'tag:yaml.org,2002:'
 
 interface Anchored {
-  readonly written: Written
+  readonly written: RawValue
   readonly size: number
   /** The nesting depth of the anchored value. */
   readonly height: number
@@ -108,23 +101,23 @@ class Reader {
     this.#lineOf = lineOf
   }
 
-  read(document: Document.Parsed): Written {
+  read(document: Document.Parsed): RawValue {
     // A `%YAML` directive can change the version, despite its declared type.
     const version: string = document.directives.yaml.version
-    if (version !== '1.2') throw new Misread('only YAML 1.2 is supported', 1)
+    if (version !== '1.2') throw new ParseError('only YAML 1.2 is supported', 1)
     const written = this.#written(document.contents, 0)
     const [warning] = document.warnings
     if (warning !== undefined) {
-      throw new Misread(inPlainWords(warning), this.#lineOf(warning.pos[0]))
+      throw new ParseError(inPlainWords(warning), this.#lineOf(warning.pos[0]))
     }
     return written
   }
 
-  #written(node: Node | null, depth: number): Written {
+  #written(node: Node | null, depth: number): RawValue {
     if (node === null) return null
     const anchored = isAlias(node) ? this.#anchored(node, node.source) : undefined
     const reached = depth + (anchored?.height ?? 0)
-    if (reached > depthMax) throw this.#misread(node, `nested deeper than ${depthMax}`)
+    if (reached > depthMax) throw this.#error(node, `nested deeper than ${depthMax}`)
     const deepest = Math.max(this.#deepest, reached)
     this.#deepest = anchored === undefined ? depth : deepest
     if (anchored !== undefined) return anchored.written
@@ -139,18 +132,18 @@ class Reader {
     return written
   }
 
-  #content(node: Node, depth: number): Written {
+  #content(node: Node, depth: number): RawValue {
     const tag = 'tag' in node ? node.tag : undefined
     if (isScalar(node)) return this.#scalar(node, tag)
     if (tag !== undefined && tag !== `${tagPrefix}map` && tag !== `${tagPrefix}seq`) {
-      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
+      throw this.#error(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
     }
     if (isMap(node)) return this.#names(node, depth)
     const { items } = node as unknown as { readonly items: readonly Node[] }
     return items.map((item) => this.#written(item, depth + 1))
   }
 
-  #scalar(node: Scalar, tag: string | undefined): Written {
+  #scalar(node: Scalar, tag: string | undefined): RawValue {
     const { value, source = '' } = node
     this.#size += source.length
     if (typeof value === 'string') wholeText(value, () => this.#lineOfNode(node))
@@ -161,34 +154,34 @@ class Reader {
       tag !== undefined &&
       !['int', 'float', 'bool', 'null'].includes(tag.replace(tagPrefix, ''))
     ) {
-      throw this.#misread(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
+      throw this.#error(node, `the tag ${tag.replace(tagPrefix, '!!')} is not supported`)
     }
     const text = typeof value === 'string' ? value : source
     if (/^\/[/*](\s|$)/.test(text)) {
-      throw this.#misread(
+      throw this.#error(
         node,
         'a comment begins with # in YAML, not with //. Quote it if it is a string',
       )
     }
-    if (/^[\w.-]+:\p{Zs}/u.test(text)) throw this.#misread(node, noBlank(text))
+    if (/^[\w.-]+:\p{Zs}/u.test(text)) throw this.#error(node, noBlank(text))
     if (typeof value === 'boolean' || value === null) return new Plain(text, value)
     return new Plain(text, plainNumber(text), value as string | number)
   }
 
-  #names(node: YAMLMap, depth: number): WrittenNames {
-    const names = new Map<string, Written>()
-    const merged: WrittenNames[] = []
+  #names(node: YAMLMap, depth: number): RawMap {
+    const names = new Map<string, RawValue>()
+    const merged: RawMap[] = []
     let hasMerge = false
     for (const { key, value } of node.items as { key: Node | null; value: Node | null }[]) {
       const name = this.#name(key, node)
       // YAML reads `{hosts: a,b}` as two keys, but the author meant one string.
       if (value === null) {
         const advice = 'Put a string with a comma in quotes'
-        throw this.#misread(key ?? node, `a key without ": " and a value. ${advice}`)
+        throw this.#error(key ?? node, `a key without ": " and a value. ${advice}`)
       }
       const isMerge = name === '<<' && isScalar(key) && key.type === Scalar.PLAIN
       if (names.has(name) || (isMerge && hasMerge)) {
-        throw this.#misread(key ?? node, `"${name}" appears twice: keys must be unique`)
+        throw this.#error(key ?? node, `"${name}" appears twice: keys must be unique`)
       }
       if (isMerge) {
         hasMerge = true
@@ -212,33 +205,33 @@ class Reader {
       if (written instanceof Plain) return written.text
     }
     if (!isScalar(key) || isEmpty(key)) {
-      throw this.#misread(key ?? node, 'a key is not a string: put it in quotes')
+      throw this.#error(key ?? node, 'a key is not a string: put it in quotes')
     }
     const written = this.#written(key, 0)
     return written instanceof Plain ? written.text : (written as string)
   }
 
-  #merged(value: Node, depth: number): readonly WrittenNames[] {
+  #merged(value: Node, depth: number): readonly RawMap[] {
     // Merged keys join the mapping itself, so a chain of merges adds no depth.
     const levels = isAlias(value) ? 0 : isSeq(value) && value.items.every(isAlias) ? -1 : 1
     const written = this.#written(value, depth + levels)
-    const all = Array.isArray(written) ? (written as readonly Written[]) : [written]
+    const all = Array.isArray(written) ? (written as readonly RawValue[]) : [written]
     return all.map((each) => {
-      if (each instanceof Map) return each as WrittenNames
-      throw this.#misread(value, '<< needs a mapping, or a list of mappings')
+      if (each instanceof Map) return each as RawMap
+      throw this.#error(value, '<< needs a mapping, or a list of mappings')
     })
   }
 
   #anchored(node: Node, name: string): Anchored {
     const anchored = this.#anchors.get(name)
     if (anchored === undefined) {
-      throw this.#misread(node, `the alias *${name} has no anchor before it`)
+      throw this.#error(node, `the alias *${name} has no anchor before it`)
     }
     this.#size += anchored.size
     this.#repeated += anchored.size
     if (this.#repeated > documentBytesMax) {
       const most = `more than ${documentBytesMax} characters`
-      throw this.#misread(node, `aliases expand to ${most}. Use fewer or smaller aliases`)
+      throw this.#error(node, `aliases expand to ${most}. Use fewer or smaller aliases`)
     }
     return anchored
   }
@@ -248,7 +241,7 @@ class Reader {
     if (!isScalar(value) || value.type !== Scalar.PLAIN || typeof value.value !== 'string') return
     const isBelow = this.#lineOfNode(value) > this.#lineOfNode(key)
     if (isBelow && /^[\w.-]+:(?!\/\/)\S/.test(value.value)) {
-      throw this.#misread(value, noBlank(value.value))
+      throw this.#error(value, noBlank(value.value))
     }
   }
 
@@ -256,8 +249,8 @@ class Reader {
     return this.#lineOf(node.range?.[0] ?? 0)
   }
 
-  #misread(node: Node, message: string): Misread {
-    return new Misread(message, this.#lineOfNode(node))
+  #error(node: Node, message: string): ParseError {
+    return new ParseError(message, this.#lineOfNode(node))
   }
 }
 

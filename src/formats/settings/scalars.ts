@@ -6,8 +6,8 @@ import { numberIn } from '../../base/numbers.js'
 import { isWellFormed, type Json } from '../../signing/index.js'
 import { escapeLine } from '../../cli/terminal-text.js'
 
-export type Written = Plain | string | boolean | null | readonly Written[] | WrittenNames
-export type WrittenNames = ReadonlyMap<string, Written>
+export type RawValue = Plain | string | boolean | null | readonly RawValue[] | RawMap
+export type RawMap = ReadonlyMap<string, RawValue>
 
 type Scalar = string | number | boolean | null
 
@@ -29,7 +29,7 @@ export class Plain {
 }
 
 /** The reason why a file cannot be read, with the line number (from 1). */
-export class Misread extends Error {
+export class ParseError extends Error {
   readonly line: number | undefined
 
   constructor(message: string, line?: number) {
@@ -44,7 +44,7 @@ export const halfCharacter =
 
 export function wholeText(text: string, line: () => number): string {
   if (isWellFormed(text)) return text
-  throw new Misread(halfCharacter, line())
+  throw new ParseError(halfCharacter, line())
 }
 
 export function plainWord(text: string): Plain {
@@ -58,16 +58,16 @@ export function plainNumber(text: string): string | number {
 }
 
 /** Converts by the file format's own rules, for documents such as people, policies, schemas and clusters. */
-export function inFormat(written: Written): Json {
+export function inFormat(written: RawValue): Json {
   if (written instanceof Plain) return written.inFormat
-  if (isNames(written)) {
+  if (isRawMap(written)) {
     return Object.fromEntries([...written].map(([name, item]) => [name, inFormat(item)]))
   }
   return isList(written) ? written.map(inFormat) : written
 }
 
 /** Converts a written value to JSON for a path whose active value is `inEffect`. */
-export function valueAt(path: string, written: Written, inEffect?: Json): Json {
+export function valueAt(path: string, written: RawValue, inEffect?: Json): Json {
   return path.startsWith('/sys/') ? inFormat(written) : valueFor(written, inEffect)
 }
 
@@ -75,12 +75,12 @@ export function valueAt(path: string, written: Written, inEffect?: Json): Json {
  * An active string stays a string even if the new text looks like a number. An active number implies nothing: 1.10
  * after 1.9 is a version.
  */
-function valueFor(written: Written, inEffect?: Json): Json {
+function valueFor(written: RawValue, inEffect?: Json): Json {
   if (written instanceof Plain) {
     if (written.value === null) return null
     return typeof inEffect === 'string' ? written.text : written.value
   }
-  if (isNames(written)) {
+  if (isRawMap(written)) {
     const before = typeof inEffect === 'object' && !Array.isArray(inEffect) ? inEffect : null
     const valueOf = (name: string) =>
       before !== null && Object.hasOwn(before, name)
@@ -98,7 +98,7 @@ function valueFor(written: Written, inEffect?: Json): Json {
 }
 
 /** Matches list items with their active counterparts. It never matches by position, because items get inserted. */
-function itemsBefore(before: readonly Json[]): (item: Written) => Json | undefined {
+function itemsBefore(before: readonly Json[]): (item: RawValue) => Json | undefined {
   const isText = (item: Json): boolean => typeof item === 'string'
   if (before.every(isText)) return () => before[0]
   if (before.every((item) => Array.isArray(item))) {
@@ -113,11 +113,11 @@ function itemsBefore(before: readonly Json[]): (item: Written) => Json | undefin
     // A name that appears twice identifies nothing.
     if (name !== undefined) named.set(name, named.has(name) ? undefined : item)
   }
-  return (item) => (isNames(item) ? named.get(nameOfItem(item) ?? '') : undefined)
+  return (item) => (isRawMap(item) ? named.get(nameOfItem(item) ?? '') : undefined)
 }
 
 /** Identifies a list item by its `id` or `name`. */
-function nameOfItem(item: ReadonlyMap<string, Written | Json>): string | undefined {
+function nameOfItem(item: ReadonlyMap<string, RawValue | Json>): string | undefined {
   for (const field of ['id', 'name']) {
     const given = item.get(field)
     const name = given instanceof Plain ? given.text : given
@@ -126,18 +126,18 @@ function nameOfItem(item: ReadonlyMap<string, Written | Json>): string | undefin
   return undefined
 }
 
-export const isNames = (written: Written): written is WrittenNames => written instanceof Map
+export const isRawMap = (written: RawValue): written is RawMap => written instanceof Map
 
-const isList = (written: Written): written is readonly Written[] => Array.isArray(written)
+const isList = (written: RawValue): written is readonly RawValue[] => Array.isArray(written)
 
 /** Returns warnings about strings that look like numbers or booleans, each with what to write instead. */
-export function remarksOn(written: Written, value: Json, at: string): readonly string[] {
+export function remarksOn(written: RawValue, value: Json, at: string): readonly string[] {
   if (written instanceof Plain) {
     const remark = typeof value === 'string' ? remarkOn(value) : undefined
     return remark === undefined ? [] : [`${at}: ${remark}`]
   }
   if (typeof value !== 'object' || value === null) return []
-  if (isNames(written)) {
+  if (isRawMap(written)) {
     const values = new Map(Object.entries(value))
     return [...written].flatMap(([name, item]) =>
       remarksOn(item, values.get(name) ?? null, `${at}.${name}`),

@@ -1,7 +1,7 @@
 import { isNode, isPair, isScalar, visit, type Document } from 'yaml'
 
 /** The same shape as the YAML parser's errors. */
-interface UnseenSign {
+interface LookAlike {
   readonly code: 'UNSEEN_SIGN'
   readonly message: string
   readonly pos: readonly [number, number]
@@ -12,8 +12,8 @@ interface UnseenSign {
  * a chat or a word processor. The author sees the intended YAML, but the parser reads a different key or value. In a
  * quoted string they are allowed.
  */
-export function findUnseenSign(document: Document.Parsed): UnseenSign | undefined {
-  let found: UnseenSign | undefined
+export function findLookAlike(document: Document.Parsed): LookAlike | undefined {
+  let found: LookAlike | undefined
   visit(document, {
     Scalar(_, node, ancestors) {
       if (node.type !== 'PLAIN' || typeof node.value !== 'string') return undefined

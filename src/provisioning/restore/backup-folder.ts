@@ -30,7 +30,7 @@ export async function latestLog(backup: string): Promise<string> {
 }
 
 /** Copies the cluster's public files into the backup. Throws INPUT_INVALID if the backup belongs to another cluster. */
-export async function keepMaterial(backup: string, cluster: ClusterDirectory): Promise<void> {
+export async function writeClusterFiles(backup: string, cluster: ClusterDirectory): Promise<void> {
   await mkdir(backup, { recursive: true })
   const before = await readClusterDirectory(backup).catch(() => null)
   if (before !== null && before.clusterId !== cluster.clusterId) {

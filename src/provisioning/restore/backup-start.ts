@@ -46,7 +46,7 @@ export async function entriesFromIn(folder: string): Promise<bigint> {
   if (!(await exists(file))) return 0n
   const [, from] = /"entriesFrom": *(\d{1,15})\b/.exec(await readFile(file, 'utf8')) ?? []
   if (from !== undefined && Number(from) % tileWidthMax === 0) return BigInt(from)
-  throw spoiled(folder, `${names.start} cannot be read`)
+  throw unusableBackup(folder, `${names.start} cannot be read`)
 }
 
 interface StartSource {
@@ -129,13 +129,13 @@ export async function verifyStart(
   const machine = restoreMachine(cluster.genesis, cluster.clusterId, records)
   const facts = machine.audit()
   if (facts?.origin !== checkpoint.origin)
-    throw spoiled(directory, 'its snapshot is of another log')
+    throw unusableBackup(directory, 'its snapshot is of another log')
   const size = BigInt(facts.size)
   // A checkpoint adds a leaf and leaves the state as it is, so the snapshot may be a leaf ahead of either tree.
   for (const { size: cosigned } of [receipt.proof.checkpoint, checkpoint]) {
     const leaf = decodeLeaf(await tiles.entry((cosigned < size ? cosigned : size) - 1n))
     if (leaf.kind !== 'ok' || leaf.value.post !== toHex(facts.post)) {
-      throw spoiled(directory, 'its snapshot is not the state that the nodes have cosigned')
+      throw unusableBackup(directory, 'its snapshot is not the state that the nodes have cosigned')
     }
   }
   const restore = receipt.epoch === null ? null : readRestore(receipt.epoch)
@@ -147,7 +147,7 @@ export async function verifyStart(
   }
   if (size > checkpoint.size) return { ...start, tree: null }
   if (!isSameHash(await rootAt(mirror, size), facts.root)) {
-    throw spoiled(directory, 'its snapshot belongs to another tree')
+    throw unusableBackup(directory, 'its snapshot belongs to another tree')
   }
   // The next checkpoint in the log may be of any size above the last one.
   const from = BigInt(Math.min(facts.certified?.size ?? 0, facts.size))
@@ -163,17 +163,17 @@ async function receiptIn(mirror: Mirror, cluster: ClusterDirectory): Promise<Rec
   const bytes = await readFile(path.join(directory, names.receipt)).catch(() => new Uint8Array())
   const file = decodeReceiptFile(bytes)
   if (file.kind === 'refused' || file.value.kind !== 'receipt') {
-    throw spoiled(directory, `${names.receipt} is missing or no receipt`)
+    throw unusableBackup(directory, `${names.receipt} is missing or no receipt`)
   }
   const { receipt } = file.value
   const { verdict, findings, change } = checkReceipt(receipt, trustInFolder(cluster))
-  if (verdict !== 'valid') throw spoiled(directory, reasonOf(verdict, findings))
+  if (verdict !== 'valid') throw unusableBackup(directory, reasonOf(verdict, findings))
   const { size, root } = receipt.proof.checkpoint
   const fits =
     change?.written.some((written) => written.path === auditFromPath) === true &&
     size <= checkpoint.size &&
     isSameHash(await rootAt(mirror, size), root)
-  if (!fits) throw spoiled(directory, `${names.receipt} does not belong to this log`)
+  if (!fits) throw unusableBackup(directory, `${names.receipt} does not belong to this log`)
   return receipt
 }
 
@@ -184,7 +184,8 @@ async function recordsIn(
   const { snapshots, damages } = await snapshotsIn(folder, clusterId)
   try {
     const info = snapshots.latest()
-    if (info === null) throw spoiled(folder, `its snapshot ${damages[0]?.problem ?? 'is missing'}`)
+    if (info === null)
+      throw unusableBackup(folder, `its snapshot ${damages[0]?.problem ?? 'is missing'}`)
     const records: (readonly [string, Uint8Array])[] = []
     for await (const portion of snapshots.records(info.index)) {
       // The set of seen messages is not cosigned, and a replay does not need it.
@@ -196,7 +197,7 @@ async function recordsIn(
   }
 }
 
-function spoiled(folder: string, why: string): CountersignError {
+function unusableBackup(folder: string, why: string): CountersignError {
   return new CountersignError('REPLAY_DIFFERS', `${folder} cannot be used: ${why}.`, {
     details: { next: 'Make a new backup in a new folder.' },
   })

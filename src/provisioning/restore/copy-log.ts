@@ -69,7 +69,7 @@ export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLo
     for (const [url, entriesFrom] of removed) {
       const copied = await tried(
         url,
-        startLater(session, copy, { url, entriesFrom, address: newestNode }),
+        startFromSnapshot(session, copy, { url, entriesFrom, address: newestNode }),
       )
       if (copied !== null) return copied
     }
@@ -119,7 +119,7 @@ async function follow(session: Session, copy: LogCopy, url: string): Promise<Cop
 }
 
 /** Starts a log from a snapshot. The log is built in a draft folder, which replaces the real one after verification. */
-async function startLater(
+async function startFromSnapshot(
   session: Session,
   copy: LogCopy,
   {

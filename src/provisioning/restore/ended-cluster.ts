@@ -24,7 +24,7 @@ import {
   type ClusterNode,
 } from '../../client/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { enrolledPlace } from '../enrolment.js'
+import { enrolledClusterNode } from '../enrolment.js'
 import { exists } from '../../base/durable-files.js'
 import { jsonText } from '../cluster-folder.js'
 import { certificateAt, type NodeAt } from '../node-certificate.js'
@@ -212,7 +212,7 @@ export function livingText(living: readonly NodeAt[]): string {
  * Creates the new nodes' data directories from the same initial state, and updates cluster.json. Directories from an
  * interrupted run are complete, so they are kept.
  */
-export async function foundNodes(
+export async function createRestoredNodes(
   directory: string,
   clusterId: string,
   begun: BegunEpoch & { readonly name: string },
@@ -229,7 +229,7 @@ export async function foundNodes(
     if (!(await exists(data))) {
       await initialiseDataDirectory({ directory: data, clusterId, nodeId, incarnation, epoch })
     }
-    nodes.push((await enrolledPlace(directory, nodeId)) ?? (await placeOf(folder, nodeId)))
+    nodes.push((await enrolledClusterNode(directory, nodeId)) ?? (await placeOf(folder, nodeId)))
   }
   const file = path.join(directory, 'cluster.json')
   const cluster = JSON.parse(textIn(await readFile(file))) as ClusterFile

@@ -7,8 +7,12 @@ import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { durationMs } from '../../../src/approval/forms/duration.js'
-import { exampleFounding, makeGenesis, type Founding } from '../../../src/provisioning/genesis.js'
-import { readFounding } from '../../../src/provisioning/genesis-file.js'
+import {
+  exampleGenesisPlan,
+  makeGenesis,
+  type Founding,
+} from '../../../src/provisioning/genesis.js'
+import { readGenesisPlan } from '../../../src/provisioning/genesis-file.js'
 import {
   group,
   json,
@@ -66,7 +70,7 @@ function live(t: Test, founding: Founding, { at, by, approvers, joins, beside }:
   t.equal(harness.value(at), 4)
 }
 
-const example = exampleFounding([
+const example = exampleGenesisPlan([
   ...founders.map((name) => keyOf(name)),
   keyOf('agent', { uses: ['propose'] }),
 ])
@@ -149,6 +153,6 @@ for (const [name, [content, life]] of Object.entries(variants)) {
   await t.test(`init --genesis-file: ${name}`, async (t) => {
     const founding = path.join(t.testdir({}), 'founding.yaml')
     await writeFile(founding, content)
-    live(t, await readFounding(founding), life)
+    live(t, await readGenesisPlan(founding), life)
   })
 }

@@ -6,9 +6,9 @@ import { decodeGenesis, featureLevelMax, type Genesis } from '../../../src/appro
 import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
 import { toBase64 } from '../../../src/signing/index.js'
-import { exampleFounding, examplePeople } from '../../../src/provisioning/genesis.js'
-import { foundCluster, genesisKey } from '../../../src/provisioning/cluster-folder.js'
-import { loopbackPlaces, parsePlace } from '../../../src/provisioning/node-addresses.js'
+import { exampleGenesisPlan, examplePeople } from '../../../src/provisioning/genesis.js'
+import { createCluster, genesisKey } from '../../../src/provisioning/cluster-folder.js'
+import { loopbackNodes, parseNodeEndpoints } from '../../../src/provisioning/node-addresses.js'
 import { run } from '../terminal.js'
 
 const base = t.testdir()
@@ -261,12 +261,12 @@ await t.test('an interrupted founding leaves nothing', async (t) => {
     return signer === undefined ? [] : [genesisKey(id, signer, uses)]
   })
   const interruptedAt = (step: string) =>
-    foundCluster({
+    createCluster({
       directory: path.join(folder, 'cluster'),
-      places: loopbackPlaces(),
+      places: loopbackNodes(),
       alsoNames: [],
       elsewhere: new Map([['node-2', path.join(folder, 'elsewhere/node-2')]]),
-      founding: exampleFounding(keys),
+      founding: exampleGenesisPlan(keys),
       peopleKeys: signers,
       wallMs: Date.now(),
       progress: (what) => {
@@ -352,14 +352,19 @@ floor: {config: 2, sys: 2, lowRisk: []}
 })
 
 await t.test('places of nodes', async (t) => {
-  t.same(parsePlace('a=10.0.0.1'), {
+  t.same(parseNodeEndpoints('a=10.0.0.1'), {
     id: 'a',
     host: '10.0.0.1',
     peerPort: 7100,
     clientPort: 7200,
     statusPort: 7300,
   })
-  t.match(parsePlace('a=[::1]:1:2:3'), { host: '::1', peerPort: 1, clientPort: 2, statusPort: 3 })
+  t.match(parseNodeEndpoints('a=[::1]:1:2:3'), {
+    host: '::1',
+    peerPort: 1,
+    clientPort: 2,
+    statusPort: 3,
+  })
   for (const bad of [
     'a',
     '=h',
@@ -372,7 +377,7 @@ await t.test('places of nodes', async (t) => {
     'a=h_x',
     'a=h:1:2:99999',
   ]) {
-    t.throws(() => parsePlace(bad), { code: 'USAGE' }, bad)
+    t.throws(() => parseNodeEndpoints(bad), { code: 'USAGE' }, bad)
   }
 })
 

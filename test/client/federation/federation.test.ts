@@ -2,7 +2,11 @@ import t from 'tap'
 import type { ChangeState } from '../../../src/approval/index.js'
 import { parseDuration } from '../../../src/approval/index.js'
 import { durationText } from '../../../src/approval/index.js'
-import { nextStep, type NextStep, type Standing } from '../../../src/client/federation/survey.js'
+import {
+  nextStep,
+  type NextStep,
+  type ChangeStates,
+} from '../../../src/client/federation/survey.js'
 
 await t.test('what follows here from where a change stands there', (t) => {
   const rows: readonly (readonly [there: ChangeState, here: string, back: string, NextStep])[] = [
@@ -25,7 +29,7 @@ await t.test('what follows here from where a change stands there', (t) => {
     ['ROLLED_BACK', 'ROLLED_BACK', '', 'none'],
   ]
   for (const [there, here, back, next] of rows) {
-    const standing = { there, ...(here && { here }), ...(back && { back }) } as Standing
+    const standing = { there, ...(here && { here }), ...(back && { back }) } as ChangeStates
     t.equal(nextStep(standing), next, `${there} ${here} ${back}`)
   }
   t.end()

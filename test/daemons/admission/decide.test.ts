@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { decide, imageFieldsOf } from '../../../src/daemons/admission/decide.js'
-import type { Approval, Knowledge, PolicyState } from '../../../src/daemons/admission/knowledge.js'
+import type { Approval, AdmissionState, PolicyState } from '../../../src/daemons/admission/state.js'
 import { admissionLimits } from '../../../src/daemons/admission/limits.js'
 import { readPolicy } from '../../../src/daemons/admission/policy.js'
 import { readReview } from '../../../src/daemons/admission/review.js'
@@ -13,7 +13,7 @@ import { digestOf, imageOf, pod, podSpec, reviewBody } from './objects.js'
 const [approved, unknown, revoked] = [imageOf(1), imageOf(2), imageOf(3)]
 const nowMs = Date.UTC(2030, 0, 1)
 
-function knowing(fields: object = {}, more: Partial<Knowledge> = {}): Knowledge {
+function knowing(fields: object = {}, more: Partial<AdmissionState> = {}): AdmissionState {
   const namespaces = { shop: 'prod/shop', bank: 'prod/bank' }
   const { policy, faults } = readPolicy(json({ format: 1, namespaces, ...fields }))
   return {
@@ -30,12 +30,12 @@ function knowing(fields: object = {}, more: Partial<Knowledge> = {}): Knowledge 
   }
 }
 
-const ask = (object: object, request: object = {}, knowledge = knowing()) =>
+const ask = (object: object, request: object = {}, current = knowing()) =>
   decide(
     readReview(Buffer.from(JSON.stringify(reviewBody(object, request))), (kind) =>
-      imageFieldsOf(kind, knowledge),
+      imageFieldsOf(kind, current),
     ),
-    knowledge,
+    current,
   )
 const ofKind = (group: string, kind: string) => ({ kind: { group, version: 'v1', kind } })
 const update = (oldObject: object) => ({ operation: 'UPDATE', oldObject })
@@ -115,19 +115,19 @@ await t.test('an update is checked for what it adds', async (t) => {
 
 await t.test('without a policy nothing new is admitted, and cleaning up works', async (t) => {
   for (const state of notActive) {
-    const knowledge = knowing({}, { state })
-    const denial = ask(pod(approved), {}, knowledge)
+    const current = knowing({}, { state })
+    const denial = ask(pod(approved), {}, current)
     t.equal(denial.allowed, false, state.kind)
     t.notMatch(denial.message, 'secret')
-    t.notOk(ask(pod(approved), ofKind('example.org', 'Task'), knowledge).allowed)
-    t.ok(ask(pod('nginx'), update(pod('nginx')), knowledge).allowed)
+    t.notOk(ask(pod(approved), ofKind('example.org', 'Task'), current).allowed)
+    t.ok(ask(pod('nginx'), update(pod('nginx')), current).allowed)
     for (const request of [
       { operation: 'DELETE', object: null },
       { operation: 'CONNECT' },
       ofKind('policy', 'Eviction'),
       ofKind('autoscaling', 'Scale'),
     ]) {
-      t.match(ask({}, request, knowledge), { allowed: true, reason: 'no-images' })
+      t.match(ask({}, request, current), { allowed: true, reason: 'no-images' })
     }
   }
 })
@@ -175,12 +175,9 @@ await t.test('an exception admits with its reason, until it expires', async (t) 
 await t.test('a stale copy does what the policy says', async (t) => {
   const exceptions = [{ namespaces: ['shop'], images: ['dns:1'], reason: 'Needed to recover' }]
   const reasons = (fail: string, ageMs: number, isCutOff = true) => {
-    const knowledge = knowing(
-      { exceptions, stale: { afterMinutes: 60, fail } },
-      { ageMs, isCutOff },
-    )
+    const current = knowing({ exceptions, stale: { afterMinutes: 60, fail } }, { ageMs, isCutOff })
     const images = [approved, unknown, revoked, 'nginx', 'dns:1']
-    return images.map((image) => ask(pod(image), {}, knowledge).reason).join(' ')
+    return images.map((image) => ask(pod(image), {}, current).reason).join(' ')
   }
   const usual = 'approved not-approved revoked tag exception'
   for (const fail of ['static', 'closed', 'open']) t.equal(reasons(fail, hour), usual, fail)

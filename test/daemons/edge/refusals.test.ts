@@ -59,8 +59,8 @@ await t.test('a copy is stuck only while it keeps refusing its upstreams', (t) =
   for (const [name, steps, now, isStuck] of histories) {
     const refusals = new Refusals(10_000)
     for (const [seconds, what] of steps) {
-      if (what === 'got on') refusals.gotOn()
-      else refusals.met(new CountersignError(what, name), seconds * 1000)
+      if (what === 'got on') refusals.reset()
+      else refusals.record(new CountersignError(what, name), seconds * 1000)
     }
     t.equal(refusals.stuck(now * 1000) !== null, isStuck, name)
   }

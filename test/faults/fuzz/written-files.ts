@@ -3,7 +3,12 @@ import assert from 'node:assert/strict'
 import { decodeText } from '../../../src/base/text.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
 import { parseTyped, parseValues, type Format } from '../../../src/formats/settings/read-values.js'
-import { Misread, remarksOn, valueAt, type Written } from '../../../src/formats/settings/scalars.js'
+import {
+  ParseError,
+  remarksOn,
+  valueAt,
+  type RawValue,
+} from '../../../src/formats/settings/scalars.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import { readSeries } from '../../../src/formats/series/read-series.js'
 import { parseMoment } from '../../../src/formats/parse-moment.js'
@@ -26,13 +31,13 @@ function ofText(
 }
 
 /** What a reader accepts can be signed, and written as JSON it is read back the same. */
-function values(name: string, seeds: readonly string[], read: (text: string) => Written): Parser {
+function values(name: string, seeds: readonly string[], read: (text: string) => RawValue): Parser {
   return ofText(name, seeds, (text) => {
-    let written: Written
+    let written: RawValue
     try {
       written = read(text)
     } catch (thrown) {
-      if (thrown instanceof Misread) return false
+      if (thrown instanceof ParseError) return false
       throw thrown
     }
     const value = valueAt('/a', written)

@@ -4,7 +4,12 @@ import { stringify as stringifyProperties } from 'dot-properties'
 import t from 'tap'
 import { stringify as stringifyYaml } from 'yaml'
 import { parseTyped, parseValues, type Format } from '../../../src/formats/settings/read-values.js'
-import { Misread, remarksOn, valueAt, type Written } from '../../../src/formats/settings/scalars.js'
+import {
+  ParseError,
+  remarksOn,
+  valueAt,
+  type RawValue,
+} from '../../../src/formats/settings/scalars.js'
 import { compareSettings } from '../../../src/client/import/read-settings.js'
 import type { EntryView } from '../../../src/state-machine/index.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -102,7 +107,7 @@ await t.test('items of a list take no type from their place', (t) => {
 })
 
 await t.test('a text in effect is no drift when the file has it without quotes', (t) => {
-  const written = parseValues('a: 80\nb: 4.21', 'yaml') as ReadonlyMap<string, Written>
+  const written = parseValues('a: 80\nb: 4.21', 'yaml') as ReadonlyMap<string, RawValue>
   const settings = [...written].map(([name, item]) => ({
     ...{ path: `/${name}`, file: 'a.yaml', written: item, value: valueAt(`/${name}`, item) },
   }))
@@ -217,7 +222,7 @@ await t.test('what cannot be told is refused with its line', (t) => {
     try {
       t.fail(`${text} is read as ${JSON.stringify(read(format, text))}`)
     } catch (error) {
-      if (!(error instanceof Misread)) throw error
+      if (!(error instanceof ParseError)) throw error
       t.match(error.message, why, text.slice(0, 40))
       t.equal(error.line, line, text.slice(0, 40))
     }

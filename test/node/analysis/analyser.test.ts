@@ -1,13 +1,13 @@
 /** The node that leads judges what is proposed; people see its report before they approve. */
 import t from 'tap'
-import { exampleFounding } from '../../../src/provisioning/genesis.js'
+import { exampleGenesisPlan } from '../../../src/provisioning/genesis.js'
 import { keyDocument, makeKeyRequest } from '../../../src/cli/people/key-request-file.js'
 import { readReport } from '../../../src/risk/index.js'
 import { decodeDetached, type Json } from '../../../src/signing/index.js'
 import { command, InProcessCluster } from '../../support/in-process-cluster.js'
 
 /** As in the example, but a risky change needs one more: where the report counts, it has to be named. */
-const policies = exampleFounding([]).policies.map(({ name, document }) => ({
+const policies = exampleGenesisPlan([]).policies.map(({ name, document }) => ({
   name,
   document: {
     ...document,

@@ -4,8 +4,12 @@ import path from 'node:path'
 import t from 'tap'
 import { pino } from 'pino'
 import { loopbackHosts } from '../../../cluster/harness/loopback.js'
-import { exampleFounding, examplePeople } from '../../../src/provisioning/genesis.js'
-import { foundCluster, genesisKey, type Founded } from '../../../src/provisioning/cluster-folder.js'
+import { exampleGenesisPlan, examplePeople } from '../../../src/provisioning/genesis.js'
+import {
+  createCluster,
+  genesisKey,
+  type Founded,
+} from '../../../src/provisioning/cluster-folder.js'
 import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { logIndex } from '../../../src/raft/index.js'
 import { composeNode, type RunningNode } from '../../../src/server/compose.js'
@@ -20,7 +24,7 @@ async function found(directory: string): Promise<Founded> {
     const signer = peopleKeys.get(id)
     return signer === undefined ? [] : [genesisKey(id, signer, uses)]
   })
-  return foundCluster({
+  return createCluster({
     directory,
     places: loopbackHosts(3).map((host, at) => ({
       id: `node-${at + 1}`,
@@ -31,7 +35,7 @@ async function found(directory: string): Promise<Founded> {
     })),
     alsoNames: [],
     elsewhere: new Map(),
-    founding: exampleFounding(keys),
+    founding: exampleGenesisPlan(keys),
     peopleKeys,
     wallMs: Date.now(),
     progress: () => undefined,

@@ -8,7 +8,7 @@ import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto
 import type { Genesis, GenesisNode } from '../../../../src/approval/index.js'
 import { decodeGenesis } from '../../../../src/approval/index.js'
 import {
-  exampleFounding,
+  exampleGenesisPlan,
   examplePeople,
   makeGenesis,
 } from '../../../../src/provisioning/genesis.js'
@@ -118,7 +118,7 @@ export function found(count: number, featureLevel: number, sponsor: string | nul
     uses,
     status: 'active' as const,
   }))
-  const example = exampleFounding(keys)
+  const example = exampleGenesisPlan(keys)
   const founding = sponsor === null ? example : withDishonest(example, sponsor)
   const made = { ...makeGenesis(founding, nodes, epochMs), featureLevel }
   const decoded = decodeGenesis(encodeCanonical(made as unknown as Json))

@@ -22,7 +22,7 @@ export type Approval =
   | { readonly kind: 'restricted' }
   | NotApproved
 
-export interface Knowledge {
+export interface AdmissionState {
   readonly policyPath: Path
   readonly state: PolicyState
   readonly nowMs: number
@@ -36,7 +36,7 @@ export interface Knowledge {
 }
 
 /** Returns the policy if the copy is older than the policy allows, and otherwise null. */
-export function staleUnder({ state, ageMs }: Knowledge): Policy | null {
+export function policyIfStale({ state, ageMs }: AdmissionState): Policy | null {
   return state.kind === 'active' && ageMs > state.policy.staleAfterMs ? state.policy : null
 }
 
@@ -64,7 +64,7 @@ export class CopyReader {
     this.#isOpen = null
   }
 
-  now(): Knowledge {
+  now(): AdmissionState {
     const { copy, policyPath, silentMs } = this.#sources
     const nowMs = copy.nowMs()
     return {
