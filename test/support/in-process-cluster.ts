@@ -13,7 +13,7 @@ import {
   makeGenesis,
   withAnalyser,
   withDetectors,
-  type Founding,
+  type GenesisPlan,
 } from '../../src/provisioning/genesis.js'
 import { genesisKey } from '../../src/provisioning/cluster-folder.js'
 import {
@@ -70,7 +70,7 @@ export interface InProcessOptions {
   /** Entries kept behind a snapshot. */
   readonly keptEntries?: number
   /** In the place of what the example's has. */
-  readonly founding?: Partial<Founding>
+  readonly founding?: Partial<GenesisPlan>
   /** The nodes make risk reports; `unregistered`: their keys are not in genesis. */
   readonly analyses?: boolean | 'unregistered'
   /** Each node has the key of a detector. */

@@ -26,7 +26,7 @@ import {
   type Asked,
   type Founder,
 } from './ask-founders.js'
-import type { Founded } from '../../provisioning/cluster-folder.js'
+import type { CreatedCluster } from '../../provisioning/cluster-folder.js'
 import { requestLine, type PlannedNode } from '../../provisioning/node-request.js'
 import { hostPort, loopbackNodes, endpointsText } from '../../provisioning/node-addresses.js'
 
@@ -177,7 +177,7 @@ function nodeOptions({ places }: Asked): string[] {
 export function nextSteps(
   session: Session,
   places: readonly PlannedNode[],
-  { genesis, nodes }: Founded,
+  { genesis, nodes }: CreatedCluster,
 ): string[] {
   const { directory, dirAgain, resolve, environment } = session
   const folder = shellWord(path.relative(environment.workingDirectory, directory) || '.')

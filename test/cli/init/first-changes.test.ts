@@ -10,7 +10,7 @@ import { durationMs } from '../../../src/approval/forms/duration.js'
 import {
   exampleGenesisPlan,
   makeGenesis,
-  type Founding,
+  type GenesisPlan,
 } from '../../../src/provisioning/genesis.js'
 import { readGenesisPlan } from '../../../src/provisioning/genesis-file.js'
 import {
@@ -38,12 +38,12 @@ interface Life {
 
 const founders = ['alice', 'bob', 'carol']
 
-function harnessOf(founding: Founding): StateMachineHarness {
+function harnessOf(founding: GenesisPlan): StateMachineHarness {
   const nodes = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
   return new StateMachineHarness({ genesis: makeGenesis(founding, nodes, monday) })
 }
 
-function live(t: Test, founding: Founding, { at, by, approvers, joins, beside }: Life): void {
+function live(t: Test, founding: GenesisPlan, { at, by, approvers, joins, beside }: Life): void {
   const harness = harnessOf(founding)
   harness.carry({ by, set: { [at]: 1 } }, approvers)
   harness.carry({ by, set: { [at]: 2 } }, approvers)

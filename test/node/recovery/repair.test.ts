@@ -8,7 +8,7 @@ import { exampleGenesisPlan, examplePeople } from '../../../src/provisioning/gen
 import {
   createCluster,
   genesisKey,
-  type Founded,
+  type CreatedCluster,
 } from '../../../src/provisioning/cluster-folder.js'
 import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { logIndex } from '../../../src/raft/index.js'
@@ -18,7 +18,7 @@ import { openStores, type OpenOptions } from '../../../src/storage/index.js'
 
 const log = pino({ level: process.env['TEST_LOG'] ?? 'silent' })
 
-async function found(directory: string): Promise<Founded> {
+async function found(directory: string): Promise<CreatedCluster> {
   const peopleKeys = new Map(examplePeople.map(({ id }) => [id, generateSigner()]))
   const keys = examplePeople.flatMap(({ id, uses }) => {
     const signer = peopleKeys.get(id)

@@ -3,7 +3,7 @@
  * each operator alone may veto and roll back: the most that a policy gives to one person.
  */
 import type { Person, PersonKey, Rule } from '../../../../../src/approval/index.js'
-import type { Founding } from '../../../../../src/provisioning/genesis.js'
+import type { GenesisPlan } from '../../../../../src/provisioning/genesis.js'
 
 export const member = 'mallory'
 export const agent = 'rogue'
@@ -41,7 +41,7 @@ const rules: readonly Rule[] = [
 ]
 
 /** `founding.keys` has their keys already. `sponsor`: of the agent. */
-export function withDishonest(founding: Founding, sponsor: string): Founding {
+export function withDishonest(founding: GenesisPlan, sponsor: string): GenesisPlan {
   const people: readonly Person[] = [
     { id: member, kind: 'human', displayName: 'Mallory', status: 'active' },
     {
