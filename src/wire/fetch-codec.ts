@@ -1,7 +1,4 @@
-/**
- * What a node fetches from a peer, and the answers, as bytes and back. Hostile bytes throw
- * MALFORMED_REQUEST only.
- */
+/** Codecs for fetch requests and answers between nodes. Decoders throw only MALFORMED_REQUEST, whatever the input. */
 import type { ProvedLeaf, TreeEvidence } from '../audit/index.js'
 import type { Entry, LogIndex, Term } from '../raft/index.js'
 import { helloFromWire, type Hello } from './frame-codec.js'
@@ -29,7 +26,7 @@ type WireRequest = countersign.peer.v1.FetchRequest.$Shape
 type WireAnswer = countersign.peer.v1.FetchAnswer.$Shape
 
 export type Wanted =
-  /** The file of a snapshot from `offset` on; index 0 is the newest. `minIndex`: a repair needs one so new. */
+  /** A snapshot file from `offset` on. Index 0 means the newest. A repair sets `minIndex` to the oldest it can use. */
   | {
       readonly kind: 'snapshot'
       readonly index: number
@@ -38,17 +35,17 @@ export type Wanted =
     }
   /** Durable entries, both ends included. */
   | { readonly kind: 'entries'; readonly from: LogIndex; readonly to: LogIndex }
-  /** Was an entry of this index and term ever held? Null: an entry of this index, of any term. */
+  /** Asks whether the peer ever held an entry with this index and term. A null term matches any. */
   | { readonly kind: 'holding'; readonly index: LogIndex; readonly term: Term | null }
-  /** Leaves of the audit log from `from` on, as the tree of `size` leaves has them. */
+  /** Leaves of the audit log from `from` on, with proofs against the tree of `size` leaves. */
   | {
       readonly kind: 'leaves'
       readonly from: number
       readonly size: number
-      /** Also the kept leaves of removed bundles, each after the hashes of its bundle. */
+      /** Also send the leaves kept from pruned bundles, each after the hashes of its bundle. */
       readonly withKept?: true
     }
-  /** What is known of the tree of so many leaves? */
+  /** Evidence for the audit tree with `size` leaves. */
   | { readonly kind: 'tree'; readonly size: number }
 
 export type Holding = 'held' | 'never' | 'unknown'
@@ -60,11 +57,11 @@ export type FetchAnswer =
   | { readonly kind: 'entry'; readonly entry: Entry }
   | { readonly kind: 'holding'; readonly holding: Holding }
   | { readonly kind: 'leaf'; readonly leaf: FetchedLeaf }
-  /** Of the next leaves, which nobody keeps any more; one behind the other, as a tile has them. */
+  /** The hashes of the next leaves, which were pruned. They are concatenated as in a tile. */
   | { readonly kind: 'leafHashes'; readonly hashes: Uint8Array }
-  /** The leaves so far begin the tree that they were asked of: a consistency proof. */
+  /** A consistency proof from the leaves sent so far to the requested tree. */
   | { readonly kind: 'leavesProof'; readonly path: readonly Uint8Array[] }
-  /** Null: the log of the answering node has not grown so far yet. */
+  /** Null if the peer's audit log has not reached that size yet. */
   | { readonly kind: 'tree'; readonly tree: TreeEvidence | null }
 
 const holdings = ['held', 'never', 'unknown'] as const
@@ -209,7 +206,7 @@ type WireTree = countersign.peer.v1.TreeEvidence.$Shape
 
 /** SHA-256. */
 const hashBytes = 32
-/** As many as a tile is wide (C2SP tlog-tiles). */
+/** The width of a full tile (C2SP tlog-tiles). */
 const tileWidthMax = 256
 
 /** A leaf of the audit log, as a peer fetches it. */
@@ -231,7 +228,7 @@ function pathFromWire(hashes: readonly Uint8Array[] | null = []): readonly Uint8
   return hashes.map(ownBytes)
 }
 
-/** Hashes as a tile of level 0 has them, 1 to 256. */
+/** Checks for 1 to 256 concatenated hashes, as in a level-0 tile. */
 function tileFromWire(bytes: Uint8Array): Uint8Array {
   const width = bytes.length / hashBytes
   if (Number.isInteger(width) && width >= 1 && width <= tileWidthMax) return ownBytes(bytes)

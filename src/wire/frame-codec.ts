@@ -1,4 +1,4 @@
-/** Frames of the peer stream to bytes and back. Hostile bytes throw MALFORMED_REQUEST only. */
+/** Codecs for the frames of the peer stream. Decoders throw only MALFORMED_REQUEST, whatever the input. */
 import type { Message } from '../raft/index.js'
 import type { Envelope } from '../signing/index.js'
 import { configurationIdsMax, frameMessagesMax, wordLengthMax } from './limits.js'
@@ -38,18 +38,18 @@ export type Frame =
       readonly detached: readonly Uint8Array[]
     }
   | { readonly kind: 'vitals'; readonly told: VitalsReport }
-  /** Another process, which dials from `address`, says that it is the receiver. */
+  /** Another process dials from `address` and claims to be the receiver's node. */
   | { readonly kind: 'rollCall'; readonly address: string; readonly runId: string }
   | { readonly kind: 'present'; readonly leaving: boolean }
   | { readonly kind: 'stand'; readonly stand: DiskReport }
 
-/** Times in whole milliseconds. */
+/** A node's measurements of itself and its links. Times are whole milliseconds. */
 export interface VitalsReport {
   readonly id: number
-  /** The receiver's own id that came last, 0 before the first, and how long ago. */
+  /** The id of the receiver's latest report (0 before the first), and how long ago it arrived. */
   readonly answeredId: number
   readonly heldMs: number
-  /** The sender's wall clock, since the epoch; null: an older build does not say. */
+  /** The sender's wall time since the epoch; null from older builds. */
   readonly wallMs: number | null
   readonly vitals: {
     readonly diskMs: number | null
@@ -63,13 +63,13 @@ export interface VitalsReport {
   }
 }
 
-/** What a node's disk holds. */
+/** The state of a node's disk. */
 export interface DiskReport {
-  /** Grows with each write, and falls only when the disk went back. */
+  /** Counts writes. It decreases only if the disk was set back to an older copy. */
   readonly writes: number
   readonly lastTerm: number
   readonly lastIndex: number
-  /** The start of the sender's process: when it was, and `writes` then. An older build does not say. */
+  /** The time and write count at the start of the sender's process; absent from older builds. */
   readonly start?: { readonly atMs: number; readonly writes: number }
   /** Members that run on an older copy of their disk, as far as the node knows. */
   readonly setBack: readonly SetBackReport[]
@@ -78,20 +78,20 @@ export interface DiskReport {
 export interface SetBackReport {
   readonly node: string
   readonly incarnation: string
-  /** End of the log that it is known to have had. */
+  /** The end of its log before it was set back. */
   readonly lastTerm: number
   readonly lastIndex: number
-  /** By the wall clock of the node that noticed it. */
+  /** Wall time of the node that noticed it. */
   readonly noticedMs: number
 }
 
-/** The process that speaks for a node. */
+/** Identifies the process that runs a node. */
 export interface Run {
-  /** Drawn at random by each process. */
+  /** Chosen at random by each process. */
   readonly id: string
   /** Grows with each stream that the process dials. */
   readonly attempt: number
-  /** How long the process runs. */
+  /** How long the process has run. */
   readonly ageMs: number
 }
 
@@ -104,11 +104,11 @@ export interface Hello {
   readonly featureLevelMax: number
   /** host:port where the node serves clients. */
   readonly clientAddress: string
-  /** host:port where other nodes find the node; empty when it does not say so. */
+  /** The node's peer address (host:port); empty if it announces none. */
   readonly peerAddress: string
-  /** Where people find its web page; absent from older builds. */
+  /** The URL of its web page; absent from older builds. */
   readonly pageUrl?: string
-  /** Absent from older builds, and where nothing depends on it. */
+  /** Absent from older builds, and in calls outside the Raft stream. */
   readonly run?: Run
 }
 
@@ -116,7 +116,7 @@ const wireFrame = countersign.peer.v1.Frame
 type WireFrame = countersign.peer.v1.Frame.$Properties
 type WireFrameShape = countersign.peer.v1.Frame.$Shape
 
-/** The bytes may lie in a shared pool: for sending at once, not for keeping. */
+/** The bytes may be part of a shared pool. Send them at once; do not keep them. */
 export function encodeFrame(frame: Frame): Uint8Array {
   return encodeView(wireFrame, frameToWire(frame))
 }
@@ -233,7 +233,6 @@ function exactBytes(value: Uint8Array | null | undefined, length: number, field:
   return value.slice()
 }
 
-/** Who speaks: the Hello of a peer, to its wire form and back. */
 export function helloFromWire(wire: countersign.peer.v1.Hello.$Properties): Hello {
   return {
     clusterId: word(wire.clusterId, 'hello.clusterId'),
@@ -257,14 +256,13 @@ function runFromWire(wire: countersign.peer.v1.Run.$Properties): Run {
   }
 }
 
-/** An id or an address: never long. */
+/** Reads a short string, such as an id or an address. */
 export function word(value: string | null | undefined, field: string): string {
   const text = value ?? ''
   if (text.length > wordLengthMax) throw malformed(`${field} is too long`)
   return text
 }
 
-/** What nodes tell each other of their disks. */
 type WireStand = countersign.peer.v1.Stand.$Properties
 
 function standToWire({ setBack, start, ...own }: DiskReport): WireStand {
@@ -294,7 +292,6 @@ function standFromWire(wire: WireStand): DiskReport {
   }
 }
 
-/** What nodes tell each other about their health. */
 type WireVitals = countersign.peer.v1.Vitals.$Properties
 
 function vitalsToWire({ id, answeredId, heldMs, wallMs, vitals }: VitalsReport): WireVitals {

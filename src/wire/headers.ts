@@ -1,19 +1,20 @@
 /**
- * One id for a request: in the client's error, in the logs of all nodes, and as the id of its trace. It travels as a
- * W3C `traceparent`.
+ * A request has one id: in the client's error, in the logs of all nodes, and as its trace id. It is sent as a W3C
+ * `traceparent`.
  *
  * The id of a signed message is the first half of its digest, so every node computes it from the log entry. An id
- * stored in the entry would make the log depend on tracing. One sent beside it would be lost when a follower catches up.
+ * stored in the entry would make the log depend on tracing. One sent beside it would be lost when a follower catches
+ * up.
  */
 import { messageDigest, type Envelope } from '../signing/index.js'
 
-/** Name of the header, over gRPC and HTTP. */
+/** The header's name, in both gRPC and HTTP. */
 export const traceparentHeader = 'traceparent'
 
-/** In trailers and answers. */
+/** Set in gRPC trailers and HTTP responses. */
 export const requestIdHeader = 'request-id'
 
-/** 16 bytes in hex, as all of them. */
+/** Returns 16 bytes in hex, like every request id. */
 export function requestIdOf({ type, body }: Pick<Envelope, 'type' | 'body'>): string {
   return messageDigest(type, body).slice(0, 32)
 }
@@ -25,7 +26,7 @@ export function newRequestId(): string {
 interface Traceparent {
   readonly traceId: string
   readonly spanId: string
-  /** The sender records the trace. */
+  /** True if the sender records the trace. */
   readonly isSampled: boolean
 }
 
@@ -33,7 +34,7 @@ export function writeTraceparent({ traceId, spanId, isSampled }: Traceparent): s
   return `00-${traceId}-${spanId}-${isSampled ? '01' : '00'}`
 }
 
-/** Null for what is none; a later version is read as this one, as the standard asks. */
+/** Returns null for an invalid header. A later version is read like this one, as the standard requires. */
 export function readTraceparent(text: unknown): Traceparent | null {
   if (typeof text !== 'string') return null
   const [, version, traceId = '', spanId = '', flags = ''] = format.exec(text) ?? []
@@ -45,8 +46,8 @@ export function readTraceparent(text: unknown): Traceparent | null {
 const format = /^([0-9a-f]{2})-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})(?:-.*)?$/
 
 /**
- * The header `countersign-reader`, over gRPC and HTTP. `required` in a request says: refuse me rather than answer
- * me as everybody. `nobody; <why>` in an answer says that the token gave its holder nothing.
+ * A header in both gRPC and HTTP. `required` in a request asks for a refusal instead of an anonymous answer. `nobody;
+ * <why>` in a response says that the token was not accepted.
  */
 export const readerHeader = 'countersign-reader'
 
@@ -66,7 +67,7 @@ export function writeNotCounted({
   return `${nobody}${why}. ${next}`
 }
 
-/** Why the reader is treated as anonymous; null when the token counted. */
+/** Returns why the reader was treated as anonymous; null if the token was accepted. */
 export function readNotCounted(header: unknown): string | null {
   if (typeof header !== 'string' || !header.startsWith(nobody)) return null
   return header.slice(nobody.length)

@@ -45,7 +45,7 @@ export {
 export { decodeMetrics, type MetricPoint, type MetricsFormat } from './otlp-metrics.js'
 export type { SnapshotDescription } from './raft-codec.js'
 
-// The API half: what server/grpc/ and client/ speak.
+// The client API, used by server/grpc/ and client/.
 export { auditMethods } from './api/audit.js'
 export {
   callsInBatchMax,

@@ -1,9 +1,10 @@
 /**
- * What is stored in a Raft entry of kind `command`: proto/countersign/v1/log.proto, format 1.
+ * Codec for the payload of a Raft entry of kind `command` (proto/countersign/v1/log.proto, format 1).
  *
- * Three outcomes, the same on every node: a command; bytes that are no command of format 1, which
- * change nothing and accuse the leader; and a format, or a field, of a newer build, on which the
- * node halts, because another node may understand it.
+ * Decoding has three outcomes, the same on every node:
+ * - a command;
+ * - malformed bytes, which change nothing and are evidence against the leader;
+ * - a format or field of a newer build. The node halts, because another node may understand it.
  */
 import { CountersignError } from '../base/errors.js'
 import type { Command } from '../state-machine/index.js'
@@ -46,9 +47,12 @@ export function encodeCommand(command: Command, featureLevel?: number): Uint8Arr
   }
 }
 
-/** Throws VERSION_UNKNOWN for a newer format or a level above `levelMax`; malformed bytes are the command `undecodable`. */
+/**
+ * Throws VERSION_UNKNOWN for a newer format or a level above `levelMax`. Malformed bytes give the command
+ * `undecodable`.
+ */
 export function decodeCommand(bytes: Uint8Array, levelMax = Infinity): Command {
-  // First, since a newer format may give the other fields another meaning.
+  // Check the format first, because a newer one may give the other fields another meaning.
   const format = peekVarint(bytes, 1)
   if (format !== undefined && format > logFormat) throw newerBuild(`format ${format}`)
   try {

@@ -1,7 +1,7 @@
 /**
- * OTLP metrics (opentelemetry.io/docs/specs/otlp), protobuf or JSON, as a flat list of points. Its JSON has
- * the names that the decoded protobuf has, and says 64-bit numbers as text: one reader does for both. Times
- * in nanoseconds lose their last digits, which nobody needs here.
+ * Decodes OTLP metrics (opentelemetry.io/docs/specs/otlp) into a flat list of points. One reader handles protobuf and
+ * JSON: the JSON has the same field names, and writes 64-bit numbers as strings. Nanosecond times lose their last
+ * digits, which do not matter here.
  */
 import { CountersignError } from '../base/errors.js'
 import { wordLengthMax } from './limits.js'
@@ -9,22 +9,22 @@ import { decodeBytes, malformed, opentelemetry } from './protobuf.js'
 
 export type MetricsFormat = 'protobuf' | 'json'
 
-/** Of the attributes of one point, and of all points together; each counts 16 more than its characters. */
+/** Size limits for the attributes of one point and of all points. An attribute counts as its length plus 16. */
 const pointAttributesMax = 16 * 1024
 const exportedAttributesMax = 24 * 1024 * 1024
 
 export interface MetricPoint {
   readonly metric: string
-  /** Of the resource and of the point; those of the point win. */
+  /** The attributes of the resource and of the point. The point's take precedence. */
   readonly attributes: ReadonlyMap<string, string>
-  /** `total`: counted since `startMs`, and only grows. `increase`: what came since `startMs`. */
+  /** `total` is a cumulative counter since `startMs`. `increase` is the delta since `startMs`. */
   readonly kind: 'gauge' | 'total' | 'increase'
   readonly startMs: number
   readonly atMs: number
   readonly value: number
 }
 
-/** Points of the metrics that are wanted. Throws MALFORMED_REQUEST, TOO_LARGE. */
+/** Returns the points of the wanted metrics. Throws MALFORMED_REQUEST or TOO_LARGE. */
 export function decodeMetrics(
   body: Uint8Array,
   format: MetricsFormat,
@@ -45,8 +45,8 @@ export function decodeMetrics(
 }
 
 /**
- * What a resource says of itself stands once in an export and counts for each of its points: so a small one
- * could unpack to gigabytes.
+ * Limits the expanded size of attributes. A resource's attributes are sent once but copied to each of its points, so a
+ * small export could expand to gigabytes.
  */
 class Room {
   #left = exportedAttributesMax
@@ -61,7 +61,10 @@ class Room {
   }
 }
 
-/** Exporters send all that a process measures, and a signal is one of its figures. */
+/**
+ * Decodes only the name of an unwanted metric. Exporters send everything that a process measures, and a signal uses
+ * little of it.
+ */
 function decodeWanted(metric: Uint8Array, isWanted: (metric: string) => boolean): unknown {
   const { name } = decodeBytes(opentelemetry.MetricName, metric, 'A metric')
   return isWanted(name) ? decodeBytes(opentelemetry.Metric, metric, 'A metric') : null
@@ -111,7 +114,7 @@ function pointsOf(
   })
 }
 
-/** Null for what came and went since the last export: nobody can say where that stands. */
+/** Returns null for a non-monotonic delta, whose absolute value cannot be known. */
 function kindOf(sum: unknown): MetricPoint['kind'] | null {
   if (sum === undefined || sum === null) return 'gauge'
   const isDelta = memberOf(sum, 'aggregationTemporality') === 1
@@ -127,7 +130,7 @@ function attributesOf(holder: unknown): Attributes {
       .map((name) => memberOf(value, name))
       .find(isScalar)
     if (typeof key !== 'string' || scalar === undefined) return []
-    // Command lines and the like: no signal and no stage can name them.
+    // Drop long values such as command lines. No signal or stage can select them.
     const text = String(scalar)
     return Math.max(key.length, text.length) > wordLengthMax ? [] : [[key, text] as const]
   })
@@ -139,7 +142,7 @@ function isScalar(value: unknown): value is string | number | boolean {
 
 function memberOf(holder: unknown, name: string): unknown {
   if (typeof holder !== 'object' || holder === null) return undefined
-  // Of a decoded message what is absent stands in the prototype, as null or empty.
+  // An absent field of a decoded message comes from the prototype, as null or empty.
   return (holder as Readonly<Record<string, unknown>>)[name]
 }
 
@@ -148,7 +151,7 @@ function listIn(holder: unknown, name: string): readonly unknown[] {
   return Array.isArray(list) ? (list as readonly unknown[]) : []
 }
 
-/** NaN for what is none; JSON writes large ones as text. */
+/** Returns NaN for anything but a number. JSON writes large numbers as strings. */
 function numberOf(value: unknown): number {
   if (typeof value === 'number') return value
   return typeof value === 'string' && value.trim() !== '' ? Number(value) : Number.NaN

@@ -1,4 +1,4 @@
-/** The peer service as grpc-js wants it: path, codec, direction. */
+/** Paths and codecs of the peer service's methods. */
 import type { NodeId, Term } from '../raft/index.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../signing/index.js'
 import {
@@ -12,18 +12,18 @@ import {
 import { countersign, decodeBytes, encodeView, malformed } from './protobuf.js'
 import { termFromWire } from './raft-codec.js'
 
-/** What a node lacks it fetches: one request, a stream of answers (fetch-codec.ts). */
+/** One request and a stream of answers (fetch-codec.ts). */
 export const fetchPath = '/countersign.peer.v1.Peer/Fetch'
 
-/** A person's wish for another leader: one request, one answer (below). */
+/** An operator's request for leadership transfer. Unary. */
 export const transferPath = '/countersign.peer.v1.Peer/TransferLeadership'
 
-/** A restored cluster shows itself to a node that it has replaced (below). */
+/** The restore notice, from a restored cluster to a node that it has replaced. Unary. */
 export const showRestorePath = '/countersign.peer.v1.Peer/ShowRestore'
 
 /**
- * Incoming frames are handed over as bytes: a frame that cannot be decoded then closes its stream
- * with our own words, and is counted, instead of failing inside the library.
+ * The transport decodes incoming frames itself. A bad frame then closes its stream with a clear error and is counted,
+ * instead of failing inside grpc-js.
  */
 export const exchange = {
   path: '/countersign.peer.v1.Peer/Exchange',
@@ -37,21 +37,20 @@ export const exchange = {
 
 const { TransferRequest, TransferAnswer } = countersign.peer.v1
 
-/** The wish to hand leadership over. */
 export interface TransferWish {
   readonly hello: Hello
-  /** Null: the voter that is furthest. */
+  /** Null means the most up-to-date voter. */
   readonly to: NodeId | null
 }
 
 export interface TransferOutcome {
   readonly hello: Hello
-  /** The answering node led and was asked; false: ask the leader, if one is named. */
+  /** True if the answering node was the leader and handled the request. If false, ask `leader`. */
   readonly asked: boolean
-  /** Null when the answering node knows of no leader. */
+  /** Null if the answering node knows no leader. */
   readonly leader: NodeId | null
   readonly term: Term
-  /** host:port of the leader's peer port; null when it is not known. */
+  /** The leader's peer address (host:port); null if unknown. */
   readonly address: string | null
 }
 
@@ -59,7 +58,7 @@ export function encodeTransferRequest({ hello, to }: TransferWish): Uint8Array {
   return encodeView(TransferRequest, { hello, to: to ?? '' })
 }
 
-/** Hostile bytes throw MALFORMED_REQUEST only, as in all that follows. */
+/** Like all decoders here, throws only MALFORMED_REQUEST. */
 export function decodeTransferRequest(bytes: Uint8Array): TransferWish {
   const { hello, to } = decodeBytes(TransferRequest, bytes, 'The request')
   if (!hello) throw malformed('The request does not name its sender')
@@ -91,15 +90,15 @@ export function decodeTransferAnswer(bytes: Uint8Array): TransferOutcome {
 
 const { RestoreShown, RestoreAnswer } = countersign.peer.v1
 
-/** What a restored cluster shows to a node of the time before. */
+/** The notice that a restored cluster sends to a node from before the restore. */
 export interface RestoreShown {
-  /** The document that people have signed. */
+  /** The signed restore document. */
   readonly restore: Json
-  /** Only asks what would become of the node. */
+  /** If true, the node only reports what it would do. */
   readonly asks: boolean
 }
 
-/** `lives`: the cluster of the node never was gone, so nothing happens. */
+/** `ends`: the node stops. `lives`: its cluster is still running, so it stays. `unproven`: the notice is not valid. */
 export type RestoreOutcome = 'ends' | 'lives' | 'unproven'
 
 const outcomes: readonly RestoreOutcome[] = ['ends', 'lives', 'unproven']

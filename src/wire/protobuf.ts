@@ -16,7 +16,7 @@ import type { countersign } from './generated/countersign.js'
 
 export { countersign, google, opentelemetry } from './generated/countersign.js'
 
-/** What a decoder throws about bytes that do not say what they should: MALFORMED_REQUEST. */
+/** The error for invalid input to a decoder. */
 export function malformed(message: string, cause?: unknown): CountersignError {
   return new CountersignError('MALFORMED_REQUEST', message, cause === undefined ? {} : { cause })
 }
@@ -39,7 +39,7 @@ export interface DecodeOptions {
   readonly keepUnknown?: boolean
 }
 
-/** Decodes hostile bytes: whatever protobufjs throws becomes MALFORMED_REQUEST. */
+/** Decodes untrusted bytes. Any error of protobufjs becomes MALFORMED_REQUEST. */
 export function decodeBytes<T>(
   type: Decoder<T>,
   bytes: Uint8Array,
@@ -55,7 +55,7 @@ export function decodeBytes<T>(
   }
 }
 
-/** First varint field with this number among the top-level fields; undefined when absent. */
+/** Returns the first top-level varint field with this number; undefined if there is none. */
 export function peekVarint(bytes: Uint8Array, field: number): number | undefined {
   try {
     const reader = new protobuf.Reader(plain(bytes))
@@ -74,17 +74,17 @@ interface Encoder<P> {
   encode(message: P, writer?: protobuf.Writer): protobuf.Writer
 }
 
-/** A plain Uint8Array of its own memory: protobufjs hands out slices of a shared pool. */
+/** Encodes into a plain Uint8Array with its own memory. protobufjs returns slices of a shared pool. */
 export function encodeBytes<P>(type: Encoder<P>, message: P): Uint8Array {
   return new Uint8Array(type.encode(message).finish())
 }
 
-/** The same, without the copy: for bytes that leave at once. */
+/** Like {@link encodeBytes} without the copy, for bytes that are sent at once. */
 export function encodeView<P>(type: Encoder<P>, message: P): Uint8Array {
   return type.encode(message).finish()
 }
 
-/** A Buffer's own `subarray` makes Buffers; seen as a Uint8Array it makes plain arrays. */
+/** A Buffer's `subarray` returns Buffers. This view returns plain Uint8Arrays. */
 function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

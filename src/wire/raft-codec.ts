@@ -1,4 +1,4 @@
-/** Messages of the consensus core to their wire form and back. */
+/** Codecs for Raft messages. */
 import type { Configuration, Entry, LogIndex, Message, SnapshotMeta, Term } from '../raft/index.js'
 import { configurationIdsMax, wordLengthMax } from './limits.js'
 import { type countersign, malformed, ownBytes, safeInteger } from './protobuf.js'
@@ -10,7 +10,7 @@ type WireAppendReply = countersign.peer.v1.AppendReply.$Shape
 type AppendReplyResult = Extract<Message, { kind: 'appendReply' }>['result']
 
 export function messageToWire(message: Message): WireMessage {
-  // Named one by one: V8 makes a spread with more behind it a slow object.
+  // The fields are listed one by one, because V8 makes a slow object of a spread followed by more fields.
   const { from, to, term } = message
   switch (message.kind) {
     case 'preVote':
@@ -133,7 +133,7 @@ export function messageFromWire(wire: WireShape): Message {
   }
 }
 
-/** Entries follow `prevIndex` without a gap; an append that says otherwise is refused whole. */
+/** Entries must follow `prevIndex` without a gap, or the whole append is refused. */
 function entriesFromWire(wire: readonly WireEntry[], prevIndex: LogIndex): readonly Entry[] {
   return wire.map((entry, offset) => {
     const decoded = entryFromWire(entry)
@@ -223,10 +223,10 @@ type WireInfo = countersign.peer.v1.SnapshotInfo.$Properties
 /** A snapshot as its owner describes it to a peer. */
 export interface SnapshotDescription extends SnapshotMeta {
   readonly clusterId: string
-  /** Chain value of the Raft log at `index`, hex. */
+  /** The hash chain of the Raft log at `index`, in hex. */
   readonly chain: string
   readonly stateDigest: string
-  /** Bytes of the whole file, and their SHA-256, hex. */
+  /** Size of the whole file in bytes, and its SHA-256 in hex. */
   readonly size: number
   readonly digest: string
 }
@@ -295,7 +295,7 @@ function word(value: string | null | undefined, field: string): string {
   return text
 }
 
-/** This folder may use types of raft/ only, so the brands are put on here, once, after the check. */
+/** This folder may import only types from raft/, so the brands are applied here by a cast, after the check. */
 export function termFromWire(value: number | null | undefined, field: string): Term {
   return safeInteger(value, field) as Term
 }

@@ -48,7 +48,7 @@ const entry = message(() => v1.Entry, {
   rollout: optional(entryRollout),
 }) satisfies Both<EntryView>
 
-/** The tree as it is goes before a reader that is named all the same. */
+/** `tree` takes precedence if a reader is named too. */
 const viewer = custom<Viewer | undefined, V1Viewer>(
   (value) => {
     if (value === undefined) return null
@@ -92,9 +92,9 @@ const batch = message(() => v1.WatchBatch, {
   at: uint64,
   changeId: text,
   written: list(written),
-  /** Another activation of the same revision follows. */
+  /** True if another activation of the same revision follows. */
   more: flag,
-  /** A file (src/audit/receipt/); absent unless it was asked for. */
+  /** The receipt file (src/audit/receipt/), if it was requested. */
   receipt: optional(bytes),
 })
 
@@ -131,16 +131,16 @@ export const configMethods = {
     request(() => v1.ListEntriesRequest, {
       prefix: text,
       local: flag,
-      /** 0: the server's default. */
+      /** 0 means the server's default. */
       limit: number,
-      /** Empty: from the start. */
+      /** Empty starts at the first path. */
       after: text,
       reader: joined(viewer),
     }),
     answer(() => v1.ListEntriesResponse, {
       entries: list(entry),
       revision: uint64,
-      /** Empty: no more. */
+      /** Empty on the last page. */
       next: text,
     }),
   ),
@@ -149,13 +149,13 @@ export const configMethods = {
       'Config/Watch',
       request(() => v1.WatchRequest, {
         prefix: text,
-        /** The level of the receipts that are wanted. Not validated yet; absent: none. */
+        /** The receipt level; absent for no receipts. The server validates it. */
         receipts: optional(text),
         lineage: optional(flag),
-        /** The service that reads it. Not validated yet. */
+        /** The name of the watching service. The server validates it. */
         consumer: optional(text),
         reader: optional(reader),
-        /** After revision 0 is everything, absent is from now on. */
+        /** 0 means the whole history; absent means from now on. */
         afterRevision: named('after_revision', explicit(uint64)),
       }),
       watchResponse,
@@ -167,9 +167,9 @@ export const configMethods = {
     request(() => v1.HistoryRequest, {
       path: text,
       local: flag,
-      /** 0: the server's default. */
+      /** 0 means the server's default. */
       limit: number,
-      /** 0: from the newest. */
+      /** 0 starts at the newest write. */
       before: uint64,
     }),
     answer(() => v1.HistoryResponse, { items: list(historyItem), revision: uint64 }),

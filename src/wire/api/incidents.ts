@@ -94,14 +94,14 @@ export const incidentsMethods = {
     'Incidents/List',
     request(() => v1.ListIncidentsRequest, {
       limit: number,
-      /** 0: from the newest. */
+      /** 0 starts at the newest incident. */
       before: uint64,
       local: flag,
     }),
     answer(() => v1.ListIncidentsResponse, {
       incidents: list(summary),
       revision: uint64,
-      /** 0: there is no more. */
+      /** 0 on the last page. */
       next: uint64,
     }),
   ),

@@ -1,42 +1,40 @@
 /**
- * A message of the API is declared once, field by field, and read in both directions. A field has
- * a kind, which knows its form on the wire and its form in our types; the type of the message
- * follows from its fields.
+ * Declares each API message once, for both encoding and decoding. Each field has a kind, which converts between its
+ * wire form and its TypeScript form. The message's type is inferred from its fields.
  *
  *     const label = message(() => v1.Label, { name: text, value: text })
  *     type Label = ValueOf<typeof label>
  *
- * The type is asked for when the message is first used: a command uses few of them, and each costs time to make.
- * Only the declared fields are written, whatever else a value holds. Their order is that in which
- * they are checked, and that of the members of the value that is read.
+ * The generated class is looked up on first use, because each takes time to build and a command uses few of them. Only
+ * declared fields are encoded. The order of declaration is the order of validation, and of the decoded members.
  */
 import { decodeBytes, encodeView, malformed, safeInteger } from '../protobuf.js'
 
 type Absent = null | undefined
 
 /**
- * A form of a field on the wire, and what it is for us. The compiler names the kinds in the types of whoever
- * declares a message, so they are exported.
+ * Converts one field between its wire form and its value. The kinds are exported because they appear in the inferred
+ * types of declared messages.
  */
 export interface Kind<Value, Wire> {
-  /** Nothing is sent of what is absent, and of the defaults of proto3: '', 0, false, no bytes. */
+  /** Absent values and the proto3 defaults ('', 0, false, empty bytes) are not sent. */
   readonly toWire: (value: Value) => Wire | null
-  /** Undefined: the value does not have this member. `name` is that of the field in errors. */
+  /** Returns undefined if the value should lack this member. `name` is the field's name in errors. */
   readonly fromWire: (wire: Wire | Absent, name: string) => Value
-  /** The value has the form of the wire already, also where it is absent: it need not be copied. */
+  /** True if every value, including an absent one, is already in wire form and need not be copied. */
   readonly isSame?: () => boolean
-  /** Its name in errors. Else that of the .proto, or that of the member for one that may lack. */
+  /** The field's name in errors. Default: its name in the .proto, or the member's name if it is optional. */
   readonly errorName?: string
   /** The value may lack the member. */
   readonly isOptional?: true
 }
 
-/** A field whose members stand in the value itself. */
+/** A field whose members are spread into the enclosing value. */
 export interface SpreadKind<Value, Wire> extends Kind<Value, Wire> {
   readonly isSpread: true
 }
 
-/** A member of the value that the wire has in several fields of the message. */
+/** One member of the value that is stored in several fields of the message. */
 export interface JoinedKind<Value, Owner> extends Kind<Value, Owner> {
   readonly isJoined: true
 }
@@ -51,7 +49,7 @@ const same = (value: unknown): never => value as never
 const always = (): boolean => true
 const never = (): boolean => false
 
-/** For what no other kind says. */
+/** Defines a kind from two conversion functions. */
 export function custom<Value, Wire>(
   toWire: (value: Value) => Wire | null,
   fromWire: (wire: Wire | Absent, name: string) => Value,
@@ -62,18 +60,18 @@ export function custom<Value, Wire>(
 export const text = custom<string, string>(same, (wire) => wire ?? '')
 export const flag = custom<boolean, boolean>(same, (wire) => wire ?? false)
 
-/** Of the types whose every value is a number of ours: uint32, double. */
+/** For uint32 and double, whose values all fit a JavaScript number. */
 export const number = custom<number, number>(same, (wire) => wire ?? 0)
 
-/** Refuses what a number of ours cannot hold exactly. */
+/** Refuses a value that a JavaScript number cannot hold exactly. */
 export const uint64 = custom<number, number>(same, safeInteger)
 
-/** A view of the received message: for what does not outlive it. */
+/** A view into the received message, for bytes that are not kept. */
 export const bytes = custom<Uint8Array, Uint8Array>(same, (wire) => wire ?? new Uint8Array())
 
 export const texts = custom<readonly string[], string[]>(same, (wire) => wire ?? [])
 
-/** A word out of a closed list; a newer node may say more, and then this build says so. */
+/** One of a fixed list of strings. Any other, as from a newer node, is an error. */
 export function word<T extends string>(...words: readonly T[]): Kind<T, string> {
   return custom<T, string>(same, (wire, name) => {
     const found = words.find((each) => each === wire)
@@ -96,7 +94,7 @@ export function list<Value, Wire>({
 
 // ---- absent values ------------------------------------------------------------------------------
 
-/** The value does not have it when the wire says nothing, 0, or an empty text, list or bytes. */
+/** The member is omitted if the field is absent, 0, false or empty. */
 export function optional<Value, Wire>({
   toWire,
   fromWire,
@@ -110,7 +108,7 @@ export function optional<Value, Wire>({
   }
 }
 
-/** The same for a field that is `optional` in the .proto: there, 0 is a value. */
+/** Like {@link optional}, for a field that is `optional` in the .proto, where 0 is a value. */
 export function explicit<Value, Wire>({
   toWire,
   fromWire,
@@ -124,7 +122,7 @@ export function explicit<Value, Wire>({
   }
 }
 
-/** Null when the wire says nothing, 0, or an empty text, list or bytes. */
+/** The member is null if the field is absent, 0, false or empty. */
 export function orNull<Value, Wire>({
   toWire,
   fromWire,
@@ -149,9 +147,9 @@ export function present<T>(wire: T | Absent, name: string): T {
   return wire
 }
 
-// ---- where a field stands, and how it is called -------------------------------------------------
+// ---- position and name of a field ---------------------------------------------------------------
 
-/** For a field that has another name in the value. */
+/** Gives the field another name in the value. */
 export function as<const Name extends string, K extends object>(
   valueName: Name,
   kind: K,
@@ -167,7 +165,7 @@ export function spread<Value, Wire>(kind: Kind<Value, Wire>): SpreadKind<Value, 
   return { ...kind, isSpread: true }
 }
 
-/** The field has the name of the member; its kind reads and writes the whole message. */
+/** The declared key names the member, and its kind reads and writes the whole wire message. */
 export function joined<Value, Owner>(kind: Kind<Value, Owner>): JoinedKind<Value, Owner> {
   return { ...kind, isJoined: true }
 }
@@ -188,7 +186,7 @@ type OptionalKey<K, Key> = K extends { readonly isSpread: true }
     ? NameOf<K, Key>
     : never
 
-/** Of all fields that are spread, together. */
+/** The intersection of all spread fields. */
 type SpreadOf<F> = {
   [Key in keyof F]: F[Key] extends { readonly isSpread: true }
     ? (value: Read<F[Key]>) => void
@@ -209,7 +207,7 @@ type Members<F> = {
 
 type Merged<T> = { [Key in keyof T]: T[Key] }
 
-/** The compiler holds that each field is one of the message, and of a kind that has its form. */
+/** Makes the compiler check that each field exists in the message and has a matching kind. */
 type FieldsOf<F, Wire> = {
   readonly [Key in keyof F]: F[Key] extends { readonly isJoined: true }
     ? FormOf<Wire>
@@ -234,9 +232,9 @@ export interface Message<Value, Wire> extends Kind<Value, Wire> {
 export type ValueOf<M> = M extends Codec<infer Value> ? Value : Read<M>
 
 interface Field {
-  /** Null: the whole message. */
+  /** Null for a joined field, which gets the whole message. */
   readonly wireName: string | null
-  /** Null: the whole value. */
+  /** Null for a spread field, which gets the whole value. */
   readonly valueName: string | null
   readonly errorName: string
   readonly toWire: (value: unknown) => unknown
@@ -264,7 +262,10 @@ export function message<Wire extends object, F extends object>(
   }
 }
 
-/** Then it is not copied. Every field has to be declared: another would be written too. */
+/**
+ * True if a value can be encoded without a copy. Every field must be declared, or an undeclared one would be encoded
+ * too.
+ */
 function hasFormOfWire(type: object, fields: readonly Field[]): boolean {
   const names = new Set(
     fields
@@ -314,7 +315,7 @@ function fieldOf(name: string, kind: object): Field {
 const snakeCase = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`)
 
-/** For `satisfies`: a declaration that reads and writes this type. */
+/** With `satisfies`, checks that a declaration both encodes and decodes this type. */
 export interface Both<Value> {
   readonly toWire: (value: Value) => unknown
   readonly fromWire: (wire: null, name: string) => Value
@@ -323,7 +324,7 @@ export interface Both<Value> {
 // ---- calls --------------------------------------------------------------------------------------
 
 export interface Codec<T> {
-  /** The bytes may lie in a shared pool: for sending at once, not for keeping. */
+  /** The bytes may be part of a shared pool. Send them at once; do not keep them. */
   readonly encode: (value: T) => Uint8Array
   /** Throws MALFORMED_REQUEST. */
   readonly decode: (bytes: Uint8Array) => T
@@ -338,7 +339,7 @@ export interface Method<Request, Response> {
   readonly response: Codec<Response>
 }
 
-/** `path`: `Service/Method`. */
+/** `path` is `Service/Method`. */
 export function unary<Request, Response>(
   path: string,
   request: Codec<Request>,

@@ -1,4 +1,4 @@
-/** Refusals: as a part of an answer, and in the trailers of a call that fails. */
+/** Codecs for refusals, inside an answer and in the trailers of a failed call. */
 import { errorTable, isErrorCode, refusal, type Refusal } from '../../base/errors.js'
 import { countersign, decodeBytes, encodeBytes, google, malformed } from '../protobuf.js'
 import { custom } from './message.js'
@@ -17,7 +17,7 @@ function refusalToWire(refused: Refusal): V1Refusal {
   }
 }
 
-/** A code of a newer node becomes INTERNAL, with the unknown code in the details. */
+/** An unknown code from a newer node becomes INTERNAL, with that code in the details. */
 function refusalFromWire(wire: V1Refusal | null | undefined): Refusal {
   const code = wire?.code ?? ''
   const sentence = wire?.message ?? ''
@@ -39,7 +39,7 @@ function detailsFromJson(json: string): Record<string, unknown> | undefined {
   throw malformed('The details of a refusal are not an object')
 }
 
-/** The bytes of {@link refusalTrailer}. */
+/** Encodes the value of {@link refusalTrailer}. */
 export function encodeRefusal(refused: Refusal): Uint8Array {
   return encodeBytes(v1.Refusal, refusalToWire(refused))
 }
@@ -52,15 +52,15 @@ export function decodeRefusal(bytes: Uint8Array): Refusal {
 export const refusalTrailer = 'countersign-refusal-bin'
 
 /**
- * A refusal for tools that know gRPC and nothing of us: a `google.rpc.Status` with one `ErrorInfo`,
- * in the trailer where they look for it (https://google.aip.dev/193). The facts are not in it; they
- * travel in our own trailer, because the metadata of an `ErrorInfo` can hold only strings.
+ * The standard error trailer for generic gRPC tools: a `google.rpc.Status` with one `ErrorInfo`
+ * (https://google.aip.dev/193). The details go in {@link refusalTrailer} instead, because `ErrorInfo` metadata can hold
+ * only strings.
  */
 export const statusDetailsTrailer = 'grpc-status-details-bin'
 
 const errorDomain = 'countersign'
 
-/** `grpcCode`: the number of the status that the call ends with; `sentence`: its text. */
+/** `grpcCode` and `sentence` are the code and text of the call's status. */
 export function encodeStatusDetails(
   grpcCode: number,
   sentence: string,

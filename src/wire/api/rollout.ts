@@ -1,4 +1,4 @@
-/** Changes that go out in stages: who reads, whom a stage names, and how far a change has come. */
+/** Codecs for staged changes: readers, stages and progress. */
 import type { Reader, Stage } from '../../approval/index.js'
 import type {
   EntryRollout,
@@ -31,7 +31,7 @@ export const reader = message(() => v1.Reader, {
   labels: optional(list(label)),
 }) satisfies Both<Reader>
 
-/** It names labels or a share. */
+/** A stage has either labels or a share. */
 const stageFields = message(() => v1.Stage, { share: number, labels: list(label), bake: text })
 const stage = custom<Stage, countersign.v1.Stage.$Properties>(
   (value) => value as countersign.v1.Stage.$Properties,

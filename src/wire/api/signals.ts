@@ -68,9 +68,9 @@ export const signalsMethods = {
   list: unary(
     'Signals/List',
     request(() => v1.ListSignalsRequest, {
-      /** Empty: all. */
+      /** Empty means all signals. */
       name: text,
-      /** Latest samples of each source; 0: one. */
+      /** The number of latest samples per source; 0 means one. */
       samples: number,
     }),
     answer(() => v1.ListSignalsResponse, {

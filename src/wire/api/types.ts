@@ -1,7 +1,6 @@
 /**
- * Types of answers and of signed messages that no view of the state machine says. The package
- * exports them, so they stand here as people read them, free of generated code; the compiler holds
- * the declarations of the messages to them.
+ * API types that are not views of the state machine. The package exports them, so they are written out here,
+ * independent of generated code. The compiler checks the message declarations against them.
  */
 import type { RunningRollout, WaitingReview } from '../../state-machine/index.js'
 import type { ChangeState } from '../../approval/index.js'
@@ -20,7 +19,7 @@ export interface GetCheckpointResponse {
   readonly revision: number
 }
 
-/** One node as it sees itself. */
+/** A node's status, as it sees it. */
 export interface StatusView {
   readonly nodeId: string
   readonly incarnation: string
@@ -41,126 +40,126 @@ export interface StatusView {
   readonly stateDigest: string
   /** Log time, ms since the Unix epoch. */
   readonly logTime: number
-  /** The clock of the node as it answered; absent: an older build. */
+  /** The node's wall time when it answered; absent from older builds. */
   readonly wallTime?: number
   readonly featureLevel: number
   readonly voters: readonly string[]
-  /** Only of a leader; empty otherwise. */
+  /** Empty unless the node is the leader. */
   readonly peers: readonly PeerStatusView[]
   readonly changesByState: Readonly<Partial<Record<ChangeState, number>>>
   readonly watchers: number
   /** Authenticated attempts that were refused and recorded. */
   readonly refusals: number
-  /** Entries of the log that are noise (docs/protocol.md#approval-model). */
+  /** Log entries that the leader should have refused ("noise", docs/protocol.md#approval-model). */
   readonly noise: number
   /** The index that `/sys/cluster/noiseAcknowledged` has to name. */
   readonly lastNoiseIndex: number
-  /** There is noise, and people have acknowledged all of it. */
+  /** True if there is noise and all of it is acknowledged. */
   readonly noiseAcknowledged: boolean
   /** Index of the newest snapshot; 0 before the first. */
   readonly snapshotIndex: number
   /** First index that the log still holds. */
   readonly firstIndex: number
-  /** The consensus configuration in force. */
+  /** The current Raft configuration. */
   readonly members: readonly MemberView[]
   readonly configurationIndex: number
   readonly configurationCommitted: boolean
-  /** The cluster has given this node up. */
+  /** True if this node was removed from the cluster. */
   readonly removed: boolean
-  /** Members that vote and store, and neither lead nor serve. */
+  /** Isolated members vote and store entries, but do not lead or serve clients. */
   readonly isolated: readonly string[]
   /** Members that run on an older copy of their disk, until they are replaced. */
   readonly setBack: readonly SetBackMemberView[]
-  /** Nodes as which two processes run. */
+  /** Node ids under which two processes run. */
   readonly copies: readonly CopiedNodeView[]
-  /** Why this leader lets log time stand still; null when it goes on. */
+  /** Why this leader holds log time back; null if it does not. */
   readonly timeHeldBack: string | null
-  /** Members that are not found at the address of their document: they have moved. */
+  /** Members that have moved, and are not reachable at their registered address. */
   readonly misplaced: readonly {
     readonly nodeId: string
-    /** host:port of the document. */
+    /** The registered address (host:port). */
     readonly address: string
-    /** Host from which it comes to the others; null: the node that answers does not know it. */
+    /** The host that it connects from; null if the answering node does not know. */
     readonly from: string | null
   }[]
-  /** Emergencies that have to be ratified, the most urgent first. */
+  /** Emergency changes that await ratification, most urgent first. */
   readonly unratified: readonly WaitingReview[]
-  /** Changes that go out in stages now, the oldest first. */
+  /** Staged changes that are rolling out, oldest first. */
   readonly rollouts: readonly RunningRollout[]
-  /** The health of the members, as this node sees it; empty: an older build. */
+  /** The health of the members, as this node sees it; empty from older builds. */
   readonly health: readonly NodeHealthView[]
-  /** As far as this node knows them, its own among them; empty: an older build. */
+  /** The clocks that this node knows, including its own; empty from older builds. */
   readonly clocks: readonly NodeClockView[]
-  /** Which clock is wrong, and what to do; null: none is known to be. */
+  /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly clockProblem: string | null
-  /** Null below the feature level that has an audit log. */
+  /** Null below the feature level that adds the audit log. */
   readonly auditLog: AuditLogStatusView | null
-  /** Of this node, of the CA, and of the nodes that it has seen; empty: an older build. */
+  /** The certificates of this node, the CA, and the peers seen so far; empty from older builds. */
   readonly certificates: readonly CertificateView[]
 }
 
 interface CertificateView {
   readonly kind: 'ca' | 'node'
-  /** The node that has it, or `ca`. */
+  /** The node's id, or `ca`. */
   readonly name: string
   /** Milliseconds since the Unix epoch. */
   readonly endsAtMs: number
   /** SHA-256 of the certificate, in hex. */
   readonly fingerprint: string
-  /** Fingerprint of the CA that issued it; null: not known. */
+  /** Fingerprint of the issuing CA; null if unknown. */
   readonly issuer: string | null
-  /** It ends soon or has ended: what to do, in a sentence. */
+  /** The remedy in a sentence, if the certificate has expired or expires soon. */
   readonly problem: string | null
 }
 
 interface SetBackMemberView {
   readonly nodeId: string
-  /** End of the log that it is known to have had. */
+  /** The last index of its log before it was set back. */
   readonly hadIndex: number
-  /** By the clock of the node that noticed it, ms since the Unix epoch. */
+  /** Wall time of the node that noticed it, in ms since the Unix epoch. */
   readonly noticed: number
 }
 
 interface CopiedNodeView {
   readonly nodeId: string
-  /** Where the younger process is, or, as the node itself tells it, the other one. */
+  /** The address of the younger process or, if the copied node itself answers, of the other process. */
   readonly address: string
 }
 
 export interface NodeHealthView {
   readonly nodeId: string
-  /** 0: well, 1: of no use. */
+  /** From 0 (healthy) to 1 (unusable). */
   readonly score: number
-  /** Words of the server: later builds may know more. */
+  /** Later builds may add symptoms. */
   readonly symptoms: readonly string[]
-  /** When it became so, by the clock of the node that answers. */
+  /** When this state began, by the answering node's clock. */
   readonly since: number
   readonly why: string
 }
 
 export interface NodeClockView {
   readonly nodeId: string
-  /** Of the clock of a majority, or of the answering node's as long as no majority agrees; behind it below 0. */
+  /** Offset from the majority's clock, or from the answering node's if no majority agrees. Negative means behind. */
   readonly aheadMs: number
-  /** The truth is at most so far away, to either side. */
+  /** The measurement error, in either direction. */
   readonly errorMs: number
   readonly isWrong: boolean
 }
 
 export interface AuditLogStatusView {
-  /** Leaves, up to what is applied. */
+  /** The number of leaves at the applied index. */
   readonly size: number
-  /** Of the latest tree that enough nodes have cosigned; 0 before the first. */
+  /** Size of the latest tree that enough nodes have cosigned; 0 before the first. */
   readonly certifiedSize: number
-  /** Since its newest cosignature, by the clock of the node that answers. */
+  /** Age of its newest cosignature, by the answering node's clock. */
   readonly certifiedAgeMs: number
-  /** Nodes that have signed another log than the node that answers has made. */
+  /** Nodes that have signed a different log than the answering node's. */
   readonly differing: readonly string[]
 }
 
 interface MemberView {
   readonly nodeId: string
-  /** `outgoing`: a voter that is being left while the configuration is joint. */
+  /** `outgoing` is a voter of the old configuration only, during joint consensus. */
   readonly role: 'voter' | 'outgoing' | 'learner'
   readonly address: string
 }
@@ -174,13 +173,13 @@ export interface PeerStatusView {
   readonly lag: number
   readonly silentMs: number
   readonly connected: boolean
-  /** False: a learner. */
+  /** False for a learner. */
   readonly votes: boolean
-  /** Of a learner that shall be promoted. */
+  /** Catch-up rounds of a learner that is to be promoted. */
   readonly catchUpRounds: number
-  /** Why it is not promoted yet; null: nothing lacks, or it is no such learner. */
+  /** Why the learner is not promoted yet; null if it is ready, or is not to be promoted. */
   readonly waitsFor: 'silent' | 'round' | 'slow' | 'others' | 'majority' | null
-  /** 0 before the first round is over; a round has to be shorter than `roundMsMax`. */
+  /** Duration of the last catch-up round; 0 before the first ends. It must be below `roundMsMax`. */
   readonly lastRoundMs: number
   readonly roundMsMax: number
 }
@@ -199,18 +198,18 @@ export interface SignalStatusView {
   readonly intervalMs: number
   readonly state: 'fresh' | 'partial' | 'waiting' | 'missing'
   readonly sources: readonly SourceStatusView[]
-  /** While a change that it watches goes out in stages. */
+  /** One for each source and staged change that this signal watches. */
   readonly comparisons: readonly UnitsComparisonView[]
 }
 
-/** The units that have a change beside those that have not. */
+/** A comparison of units with and without a staged change. */
 export interface UnitsComparisonView {
   readonly changeId: string
   readonly source: string
-  /** From 0. */
+  /** Counted from 0. */
   readonly stage: number
   readonly verdict: 'worse' | 'silent' | 'no difference' | 'no data'
-  /** Heard in the latest interval. */
+  /** Units that reported in the latest interval. */
   readonly units: { readonly with: number; readonly without: number }
   /** Intervals compared since the stage began. */
   readonly rounds: number
@@ -224,11 +223,11 @@ export interface SourceStatusView {
   readonly kind: 'prometheus' | 'push' | 'otlp'
   readonly state: 'fresh' | 'waiting' | 'missing'
   readonly problem: string | null
-  /** Heard in the latest interval; 0 also where they are not told apart. */
+  /** Units that reported in the latest interval; 0 if the source has no values per unit. */
   readonly units: number
-  /** The newest last. */
+  /** Oldest first. */
   readonly samples: readonly { readonly at: number; readonly value: number }[]
 }
 
-/** What became of a sample that was posted. */
+/** What happened to a posted sample. */
 export type SampleOutcome = 'taken' | 'old' | 'soon' | 'untimely'

@@ -1,4 +1,4 @@
-/** What several messages share: signed messages, contents, rules. */
+/** Kinds that several messages share: signed messages, contents, rules. */
 import type { ChangeState } from '../../approval/index.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type { ChangeView, EntryView, HistoryView } from '../../state-machine/index.js'
@@ -15,7 +15,7 @@ import { custom, list, message, named, present } from './message.js'
 const v1 = countersign.v1
 type V1Content = countersign.v1.EntryContent.$Properties
 
-/** What stands at a path, or that nothing does any more. */
+/** The content of a path, or its deletion. */
 type Content = HistoryView['content']
 type StandingContent = EntryView['content']
 type Rules = ChangeView['rules']
@@ -93,7 +93,7 @@ export const standingContent = custom<StandingContent, V1Content>(contentToWire,
   return found
 })
 
-/** The text of the rules as the node gave it. The signer computes its digest again. */
+/** The rules as the node sent them. A signer recomputes their digest. */
 export const rules = custom<Rules, Uint8Array>(
   (value) => encodeCanonical(value as unknown as Json),
   (wire, name) => {
