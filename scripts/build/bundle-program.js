@@ -7,6 +7,7 @@ import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { rolldown } from 'rolldown'
 import { packageOf } from './bundled-packages.js'
+import { libraries } from './libraries.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -15,13 +16,6 @@ const programs = {
   countersign: 'src/cli/main.ts',
   'analysis-worker': 'src/node/analysis/analysis-worker.ts',
   'scanner-worker': 'src/node/analysis/scanner-worker.js',
-}
-
-/** What `exports` of package.json names. */
-const libraries = {
-  consumer: 'src/client/config/index.ts',
-  client: 'src/client/index.ts',
-  openfeature: 'src/client/openfeature/index.ts',
 }
 
 /**

@@ -8,6 +8,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import os from 'node:os'
 import path from 'node:path'
 import { Application, KindRouter } from 'typedoc'
+import { libraries } from '../build/libraries.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 const copies = mkdtempSync(path.join(os.tmpdir(), 'countersign-pages-'))
@@ -125,7 +126,7 @@ const entries = new Map(
   Object.entries(exports)
     .filter(([, { types }]) => types !== undefined)
     .map(([name, { types }]) => [
-      types.replace('./dist/types/', '').replace('.d.ts', '.ts'),
+      libraries[path.basename(types, '.d.ts')],
       path.posix.join(packageName, name),
     ]),
 )

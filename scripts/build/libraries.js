@@ -1,0 +1,6 @@
+/** The entry points of the package: the source of each `dist/bundle/NAME.js` that package.json exports. */
+export const libraries = {
+  consumer: 'src/client/config/index.ts',
+  client: 'src/client/index.ts',
+  openfeature: 'src/client/openfeature/index.ts',
+}
