@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import type { Attack } from './attack.js'
 import { attacks } from './attacks/index.js'
 
-export interface Wanted {
+export interface AttackOptions {
   readonly attacks: readonly Attack[]
   readonly json: boolean
   readonly list: boolean
@@ -20,7 +20,7 @@ export const usage = `npm run attack -- [options]
   --list              list the attacks`
 
 /** Throws UsageError. */
-export function parseWanted(parameters: readonly string[]): Wanted {
+export function parseOptions(parameters: readonly string[]): AttackOptions {
   const { only, json = false, list = false } = parse(parameters)
   return { attacks: only?.split(',').map(attackOf) ?? [...attacks.values()], json, list }
 }

@@ -5,17 +5,17 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { Narrator } from '../harness/narrator.js'
 import { refusalOf, type Notice } from './notices.js'
 
-export interface Noticed extends Notice {
+export interface Detection extends Notice {
   /** The program or node that detected the action. */
   readonly by: string
   /** Time from the attacker's action to the observer's report. */
   readonly afterMs: number
 }
 
-export interface Deed {
+export interface AttackerAction {
   readonly what: string
   readonly startedMs: number
-  readonly noticed: Noticed[]
+  readonly noticed: Detection[]
   /**
    * Set for an action that the cluster allows, and that no observer reports. `futile`: it gained nothing. `limit`: it
    * worked, and the manual states that limit.
@@ -27,7 +27,7 @@ const noticeWithinMs = 20_000
 const pollMs = 50
 
 export class AttackRecord {
-  readonly deeds: Deed[] = []
+  readonly deeds: AttackerAction[] = []
   /** Why the defence failed: an observer missed an action, or an action took effect. */
   readonly failures: string[] = []
   readonly #narrator: Narrator
@@ -42,7 +42,7 @@ export class AttackRecord {
    * Records an action. `what` completes the sentence "The attacker ...". Call it just before acting: detection time is
    * measured from here.
    */
-  deed(what: string): void {
+  action(what: string): void {
     this.#narrator.report(`The attacker ${what}.`)
     this.deeds.push({ what, startedMs: performance.now(), noticed: [] })
   }
@@ -52,20 +52,20 @@ export class AttackRecord {
    * is a failure.
    */
   noticed(by: string, code: string, notice: Notice | undefined): void {
-    const deed = this.#latest()
+    const action = this.#latest()
     if (notice?.code !== code) {
       const instead = notice === undefined ? '' : `, but ${notice.code}: ${notice.says}`
       this.#fail('UNNOTICED', `${by} did not report ${code}${instead}`)
       return
     }
-    const afterMs = Math.round(performance.now() - deed.startedMs)
-    deed.noticed.push({ by, afterMs, ...notice })
+    const afterMs = Math.round(performance.now() - action.startedMs)
+    action.noticed.push({ by, afterMs, ...notice })
     const what = `${by} after ${timeText(afterMs)}: ${shortened(notice.says)}`
     this.#narrator.expect(true, code, what)
   }
 
   /** Like `noticed`, for an observer that needs time: polls `look` until it returns a notice or the time is up. */
-  async notices(by: string, code: string, look: () => Notice | undefined): Promise<void> {
+  async awaitNotice(by: string, code: string, look: () => Notice | undefined): Promise<void> {
     const deadline = performance.now() + this.#withinMs
     let notice = look()
     while (notice === undefined && performance.now() < deadline) {
@@ -77,7 +77,7 @@ export class AttackRecord {
 
   /** Records an action, attempts it, and expects the cluster to refuse it with this code. */
   async refused(what: string, code: string, attempt: () => unknown): Promise<void> {
-    this.deed(what)
+    this.action(what)
     this.noticed('the cluster', code, await refusalOf(attempt))
   }
 
@@ -102,10 +102,10 @@ export class AttackRecord {
     else this.#fail('SUCCEEDED', `expected, but not true: ${what}`)
   }
 
-  #latest(): Deed {
-    const deed = this.deeds.at(-1)
-    if (deed === undefined) throw new Error('Nothing was done yet that could be noticed.')
-    return deed
+  #latest(): AttackerAction {
+    const action = this.deeds.at(-1)
+    if (action === undefined) throw new Error('Nothing was done yet that could be noticed.')
+    return action
   }
 
   #fail(code: string, what: string): void {

@@ -10,10 +10,10 @@ export interface Attack {
   readonly showsLimit?: true
   /** The attack damages the cluster, so the next attack needs a new one. */
   readonly spoilsTarget?: true
-  readonly stage: (record: AttackRecord, target: Target) => Promise<void>
+  readonly run: (record: AttackRecord, target: Target) => Promise<void>
 }
 
 /** Thrown by an attack that cannot run on this machine. The attack does not count as passed. */
-export class NotStaged extends Error {
-  override readonly name = 'NotStaged'
+export class CannotRun extends Error {
+  override readonly name = 'CannotRun'
 }

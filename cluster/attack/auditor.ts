@@ -11,35 +11,35 @@ import {
   type NoteKeyType,
 } from '../../src/signing/index.js'
 import type { ProcessCluster } from '../harness/process-cluster.js'
-import { HeldReceipt } from './held-receipt.js'
+import { ReceiptFile } from './receipt-file.js'
 import type { Notice } from './notices.js'
 
-interface FoundingNode {
+interface GenesisNode {
   readonly id: string
   readonly logKey: string
   readonly cosignerKey: string
 }
 
 export class Auditor {
-  readonly #stage: ProcessCluster
+  readonly #harness: ProcessCluster
   readonly #folder: string
 
-  private constructor(stage: ProcessCluster, folder: string) {
-    this.#stage = stage
+  private constructor(harness: ProcessCluster, folder: string) {
+    this.#harness = harness
     this.#folder = folder
   }
 
-  static async found(stage: ProcessCluster, folder: string, origin: string): Promise<Auditor> {
-    const auditor = new Auditor(stage, folder)
+  static async create(harness: ProcessCluster, folder: string, origin: string): Promise<Auditor> {
+    const auditor = new Auditor(harness, folder)
     const { nodes } = JSON.parse(await readFile(auditor.genesis, 'utf8')) as {
-      readonly nodes: readonly FoundingNode[]
+      readonly nodes: readonly GenesisNode[]
     }
     await writeFile(auditor.policy, policyOf(origin, nodes))
     return auditor
   }
 
   get genesis(): string {
-    return path.join(this.#stage.directory, 'genesis.json')
+    return path.join(this.#harness.directory, 'genesis.json')
   }
 
   get policy(): string {
@@ -57,28 +57,28 @@ export class Auditor {
   }
 
   /** Gets the receipt of an active change, and throws unless it is valid. */
-  async receiptOf(changeId: string): Promise<HeldReceipt> {
+  async receiptOf(changeId: string): Promise<ReceiptFile> {
     const file = this.file(`${changeId}.receipt.json`)
-    await this.runs('receipt', changeId, '--out', file)
-    const receipt = new HeldReceipt(file, (name) =>
+    await this.mustRun('receipt', changeId, '--out', file)
+    const receipt = new ReceiptFile(file, (name) =>
       this.run('audit', 'verify', name, '--genesis', this.genesis),
     )
-    const refused = await receipt.verified()
+    const refused = await receipt.verify()
     if (refused !== undefined) throw new Error(refused.says)
     return receipt
   }
 
   /** Like `follow`, but throws on an objection. */
-  async accepts(url: string, mirror?: string): Promise<void> {
+  async mustFollow(url: string, mirror?: string): Promise<void> {
     const refused = await this.follow(url, mirror)
     if (refused !== undefined) throw new Error(refused.says)
   }
 
   /** Compares the receipt's tree root with the mirror's root at the same size. Returns undefined if they match. */
-  async compares(receipt: HeldReceipt, mirror: string): Promise<Notice | undefined> {
+  async compareRoot(receipt: ReceiptFile, mirror: string): Promise<Notice | undefined> {
     const { size, root } = await receipt.tree()
     const words = ['audit', 'proof', this.file(mirror), '--index', '0', '--size', String(size)]
-    const outcome = await this.#stage.countersign(...words)
+    const outcome = await this.#harness.countersign(...words)
     if (!outcome.ok) throw new Error(outcome.error.message)
     if (outcome.result['root'] === root) return undefined
     const says = `the root at ${size} leaves differs from the receipt`
@@ -87,14 +87,14 @@ export class Auditor {
   }
 
   /** Like `run`, but throws if the command fails. */
-  async runs(...words: readonly string[]): Promise<void> {
+  async mustRun(...words: readonly string[]): Promise<void> {
     const refused = await this.run(...words)
     if (refused !== undefined) throw new Error(refused.says)
   }
 
   /** Runs the command line. Returns its error, or undefined if it succeeds. */
   async run(...words: readonly string[]): Promise<Notice | undefined> {
-    const outcome = await this.#stage.countersign(...words)
+    const outcome = await this.#harness.countersign(...words)
     if (outcome.ok) return undefined
     const { code, message, details } = outcome.error
     const says = message.replaceAll(`${this.#folder}/`, '')
@@ -106,7 +106,7 @@ export class Auditor {
 }
 
 /** Returns a trust policy that requires cosignatures from a majority of the genesis nodes. */
-function policyOf(origin: string, nodes: readonly FoundingNode[]): string {
+function policyOf(origin: string, nodes: readonly GenesisNode[]): string {
   const vkey = (name: string, type: NoteKeyType, key: string) => {
     const decoded = decodePublicKey(key)
     if (decoded.kind === 'refused') throw new Error(`${name}: ${decoded.refusal.message}`)

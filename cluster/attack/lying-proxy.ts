@@ -15,17 +15,17 @@ export interface LyingProxy {
 /**
  * Starts the proxy in front of the first node. `truth` and `lie` must have the same length, to keep the framing valid.
  */
-export async function lieInFrontOf(
-  stage: ProcessCluster,
+export async function startLyingProxy(
+  harness: ProcessCluster,
   truth: string,
   lie: string,
 ): Promise<LyingProxy> {
-  const { nodes, ca } = stage.cluster.file
+  const { nodes, ca } = harness.cluster.file
   const [first] = nodes
   if (first === undefined) throw new Error('There is no node.')
   const { id, client } = first
   const node = splitAddress(client)
-  const fileOf = (name: string) => readFile(path.join(stage.directory, 'nodes', id, name))
+  const fileOf = (name: string) => readFile(path.join(harness.directory, 'nodes', id, name))
   const own = { cert: await fileOf('certificate.pem'), key: await fileOf('certificate.key.pem') }
   const sockets = new Set<Socket>()
   const server = tls.createServer({ ...own, ALPNProtocols: ['h2'] }, (reader) => {

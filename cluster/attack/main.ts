@@ -7,7 +7,7 @@
 import { mkdtemp } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { parseWanted, usage, UsageError, type Wanted } from './arguments.js'
+import { parseOptions, usage, UsageError, type AttackOptions } from './arguments.js'
 import { exitCodeOf, jsonOf, summaryOf } from './report.js'
 import { runAttacks } from './run.js'
 import { Target } from './target.js'
@@ -16,7 +16,7 @@ import { Narrator } from '../harness/narrator.js'
 /** The length of the longest code, `HISTORY_CONTRADICTED`. */
 const wordWidth = 20
 
-async function run({ attacks, json }: Wanted): Promise<number> {
+async function run({ attacks, json }: AttackOptions): Promise<number> {
   const print = json ? console.error : console.log
   const narrator = new Narrator(print, !json && process.stdout.isTTY, wordWidth)
   const interrupted = new AbortController()
@@ -38,11 +38,11 @@ async function run({ attacks, json }: Wanted): Promise<number> {
 }
 
 try {
-  const wanted = parseWanted(process.argv.slice(2))
-  if (wanted.list) {
-    for (const { name, what } of wanted.attacks) console.log(`${name.padEnd(20)} ${what}`)
+  const options = parseOptions(process.argv.slice(2))
+  if (options.list) {
+    for (const { name, what } of options.attacks) console.log(`${name.padEnd(20)} ${what}`)
   } else {
-    process.exitCode = await run(wanted)
+    process.exitCode = await run(options)
   }
 } catch (error) {
   if (!(error instanceof UsageError)) throw error

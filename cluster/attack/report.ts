@@ -13,7 +13,7 @@ export function jsonOf({ deeds, ...result }: AttackResult): string {
   })
 }
 
-export function summaryOf(results: readonly AttackResult[], wanted: number): string {
+export function summaryOf(results: readonly AttackResult[], total: number): string {
   const namesOf = (verdict: Verdict) =>
     results.filter((result) => result.verdict === verdict).map(({ attack }) => attack)
   const failed = namesOf('failed')
@@ -28,7 +28,7 @@ export function summaryOf(results: readonly AttackResult[], wanted: number): str
   )
   const limits = results.flatMap(({ deeds }) => deeds.filter(({ outcome }) => outcome === 'limit'))
   return [
-    `attack: ${namesOf('noticed').length} of ${wanted} attacks were noticed`,
+    `attack: ${namesOf('noticed').length} of ${total} attacks were noticed`,
     `the slowest detection took ${timeText(slowest)}`,
     ...(limits.length === 0 ? [] : [`stated limits shown: ${limits.length}`]),
     failed.length === 0 ? 'none went unnoticed' : `FAILED: ${failed.join(', ')}`,
@@ -37,7 +37,7 @@ export function summaryOf(results: readonly AttackResult[], wanted: number): str
 }
 
 /** 0: all attacks were detected. 1: one was not, or the run was interrupted. 2: some could not run. */
-export function exitCodeOf(results: readonly AttackResult[], wanted: number): number {
-  if (results.length < wanted || results.some(({ verdict }) => verdict === 'failed')) return 1
+export function exitCodeOf(results: readonly AttackResult[], total: number): number {
+  if (results.length < total || results.some(({ verdict }) => verdict === 'failed')) return 1
   return results.some(({ verdict }) => verdict === 'not staged') ? 2 : 0
 }

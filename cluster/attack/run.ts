@@ -2,8 +2,8 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Narrator } from '../harness/narrator.js'
-import { NotStaged, type Attack } from './attack.js'
-import { AttackRecord, type Deed } from './attack-record.js'
+import { CannotRun, type Attack } from './attack.js'
+import { AttackRecord, type AttackerAction } from './attack-record.js'
 import type { Target } from './target.js'
 
 export type Verdict = 'noticed' | 'failed' | 'not staged'
@@ -13,7 +13,7 @@ export interface AttackResult {
   readonly verdict: Verdict
   /** The observer that missed an action, or the error that ended the attack. Undefined if all was detected. */
   readonly why: string | undefined
-  readonly deeds: readonly Deed[]
+  readonly deeds: readonly AttackerAction[]
   /** The folder with one file for each notice. */
   readonly evidence: string | undefined
   readonly seconds: number
@@ -74,10 +74,10 @@ async function runAttack(
     return { attack: attack.name, verdict, why, deeds: record.deeds, evidence, seconds }
   }
   try {
-    await attack.stage(record, await onTarget())
+    await attack.run(record, await onTarget())
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
-    if (error instanceof NotStaged) {
+    if (error instanceof CannotRun) {
       narrator.report(`not staged: ${why}`)
       return await settled('not staged', why)
     }
@@ -93,7 +93,10 @@ async function runAttack(
 }
 
 /** Writes a file for each notice. Returns the folder, or undefined if there was no notice. */
-async function keepEvidence(folder: string, deeds: readonly Deed[]): Promise<string | undefined> {
+async function keepEvidence(
+  folder: string,
+  deeds: readonly AttackerAction[],
+): Promise<string | undefined> {
   const notices = deeds.flatMap(({ what, noticed }) => noticed.map((each) => ({ what, ...each })))
   if (notices.length === 0) return undefined
   await mkdir(folder, { recursive: true })

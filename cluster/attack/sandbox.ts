@@ -9,7 +9,7 @@ import { generateSigner, readKeyFile, writeKeyFile } from '../../src/signing/key
 import { startServer, type ServerProcess } from '../harness/server-process.js'
 import { ProcessCluster } from '../harness/process-cluster.js'
 import { Auditor } from './auditor.js'
-import { Cast } from './cast.js'
+import { Actors } from './actors.js'
 import { environmentWith, type Flaw } from './flaws.js'
 import type { Notice } from './notices.js'
 
@@ -61,26 +61,26 @@ const rules = [
 ]
 
 export class Sandbox {
-  readonly stage: ProcessCluster
-  readonly cast: Cast
+  readonly harness: ProcessCluster
+  readonly actors: Actors
   readonly auditor: Auditor
   readonly #servers: ServerProcess[] = []
 
-  private constructor(stage: ProcessCluster, auditor: Auditor) {
-    this.stage = stage
+  private constructor(harness: ProcessCluster, auditor: Auditor) {
+    this.harness = harness
     this.auditor = auditor
-    this.cast = new Cast(stage)
+    this.actors = new Actors(harness)
   }
 
   static async open(options: SandboxOptions = {}): Promise<Sandbox> {
     const { nodes = 1, flaws = [], featureLevel, prepare } = options
     const signers = new Map([...operators, 'agent'].map((id) => [id, generateSigner()]))
-    const stage = await ProcessCluster.open({
+    const harness = await ProcessCluster.open({
       nodes,
       environment: environmentWith(flaws),
-      founding: async (folder) => {
+      initOptions: async (folder) => {
         const file = path.join(folder, 'founding.json')
-        await writeFile(file, JSON.stringify(foundingOf(signers)))
+        await writeFile(file, JSON.stringify(genesisOf(signers)))
         const level = featureLevel === undefined ? [] : ['--feature-level', String(featureLevel)]
         return ['--genesis-file', file, ...level]
       },
@@ -92,14 +92,14 @@ export class Sandbox {
         await prepare?.(directory)
       },
     })
-    const { name, clusterId } = stage.cluster.file
-    const folder = path.dirname(stage.directory)
-    return new Sandbox(stage, await Auditor.found(stage, folder, `${name}/${clusterId}`))
+    const { name, clusterId } = harness.cluster.file
+    const folder = path.dirname(harness.directory)
+    return new Sandbox(harness, await Auditor.create(harness, folder, `${name}/${clusterId}`))
   }
 
   async close(): Promise<void> {
     for (const server of this.#servers) await server.kill('SIGTERM')
-    await this.stage.close()
+    await this.harness.close()
   }
 
   /** Returns a path in the sandbox's temporary folder. */
@@ -110,7 +110,7 @@ export class Sandbox {
   /** Saves a receipt from the nodes without verifying it, and returns its path. */
   async receiptOf(changeId: string): Promise<string> {
     const file = this.file(`${changeId}.receipt.json`)
-    await writeFile(file, await this.stage.client.receipt(changeId))
+    await writeFile(file, await this.harness.client.receipt(changeId))
     return file
   }
 
@@ -122,7 +122,7 @@ export class Sandbox {
 
   /** Starts an edge or a webhook. Closing the sandbox stops it. */
   async startServer(words: readonly string[]) {
-    const own = ['--dir', this.stage.directory, '--http', '127.0.0.1:0']
+    const own = ['--dir', this.harness.directory, '--http', '127.0.0.1:0']
     const server = await startServer<{ readonly url: string }>([...words, ...own])
     this.#servers.push(server)
     return server
@@ -130,11 +130,11 @@ export class Sandbox {
 
   /** Reads a key from a node's disk. */
   stolenKey(node: string, name: string): Promise<Signer> {
-    return readKeyFile(path.join(this.stage.directory, 'nodes', node, `${name}.key.pem`))
+    return readKeyFile(path.join(this.harness.directory, 'nodes', node, `${name}.key.pem`))
   }
 }
 
-function foundingOf(signers: ReadonlyMap<string, Signer>): object {
+function genesisOf(signers: ReadonlyMap<string, Signer>): object {
   return {
     name: 'sandbox',
     people: [

@@ -8,7 +8,7 @@ import { ProcessCluster } from '../harness/process-cluster.js'
 import type { WitnessProcess } from '../harness/witness-process.js'
 import { Auditor } from './auditor.js'
 import { readEntries } from './forged-log.js'
-import { configureNodes, foundWitness } from './founding.js'
+import { configureNodes, createWitness } from './target-setup.js'
 import { Sandbox, type SandboxOptions } from './sandbox.js'
 import { StolenKeys } from './stolen-keys.js'
 
@@ -26,15 +26,15 @@ export interface DiskImage {
 const plainSandbox: SandboxOptions = {}
 
 export class Target {
-  readonly stage: ProcessCluster
+  readonly harness: ProcessCluster
   readonly people: People
   readonly witness: WitnessProcess
   readonly auditor: Auditor
   readonly #shared = new Map<SandboxOptions, Sandbox>()
   readonly #own: Sandbox[] = []
 
-  private constructor(parts: Pick<Target, 'stage' | 'people' | 'witness' | 'auditor'>) {
-    this.stage = parts.stage
+  private constructor(parts: Pick<Target, 'harness' | 'people' | 'witness' | 'auditor'>) {
+    this.harness = parts.harness
     this.people = parts.people
     this.witness = parts.witness
     this.auditor = parts.auditor
@@ -44,18 +44,18 @@ export class Target {
     narrator.report('founding a cluster of three nodes, and an external witness ...')
     let witness: WitnessProcess | undefined
     const prepare = async (directory: string) => {
-      witness = await foundWitness(directory)
+      witness = await createWitness(directory)
       await configureNodes(directory, witness)
     }
     try {
-      const stage = await ProcessCluster.open({ prepare })
+      const harness = await ProcessCluster.open({ prepare })
       if (witness === undefined) throw new Error('There is no witness.')
-      const { name, clusterId } = stage.cluster.file
-      const people = await People.read(stage.directory, clusterId)
-      const folder = path.join(stage.directory, '..', 'auditor')
+      const { name, clusterId } = harness.cluster.file
+      const people = await People.read(harness.directory, clusterId)
+      const folder = path.join(harness.directory, '..', 'auditor')
       await mkdir(folder)
-      const auditor = await Auditor.found(stage, folder, `${name}/${clusterId}`)
-      return new Target({ stage, people, witness, auditor })
+      const auditor = await Auditor.create(harness, folder, `${name}/${clusterId}`)
+      return new Target({ harness, people, witness, auditor })
     } catch (error) {
       await witness?.kill('SIGTERM')
       throw error
@@ -64,7 +64,7 @@ export class Target {
 
   async close(): Promise<void> {
     await this.witness.kill('SIGTERM')
-    await this.stage.close()
+    await this.harness.close()
     await this.endAttack()
     for (const sandbox of this.#shared.values()) await sandbox.close()
   }
@@ -88,37 +88,37 @@ export class Target {
   }
 
   get clusterId(): string {
-    return this.stage.cluster.file.clusterId
+    return this.harness.cluster.file.clusterId
   }
 
   /** The name of the cluster's audit log. */
   get origin(): string {
-    return `${this.stage.cluster.file.name}/${this.clusterId}`
+    return `${this.harness.cluster.file.name}/${this.clusterId}`
   }
 
   stolenKeys(...nodes: readonly [string, ...string[]]): Promise<StolenKeys> {
-    return StolenKeys.read(this.stage.directory, this.origin, nodes)
+    return StolenKeys.read(this.harness.directory, this.origin, nodes)
   }
 
   /** Returns the node's client address. */
   addressOf(id: string): string {
-    return this.#placeOf(id).client
+    return this.#nodeOf(id).client
   }
 
   /** Returns the base URL of the audit log on this node. */
   logUrlOf(id: string): string {
-    return `http://${this.#placeOf(id).status}/tlog`
+    return `http://${this.#nodeOf(id).status}/tlog`
   }
 
   get nodeIds(): readonly string[] {
-    return this.stage.cluster.nodes.map(({ id }) => id)
+    return this.harness.cluster.nodes.map(({ id }) => id)
   }
 
   /** Proposes a change that sets one path, and returns its id. */
   async propose(author: PersonName, path: string, value: number): Promise<string> {
     const put = { path, value, modRevision: await this.modRevisionOf(path) }
     const { changeId, message } = this.people.propose(author, put)
-    await this.stage.client.propose(message)
+    await this.harness.client.propose(message)
     return changeId
   }
 
@@ -128,7 +128,7 @@ export class Target {
   }
 
   async approve(approver: PersonName, changeId: string): Promise<void> {
-    await this.stage.client.decide(await this.approvalBy(approver, changeId))
+    await this.harness.client.decide(await this.approvalBy(approver, changeId))
   }
 
   /** Has alice propose a change, and bob and carol approve it. Returns its id. */
@@ -141,16 +141,16 @@ export class Target {
 
   /** Returns the change as a node shows it to this person. */
   async change(changeId: string, asker: PersonName) {
-    return (await this.stage.client.getChange(changeId, { asker })).value
+    return (await this.harness.client.getChange(changeId, { asker })).value
   }
 
   async modRevisionOf(path: string): Promise<number> {
-    const [base] = (await readCurrent(this.stage.client, [path])).base
+    const [base] = (await readCurrent(this.harness.client, [path])).base
     return base?.modRevision ?? 0
   }
 
   async valueAt(path: string): Promise<unknown> {
-    const entry = (await readCurrent(this.stage.client, [path])).entries.get(path)
+    const entry = (await readCurrent(this.harness.client, [path])).entries.get(path)
     return entry?.content.kind === 'value' ? entry.content.value : undefined
   }
 
@@ -160,7 +160,7 @@ export class Target {
   certified(changeId: string, leaves = 0): ReturnType<typeof readEntries> {
     const isActivation = (entry: Uint8Array) =>
       ['"type":"activated"', changeId].every((text) => Buffer.from(entry).includes(text))
-    return this.stage.until(
+    return this.harness.until(
       `a certified checkpoint that covers change ${changeId}`,
       () => readEntries(this.logUrlOf('node-1')),
       ({ entries }) => entries.length >= leaves && entries.some(isActivation),
@@ -170,7 +170,7 @@ export class Target {
   /** Waits until the external witness has cosigned a checkpoint that covers the activation of this change. */
   async witnessed(changeId: string): Promise<void> {
     const { checkpoint } = await this.certified(changeId)
-    await this.stage.until(
+    await this.harness.until(
       'the witness to cosign it',
       () =>
         fetch(`${this.logUrlOf('node-1')}/witnessed/checkpoint`).then((answer) => answer.text()),
@@ -181,7 +181,7 @@ export class Target {
   /** Stops these nodes and copies their data folders. */
   async stopAndCopy(ids: readonly string[], name: string): Promise<DiskImage> {
     await this.stop(ids)
-    const folder = path.join(this.stage.directory, '..', 'images', name)
+    const folder = path.join(this.harness.directory, '..', 'images', name)
     for (const id of ids) await cp(this.dataOf(id), path.join(folder, id), { recursive: true })
     return { folder, ids }
   }
@@ -195,15 +195,15 @@ export class Target {
   }
 
   async stop(ids: readonly string[]): Promise<void> {
-    await Promise.all(ids.map((id) => this.stage.cluster.node(id).stop()))
+    await Promise.all(ids.map((id) => this.harness.cluster.node(id).stop()))
   }
 
   async kill(ids: readonly string[]): Promise<void> {
-    await Promise.all(ids.map((id) => this.stage.cluster.node(id).kill()))
+    await Promise.all(ids.map((id) => this.harness.cluster.node(id).kill()))
   }
 
   async start(ids: readonly string[]): Promise<void> {
-    const nodes = ids.map((id) => this.stage.cluster.node(id))
+    const nodes = ids.map((id) => this.harness.cluster.node(id))
     for (const node of nodes) node.start()
     await Promise.all(nodes.map((node) => node.ready()))
   }
@@ -226,7 +226,7 @@ export class Target {
 
   /** Makes changes until every node has written a snapshot. */
   async fillLog(): Promise<void> {
-    await this.stage.until(
+    await this.harness.until(
       'a snapshot on every node',
       async () => {
         await this.activate('/prod/payments/counter', 1)
@@ -239,8 +239,8 @@ export class Target {
   }
 
   /** Waits until the node has written the first `leaves` leaves of its audit log to disk, with none missing. */
-  async hasOnDisk(id: string, leaves: number): Promise<void> {
-    await this.stage.until(
+  async waitForLeaves(id: string, leaves: number): Promise<void> {
+    await this.harness.until(
       `${id} to write its audit log`,
       () => this.#statusOf(id),
       ({ audit }) => audit.missing === null && audit.flushed >= leaves,
@@ -252,12 +252,12 @@ export class Target {
   }
 
   dataOf(id: string): string {
-    return path.join(this.stage.directory, 'nodes', id, 'data')
+    return path.join(this.harness.directory, 'nodes', id, 'data')
   }
 
   /** Returns a function that finds the first line with a text, among the lines that the node logs after this call. */
   logOf(id: string): (text: string) => string | undefined {
-    const node = this.stage.cluster.node(id)
+    const node = this.harness.cluster.node(id)
     const { length } = node.log()
     return (text) =>
       node
@@ -270,18 +270,18 @@ export class Target {
   /** Saves each node's log in this folder. */
   async keepLogs(folder: string): Promise<void> {
     await mkdir(folder, { recursive: true })
-    for (const node of this.stage.cluster.nodes) {
+    for (const node of this.harness.cluster.nodes) {
       await writeFile(path.join(folder, `${node.id}.log`), node.log())
     }
   }
 
   async #statusOf(id: string): Promise<StatusView> {
-    const answer = await fetch(`http://${this.#placeOf(id).status}/status`)
+    const answer = await fetch(`http://${this.#nodeOf(id).status}/status`)
     return (await answer.json()) as StatusView
   }
 
-  #placeOf(id: string) {
-    const found = this.stage.cluster.file.nodes.find((node) => node.id === id)
+  #nodeOf(id: string) {
+    const found = this.harness.cluster.file.nodes.find((node) => node.id === id)
     if (found === undefined) throw new Error(`There is no ${id}.`)
     return found
   }

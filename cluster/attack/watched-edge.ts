@@ -22,7 +22,7 @@ export class WatchedEdge {
 
   /** Waits until the edge has refused data from an upstream. */
   async refusal(): Promise<Notice> {
-    await this.#sandbox.stage.until(
+    await this.#sandbox.harness.until(
       'the edge to refuse its upstream',
       () => this.#text('/metrics'),
       (metrics) => /^countersign_edge_refused\S* [1-9]/m.test(metrics),

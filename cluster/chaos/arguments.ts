@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util'
 import { nemeses, nemesisNames } from './nemeses/index.js'
 import type { Nemesis, Settings } from './nemesis.js'
 
-export interface Wanted {
+export interface ChaosOptions {
   readonly seconds: number
   readonly seed: number
   readonly nodes: number
@@ -40,7 +40,7 @@ export const usage = `npm run chaos -- [options]
   --list                 say which nemeses there are`
 
 /** Throws UsageError. */
-export function parseWanted(parameters: readonly string[]): Wanted {
+export function parseOptions(parameters: readonly string[]): ChaosOptions {
   const values = parse(parameters)
   const names = values.nemesis?.split(',') ?? nemesisNames
   return {

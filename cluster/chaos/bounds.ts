@@ -14,9 +14,9 @@ const heldEntriesMax = 3 * snapshotEntries + keptEntries
 const growthMaxMiB = 200
 
 /** Returns resident memory in MiB by node id. Empty on systems without /proc. */
-export async function memoryOf(arena: ChaosCluster): Promise<ReadonlyMap<string, number>> {
+export async function memoryOf(chaos: ChaosCluster): Promise<ReadonlyMap<string, number>> {
   const known = new Map<string, number>()
-  for (const { id, pid } of arena.nodes) {
+  for (const { id, pid } of chaos.nodes) {
     const mebibytes = await residentMiB(pid)
     if (mebibytes !== undefined) known.set(id, mebibytes)
   }
@@ -36,10 +36,10 @@ export function logBound(views: readonly NodeView[]): Check {
 }
 
 export async function memoryBound(
-  arena: ChaosCluster,
+  chaos: ChaosCluster,
   before: ReadonlyMap<string, number>,
 ): Promise<Check> {
-  const now = await memoryOf(arena)
+  const now = await memoryOf(chaos)
   // A restarted node has no baseline of its own, so all are compared with the largest node at the start.
   const allowed = Math.max(0, ...before.values()) + growthMaxMiB
   const most = Math.max(0, ...now.values())

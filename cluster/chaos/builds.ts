@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { cp, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { programPath } from '../harness/program.js'
-import type { Plan } from './chaos-cluster.js'
+import type { ClusterPlan } from './chaos-cluster.js'
 
 const root = path.resolve(path.dirname(programPath), '..', '..', '..')
 
@@ -15,7 +15,7 @@ const syncs = [
 ] as const
 
 /** Copies this build and removes the syncs of its log and guard file. Returns the path of the copy's program. */
-export async function unsyncedBuild({ directory }: Plan): Promise<string> {
+export async function unsyncedBuild({ directory }: ClusterPlan): Promise<string> {
   const folder = path.join(path.dirname(directory), 'without-sync')
   await mkdir(folder)
   await symlink(path.join(root, 'node_modules'), path.join(folder, 'node_modules'))

@@ -5,7 +5,7 @@
  */
 import type { CountersignClient, SubmitResult } from '../../src/client/index.js'
 import { changePrefix } from './linearizability/index.js'
-import { codeOf, isOpen } from './outcome.js'
+import { codeOf, hasUnknownOutcome } from './outcome.js'
 import type { People, PersonName } from '../harness/people.js'
 import type { Recorder } from './recorder.js'
 import type { SeededRandom } from './seeded-random.js'
@@ -24,15 +24,15 @@ const withdrawShare = 0.1
 export async function readPath(context: ChangeContext, key: string): Promise<number | undefined> {
   const { name, client, recorder } = context
   const startMs = recorder.nowMs()
-  const asked = { client: name, op: 'get', key } as const
+  const request = { client: name, op: 'get', key } as const
   try {
     const { value } = await client.get(key)
     const content = value.content.kind === 'value' ? value.content.value : null
-    recorder.ok(startMs, { ...asked, result: content })
+    recorder.ok(startMs, { ...request, result: content })
     return value.modRevision
   } catch (error) {
     if (codeOf(error) !== 'UNKNOWN_PATH') return undefined
-    recorder.ok(startMs, { ...asked, result: null })
+    recorder.ok(startMs, { ...request, result: null })
     return 0
   }
 }
@@ -70,7 +70,7 @@ export async function makeChange(
     await client.propose(message)
     recorder.ok(startMs, { ...proposal, value: 'OPEN' })
   } catch (error) {
-    if (isOpen(error)) recorder.info(startMs, { ...proposal, value: 'OPEN' })
+    if (hasUnknownOutcome(error)) recorder.info(startMs, { ...proposal, value: 'OPEN' })
     else recorder.fail(startMs, { ...proposal, value: 'OPEN' })
     // Without approvals the put cannot take effect, even if the proposal was committed.
     recorder.fail(startMs, put)
@@ -109,7 +109,12 @@ async function decide(
   expected: string,
 ): Promise<{ readonly step: Step; readonly result?: SubmitResult }> {
   const { name, client, people, recorder } = context
-  const asked = { client: name, op: 'cas', key: `${changePrefix}${changeId}`, old: 'OPEN' } as const
+  const request = {
+    client: name,
+    op: 'cas',
+    key: `${changePrefix}${changeId}`,
+    old: 'OPEN',
+  } as const
   let message
   try {
     const view = await readChange(context, changeId, person)
@@ -122,11 +127,11 @@ async function decide(
   const startMs = recorder.nowMs()
   try {
     const result = await (what === 'approve' ? client.decide(message) : client.withdraw(message))
-    recorder.ok(startMs, { ...asked, value: result.state ?? expected })
+    recorder.ok(startMs, { ...request, value: result.state ?? expected })
     return { step: 'ok', result }
   } catch (error) {
-    const step = isOpen(error) ? 'info' : 'fail'
-    recorder[step](startMs, { ...asked, value: expected })
+    const step = hasUnknownOutcome(error) ? 'info' : 'fail'
+    recorder[step](startMs, { ...request, value: expected })
     return { step }
   }
 }

@@ -6,11 +6,11 @@ import { launch, type RunningCluster } from '../../src/provisioning/launcher/lau
 import type { NodeProcess, OtherBuild } from '../../src/provisioning/launcher/node-process.js'
 import { runProgram } from '../harness/program.js'
 import type { Journal } from './journal.js'
-import { Links, type Place } from './links.js'
-import { nodeOption, Places } from './places.js'
+import { Links, type PeerAddress } from './links.js'
+import { nodeOption, AddressPool } from './address-pool.js'
 
 /** The settings of a cluster that a nemesis may change before the nodes start. */
-export interface Plan {
+export interface ClusterPlan {
   readonly directory: string
   /** The ids of the genesis nodes. */
   readonly nodes: readonly string[]
@@ -22,16 +22,16 @@ export interface Plan {
   readonly cleanUps: (() => Promise<void>)[]
 }
 
-export interface ArenaOptions {
+export interface ChaosClusterOptions {
   readonly nodes: number
   /** The first port on 127.0.0.1. If undefined, each node gets its own loopback address. */
   readonly basePort: number | undefined
   readonly journal: Journal
   /** Keeps the cluster's folder after the run. */
   readonly keep: boolean
-  readonly prepare: (plan: Plan) => Promise<void>
+  readonly prepare: (plan: ClusterPlan) => Promise<void>
   /** The program that runs `init`. Default: that of this build. */
-  readonly foundedBy: string | undefined
+  readonly initProgram: string | undefined
 }
 
 /**
@@ -52,51 +52,54 @@ export class ChaosCluster {
   readonly cluster: RunningCluster
   readonly links: Links
   /** Hands out addresses for nodes that join. */
-  readonly places: Places
+  readonly addressPool: AddressPool
   /** Ids of the nodes that exited unexpectedly. */
-  readonly endedByThemselves: string[] = []
+  readonly unexpectedExits: string[] = []
   /** The number of processes ended with SIGKILL. */
   kills = 0
-  readonly #plan: Plan
+  readonly #plan: ClusterPlan
   readonly #keep: boolean
   /** The exit code that is expected of a node, by node id. Null allows any. */
-  readonly #mayEnd = new Map<string, number | null>()
+  readonly #allowedExits = new Map<string, number | null>()
   readonly #frozen = new Set<string>()
   #idsGiven = 0
 
   private constructor(
-    plan: Plan,
+    plan: ClusterPlan,
     cluster: RunningCluster,
-    { links, places }: { readonly links: Links; readonly places: Places },
-    options: ArenaOptions,
+    { links, addressPool }: { readonly links: Links; readonly addressPool: AddressPool },
+    options: ChaosClusterOptions,
   ) {
     this.#plan = plan
-    this.places = places
+    this.addressPool = addressPool
     this.directory = plan.directory
     this.cluster = cluster
     this.links = links
     this.journal = options.journal
     this.#keep = options.keep
-    for (const node of cluster.nodes) this.#watchOver(node)
+    for (const node of cluster.nodes) this.#reportUnexpectedExit(node)
   }
 
-  static async open(options: ArenaOptions): Promise<ChaosCluster> {
+  static async open(options: ChaosClusterOptions): Promise<ChaosCluster> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-chaos-'))
     const directory = path.join(folder, 'cluster')
-    const places = new Places(options.basePort)
+    const addressPool = new AddressPool(options.basePort)
     const nodes = Array.from({ length: options.nodes }, (_, n) => `node-${n + 1}`)
-    const plan: Plan = { directory, nodes, environment: {}, cleanUps: [] }
+    const plan: ClusterPlan = { directory, nodes, environment: {}, cleanUps: [] }
     plan.cleanUps.push(async () => {
       if (!options.keep) await rm(folder, { recursive: true, force: true })
     })
     try {
-      const addresses = nodes.map((id) => nodeOption(id, places.node()))
+      const addresses = nodes.map((id) => nodeOption(id, addressPool.node()))
       const words = ['init', '--example', '--dir', directory, ...addresses]
-      const { foundedBy } = options
-      const made = await runProgram(words, foundedBy === undefined ? {} : { program: foundedBy })
+      const { initProgram } = options
+      const made = await runProgram(
+        words,
+        initProgram === undefined ? {} : { program: initProgram },
+      )
       if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
-      const peers = await Promise.all(nodes.map((id) => placeOf(directory, id)))
-      const links = await Links.open(peers, places)
+      const peers = await Promise.all(nodes.map((id) => peerAddressOf(directory, id)))
+      const links = await Links.open(peers, addressPool)
       plan.cleanUps.push(() => links.close())
       for (const id of nodes) {
         await configure(directory, id, { peers: links.peersOf(id), raft: raftSettings })
@@ -104,7 +107,7 @@ export class ChaosCluster {
       await options.prepare(plan)
       const { environment, program } = plan
       const cluster = await launch({ directory, environment, ...(program && { program }) })
-      return new ChaosCluster(plan, cluster, { links, places }, options)
+      return new ChaosCluster(plan, cluster, { links, addressPool }, options)
     } catch (error) {
       await cleanUp(plan)
       throw error
@@ -135,8 +138,8 @@ export class ChaosCluster {
   }
 
   /** Allows the node to exit with this code until it is next started. Null allows any code. */
-  mayEnd(id: string, exitCode: number | null = null): void {
-    this.#mayEnd.set(id, exitCode)
+  allowExit(id: string, exitCode: number | null = null): void {
+    this.#allowedExits.set(id, exitCode)
   }
 
   async start(...ids: readonly string[]): Promise<void> {
@@ -153,7 +156,7 @@ export class ChaosCluster {
   }
 
   /** Starts the node with a closed pipe as its output. */
-  async startUnheard(id: string): Promise<void> {
+  async startWithClosedPipe(id: string): Promise<void> {
     await this.#start(id, undefined, 'a closed pipe')
   }
 
@@ -185,7 +188,7 @@ export class ChaosCluster {
 
   async close(): Promise<void> {
     for (const id of this.#frozen) this.thaw(id)
-    for (const { id } of this.nodes) this.#mayEnd.set(id, null)
+    for (const { id } of this.nodes) this.#allowedExits.set(id, null)
     await this.cluster.stop()
     await cleanUp(this.#plan)
     if (this.#keep) this.journal.note('phase', `kept in ${this.directory}`)
@@ -193,10 +196,10 @@ export class ChaosCluster {
 
   async #start(id: string, other?: OtherBuild, output?: 'a closed pipe'): Promise<void> {
     await this.links.setDead(id, false)
-    this.#mayEnd.delete(id)
+    this.#allowedExits.delete(id)
     const node = this.cluster.node(id)
     node.start({}, other, output)
-    this.#watchOver(node)
+    this.#reportUnexpectedExit(node)
   }
 
   async #end(how: 'kill' | 'stop', ids: readonly string[]): Promise<void> {
@@ -204,7 +207,7 @@ export class ChaosCluster {
       ids.map(async (id) => {
         const node = this.cluster.node(id)
         if (!node.isRunning) return
-        this.#mayEnd.set(id, null)
+        this.#allowedExits.set(id, null)
         if (this.#frozen.has(id)) this.thaw(id)
         if (how === 'kill') this.kills += 1
         await (how === 'kill' ? node.kill() : node.stop())
@@ -214,11 +217,11 @@ export class ChaosCluster {
   }
 
   /** Records an unexpected exit of the node, which usually means a failed assertion. */
-  #watchOver(node: NodeProcess): void {
+  #reportUnexpectedExit(node: NodeProcess): void {
     void node.exited().then(async ({ code, signal }) => {
-      const expected = this.#mayEnd.get(node.id)
+      const expected = this.#allowedExits.get(node.id)
       if (expected === null || (expected !== undefined && expected === code)) return
-      this.endedByThemselves.push(node.id)
+      this.unexpectedExits.push(node.id)
       const how = signal ?? `exit code ${String(code)}`
       this.journal.note('trouble', `ended by itself (${how}): ${node.logTail(1)}`, [node.id])
       await this.links.setDead(node.id, true)
@@ -226,14 +229,14 @@ export class ChaosCluster {
   }
 }
 
-async function cleanUp({ cleanUps }: Plan): Promise<void> {
+async function cleanUp({ cleanUps }: ClusterPlan): Promise<void> {
   for (const step of [...cleanUps].reverse()) await step()
 }
 
 const configFile = (directory: string, id: string) =>
   path.join(nodeFolder(directory, id), 'node.json')
 
-async function placeOf(directory: string, id: string): Promise<Place> {
+async function peerAddressOf(directory: string, id: string): Promise<PeerAddress> {
   const text = await readFile(configFile(directory, id), 'utf8')
   const { listen } = JSON.parse(text) as { readonly listen: { readonly peer: string } }
   const [host = '', port = ''] = listen.peer.split(':')

@@ -22,7 +22,7 @@ export interface PhaseChecks {
 }
 
 export interface Evidence {
-  readonly arena: ChaosCluster
+  readonly chaos: ChaosCluster
   readonly nemesis: string
   readonly recorder: Recorder
   readonly watchers: readonly Watcher[]
@@ -38,9 +38,9 @@ const convergeWithinMs = 30 * electionTimeoutMs + 30_000
 const watchWithinMs = 15_000
 
 export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
-  const { arena, recorder, watchers, endedBefore } = evidence
-  const { views, split, tookMs } = await converge(arena, convergeWithinMs)
-  const ended = arena.endedByThemselves.slice(endedBefore)
+  const { chaos, recorder, watchers, endedBefore } = evidence
+  const { views, split, tookMs } = await converge(chaos, convergeWithinMs)
+  const ended = chaos.unexpectedExits.slice(endedBefore)
   const first: Check[] = [
     {
       name: 'one state',
@@ -55,13 +55,13 @@ export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
       holds: ended.length === 0,
       fact: ended.length === 0 ? 'none' : ended.join(', '),
     },
-    alarmCheck(evidence.nemesis, arena.nodes),
+    alarmCheck(evidence.nemesis, chaos.nodes),
   ]
   if (views === undefined) {
     const history = recorder.operations
     return { checks: first, history, verdict: checkHistory(history) }
   }
-  const histories = await readHistories(arena, evidence.paths)
+  const histories = await readHistories(chaos, evidence.paths)
   const inAnyLog = new Set(histories.flatMap(({ changes }) => [...changes.keys()]))
   const history = resolveUnknown(recorder.operations, recorder.nowMs(), (operation) => {
     const changeId = recorder.changeOf(operation)
@@ -75,7 +75,7 @@ export async function checkPhase(evidence: Evidence): Promise<PhaseChecks> {
     linearizableCheck(verdict),
     ...(await Promise.all(watchers.map((each, n) => watchCheck(each, n + 1, histories, views)))),
     logBound(views),
-    await memoryBound(arena, evidence.memoryBefore),
+    await memoryBound(chaos, evidence.memoryBefore),
   ]
   return { checks, history, verdict }
 }
@@ -88,10 +88,10 @@ interface NodeHistory {
 
 /** Reads the history of these paths from each node's local state. */
 async function readHistories(
-  arena: ChaosCluster,
+  chaos: ChaosCluster,
   paths: readonly string[],
 ): Promise<readonly NodeHistory[]> {
-  const { nodes, ca } = arena.cluster.file
+  const { nodes, ca } = chaos.cluster.file
   return Promise.all(
     nodes.map(async ({ id, client: address }) => {
       const client = connect({ addresses: [address], ca })

@@ -20,7 +20,7 @@ const freshMax = 3
 type Role = string | undefined
 
 export interface DirectClientsOptions {
-  readonly arena: ChaosCluster
+  readonly chaos: ChaosCluster
   readonly people: ChangeContext['people']
   readonly keys: Keys
   readonly recorder: Recorder
@@ -34,7 +34,7 @@ export class DirectClients {
 
   constructor(options: DirectClientsOptions) {
     this.#options = options
-    this.#clients = options.arena.cluster.file.nodes.flatMap(({ id, client }) => [
+    this.#clients = options.chaos.cluster.file.nodes.flatMap(({ id, client }) => [
       this.#run('readers', `reader-at-${id}`, client),
       this.#run('writers', `writer-at-${id}`, client),
     ])
@@ -47,8 +47,8 @@ export class DirectClients {
   }
 
   async #run(kind: 'readers' | 'writers', name: string, address: string): Promise<void> {
-    const { arena, people, recorder } = this.#options
-    const { ca } = arena.cluster.file
+    const { chaos, people, recorder } = this.#options
+    const { ca } = chaos.cluster.file
     const random = this.#options.random.fork()
     let client: CountersignClient | undefined
     try {

@@ -23,7 +23,7 @@ interface Healing {
   readonly starvedMs: number
 }
 
-export function judgeFirstWrite({ tookMs, electionMs, starvedMs }: Healing): Check {
+export function checkHealing({ tookMs, electionMs, starvedMs }: Healing): Check {
   const allowedMs = Math.min(givenUpMs, startMs + elections * electionMs + starvedMs)
   const holds = tookMs < allowedMs
   const [took, allowed] = [tookMs.toFixed(0), allowedMs.toFixed(0)]
@@ -35,20 +35,20 @@ export function judgeFirstWrite({ tookMs, electionMs, starvedMs }: Healing): Che
 }
 
 /** Call this right after the faults have ended. */
-export async function firstWriteCheck(arena: ChaosCluster, people: People): Promise<Check> {
+export async function firstWriteCheck(chaos: ChaosCluster, people: People): Promise<Check> {
   const beganMs = performance.now()
-  const pids = [process.pid, ...arena.nodes.flatMap(({ pid }) => pid ?? [])]
+  const pids = [process.pid, ...chaos.nodes.flatMap(({ pid }) => pid ?? [])]
   const before = await waitedMs(pids)
-  const timeoutsBefore = electionMsOf(arena)
-  await write(arena, people, beganMs + givenUpMs)
+  const timeoutsBefore = electionMsOf(chaos)
+  await write(chaos, people, beganMs + givenUpMs)
   const tookMs = performance.now() - beganMs
   const starvedMs = Math.max(0, (await waitedMs(pids)) - before)
-  const electionMs = Math.max(await timeoutsBefore, await electionMsOf(arena))
-  return judgeFirstWrite({ tookMs, electionMs, starvedMs })
+  const electionMs = Math.max(await timeoutsBefore, await electionMsOf(chaos))
+  return checkHealing({ tookMs, electionMs, starvedMs })
 }
 
-async function write(arena: ChaosCluster, people: People, deadline: number): Promise<void> {
-  const { nodes, ca } = arena.cluster.file
+async function write(chaos: ChaosCluster, people: People, deadline: number): Promise<void> {
+  const { nodes, ca } = chaos.cluster.file
   const { message } = people.propose('alice', { path: '/prod/healed', value: 1, modRevision: 0 })
   // Use a new client: existing ones may still be waiting on a connection that a fault has cut.
   const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs: 5000 })
@@ -76,8 +76,8 @@ async function waitedMs(pids: readonly number[]): Promise<number> {
 }
 
 /** Returns the longest election timeout among the nodes that answer. */
-async function electionMsOf(arena: ChaosCluster): Promise<number> {
-  const each = arena.cluster.file.nodes.map(async ({ status }) => {
+async function electionMsOf(chaos: ChaosCluster): Promise<number> {
+  const each = chaos.cluster.file.nodes.map(async ({ status }) => {
     const answer = await fetch(`http://${status}/status`, { signal: AbortSignal.timeout(5000) })
     const { raft } = (await answer.json()) as {
       readonly raft?: { readonly timing?: { readonly electionMsMax: number } }

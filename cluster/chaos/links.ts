@@ -3,9 +3,9 @@
  * connection.
  */
 import { FaultProxy, type DirectionFault, type LinkFault } from '../harness/fault-proxy.js'
-import type { Places } from './places.js'
+import type { AddressPool } from './address-pool.js'
 
-export interface Place {
+export interface PeerAddress {
   readonly id: string
   readonly host: string
   readonly port: number
@@ -14,19 +14,19 @@ export interface Place {
 const linkOf = (from: string, to: string) => `${from}>${to}`
 
 export class Links {
-  readonly #places: Places
+  readonly #addressPool: AddressPool
   readonly #proxies = new Map<string, FaultProxy>()
   readonly #ids: string[] = []
   readonly #dead = new Set<string>()
   /** Faults by `from>to`. Each applies to all packets in that direction, on either node's connection. */
   readonly #faults = new Map<string, DirectionFault>()
 
-  private constructor(places: Places) {
-    this.#places = places
+  private constructor(addressPool: AddressPool) {
+    this.#addressPool = addressPool
   }
 
-  static async open(nodes: readonly Place[], places: Places): Promise<Links> {
-    const links = new Links(places)
+  static async open(nodes: readonly PeerAddress[], addressPool: AddressPool): Promise<Links> {
+    const links = new Links(addressPool)
     for (const node of nodes) await links.#add(node, nodes)
     return links
   }
@@ -75,11 +75,11 @@ export class Links {
   }
 
   /** Opens the proxies from this node to all others. */
-  async #add(node: Place, nodes: readonly Place[]): Promise<void> {
+  async #add(node: PeerAddress, nodes: readonly PeerAddress[]): Promise<void> {
     this.#ids.push(node.id)
     for (const { id, host, port } of nodes) {
       if (id === node.id) continue
-      const proxy = await FaultProxy.open({ ...this.#places.proxy(), target: { host, port } })
+      const proxy = await FaultProxy.open({ ...this.#addressPool.proxy(), target: { host, port } })
       this.#proxies.set(linkOf(node.id, id), proxy)
     }
   }

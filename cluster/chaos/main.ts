@@ -6,19 +6,19 @@
 import { writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { parseWanted, usage, UsageError, type Wanted } from './arguments.js'
+import { parseOptions, usage, UsageError, type ChaosOptions } from './arguments.js'
 import { nemeses } from './nemeses/index.js'
-import { exitCodeOf, jsonOf, leaveEvidence, summaryOf, textOf, writeHistory } from './report.js'
+import { exitCodeOf, jsonOf, writeEvidence, summaryOf, textOf, writeHistory } from './report.js'
 import { runNemesis, type RunResult } from './run.js'
 import { timeline } from './timeline.js'
 
-async function run(wanted: Wanted): Promise<number> {
+async function run(options: ChaosOptions): Promise<number> {
   const print = (line: string) => {
-    if (wanted.json) console.error(line)
+    if (options.json) console.error(line)
     else console.log(line)
   }
   const htmlFile = path.resolve(
-    wanted.html ?? path.join(os.tmpdir(), `countersign-chaos-${wanted.seed}.html`),
+    options.html ?? path.join(os.tmpdir(), `countersign-chaos-${options.seed}.html`),
   )
   const interrupted = new AbortController()
   for (const name of ['SIGINT', 'SIGTERM'] as const) {
@@ -27,20 +27,20 @@ async function run(wanted: Wanted): Promise<number> {
       interrupted.abort()
     })
   }
-  print(`seed ${wanted.seed}, ${wanted.nodes} nodes`)
+  print(`seed ${options.seed}, ${options.nodes} nodes`)
   const results: RunResult[] = []
-  for (const nemesis of wanted.nemeses) {
+  for (const nemesis of options.nemeses) {
     if (interrupted.signal.aborted) break
-    const result = await runNemesis(nemesis, wanted, { print, signal: interrupted.signal })
+    const result = await runNemesis(nemesis, options, { print, signal: interrupted.signal })
     results.push(result)
     for (const line of textOf(result)) print(line)
-    const history = await writeHistory(result, wanted)
+    const history = await writeHistory(result, options)
     if (history !== undefined) print(`  history: ${history}`)
-    for (const file of await leaveEvidence(result, htmlFile)) print(`  evidence: ${file}`)
-    if (wanted.json) console.log(jsonOf(result, wanted.seed))
+    for (const file of await writeEvidence(result, htmlFile)) print(`  evidence: ${file}`)
+    if (options.json) console.log(jsonOf(result, options.seed))
   }
-  const summary = summaryOf(results, wanted.seed)
-  await writeFile(htmlFile, timeline(results, wanted.seed, summary))
+  const summary = summaryOf(results, options.seed)
+  await writeFile(htmlFile, timeline(results, options.seed, summary))
   print(`timeline: ${htmlFile}`)
   print(summary)
   return exitCodeOf(results)
@@ -58,11 +58,11 @@ function endSoon(): void {
 }
 
 try {
-  const wanted = parseWanted(process.argv.slice(2))
-  if (wanted.list) {
+  const options = parseOptions(process.argv.slice(2))
+  if (options.list) {
     for (const { name, what } of nemeses.values()) console.log(`${name.padEnd(20)} ${what}`)
   } else {
-    process.exitCode = await run(wanted)
+    process.exitCode = await run(options)
     endSoon()
   }
 } catch (error) {

@@ -50,11 +50,11 @@ export interface Convergence {
 }
 
 /** Polls until all nodes have applied the same last index. Equal indexes must mean equal digests. */
-export async function converge(arena: ChaosCluster, withinMs: number): Promise<Convergence> {
+export async function converge(chaos: ChaosCluster, withinMs: number): Promise<Convergence> {
   const startedMs = performance.now()
   const digests = new Map<number, string>()
   for (;;) {
-    const { nodes } = arena.cluster.file
+    const { nodes } = chaos.cluster.file
     const views = await Promise.all(nodes.map(({ id, status }) => viewOf(id, status)))
     const tookMs = Math.round(performance.now() - startedMs)
     for (const view of views) {
@@ -65,13 +65,14 @@ export async function converge(arena: ChaosCluster, withinMs: number): Promise<C
       }
       digests.set(view.appliedIndex, view.stateDigest)
     }
-    const heard = views.filter((view) => view !== undefined)
-    const [first] = heard
-    const isOne = heard.every(
+    const answered = views.filter((view) => view !== undefined)
+    const [first] = answered
+    const isOne = answered.every(
       ({ appliedIndex, lastIndex }) =>
         appliedIndex === lastIndex && appliedIndex === first?.appliedIndex,
     )
-    if (isOne && heard.length === nodes.length) return { views: heard, split: undefined, tookMs }
+    if (isOne && answered.length === nodes.length)
+      return { views: answered, split: undefined, tookMs }
     if (tookMs > withinMs) return { views: undefined, split: undefined, tookMs }
     await delay(pollMs)
   }

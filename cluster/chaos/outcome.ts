@@ -1,5 +1,5 @@
 /** Tells from an error whether a write certainly had no effect, or has an unknown outcome. */
-const open: readonly string[] = [
+const unknownOutcomeCodes: readonly string[] = [
   'UNKNOWN_OUTCOME',
   'UNREACHABLE',
   'NO_QUORUM',
@@ -13,6 +13,6 @@ export function codeOf(error: unknown): string {
   throw error
 }
 
-export function isOpen(error: unknown): boolean {
-  return open.includes(codeOf(error))
+export function hasUnknownOutcome(error: unknown): boolean {
+  return unknownOutcomeCodes.includes(codeOf(error))
 }

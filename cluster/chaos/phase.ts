@@ -18,7 +18,7 @@ import { Workload } from './workload.js'
 import { connect } from '../../src/client/index.js'
 
 export interface PhaseOptions {
-  readonly arena: ChaosCluster
+  readonly chaos: ChaosCluster
   readonly nemesis: Nemesis
   readonly settings: Settings
   readonly seconds: number
@@ -34,7 +34,7 @@ export interface PhaseResult extends PhaseChecks {
 }
 
 /** The objects that the clients of a phase share. */
-interface Company {
+interface PhaseClients {
   readonly keys: Keys
   readonly recorder: Recorder
   readonly people: People
@@ -47,14 +47,14 @@ const firstActivationMsMax = 30_000
 const watchersCount = 2
 
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
-  const { arena, nemesis } = options
+  const { chaos, nemesis } = options
   const prefix = `/prod/chaos/${nemesis.name}/`
   const keys = new Keys(prefix)
-  const recorder = new Recorder(arena.journal)
-  const people = await People.read(arena.directory, arena.cluster.file.clusterId)
-  arena.journal.note('phase', `${nemesis.name}: ${nemesis.what}`)
-  await nemesis.fill?.(arena)
-  const watchers = Array.from({ length: watchersCount }, () => new Watcher(arena, prefix))
+  const recorder = new Recorder(chaos.journal)
+  const people = await People.read(chaos.directory, chaos.cluster.file.clusterId)
+  chaos.journal.note('phase', `${nemesis.name}: ${nemesis.what}`)
+  await nemesis.fill?.(chaos)
+  const watchers = Array.from({ length: watchersCount }, () => new Watcher(chaos, prefix))
   try {
     return await underLoad(options, { keys, recorder, people, watchers })
   } finally {
@@ -64,30 +64,30 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
 
 async function underLoad(
   options: PhaseOptions,
-  { keys, recorder, people, watchers }: Company,
+  { keys, recorder, people, watchers }: PhaseClients,
 ): Promise<PhaseResult> {
-  const { arena, nemesis, random } = options
-  const endedBefore = arena.endedByThemselves.length
-  await Promise.all(watchers.map((watcher) => watcher.standing()))
-  const memoryBefore = await memoryOf(arena)
-  const load = new Workload({ arena, people, keys, recorder, random: random.fork() })
-  const direct = new DirectClients({ arena, people, keys, recorder, random: random.fork() })
+  const { chaos, nemesis, random } = options
+  const endedBefore = chaos.unexpectedExits.length
+  await Promise.all(watchers.map((watcher) => watcher.started()))
+  const memoryBefore = await memoryOf(chaos)
+  const load = new Workload({ chaos, people, keys, recorder, random: random.fork() })
+  const direct = new DirectClients({ chaos, people, keys, recorder, random: random.fork() })
   let strikes: number
   let firstWrite: Check
   try {
     await Promise.all([delay(quietMs), firstActivation(recorder, options.signal)])
-    strikes = await strikeAgain(options)
-    await arena.endFaults()
-    arena.journal.note('heal', 'all faults ended')
-    firstWrite = await firstWriteCheck(arena, people)
-    await arena.allReady()
+    strikes = await strikeRepeatedly(options)
+    await chaos.endFaults()
+    chaos.journal.note('heal', 'all faults ended')
+    firstWrite = await firstWriteCheck(chaos, people)
+    await chaos.allReady()
     await delay(quietMs)
   } finally {
     await Promise.all([load.stop(), direct.stop()])
   }
-  await readAll({ arena, people, recorder, random }, keys)
+  await readAll({ chaos, people, recorder, random }, keys)
   const checked = await checkPhase({
-    arena,
+    chaos,
     recorder,
     watchers,
     endedBefore,
@@ -101,7 +101,7 @@ async function underLoad(
     info: recorder.count('info'),
   }
   const checks = [...checked.checks, firstWrite]
-  return { ...checked, checks, nemesis: nemesis.name, strikes, kills: arena.kills, counts }
+  return { ...checked, checks, nemesis: nemesis.name, strikes, kills: chaos.kills, counts }
 }
 
 /** Waits for one acknowledged activation, so that the faults have something to lose even on a slow machine. */
@@ -112,8 +112,8 @@ async function firstActivation(recorder: Recorder, signal: AbortSignal): Promise
   }
 }
 
-async function strikeAgain(options: PhaseOptions): Promise<number> {
-  const { arena, nemesis, random, seconds, settings } = options
+async function strikeRepeatedly(options: PhaseOptions): Promise<number> {
+  const { chaos, nemesis, random, seconds, settings } = options
   // `AbortSignal.any` is avoided: a combined signal that only listeners refer to may be garbage collected.
   const over = new AbortController()
   const end = () => {
@@ -126,7 +126,7 @@ async function strikeAgain(options: PhaseOptions): Promise<number> {
   try {
     const { strikesMin = 1 } = nemesis
     while ((strikes < strikesMin || !signal.aborted) && !options.signal.aborted) {
-      await nemesis.strike({ arena, random, signal, settings, number: strikes })
+      await nemesis.strike({ chaos, random, signal, settings, number: strikes })
       strikes += 1
     }
   } finally {
@@ -139,14 +139,14 @@ async function strikeAgain(options: PhaseOptions): Promise<number> {
 /** Reads the final value of every key into the history. */
 async function readAll(
   context: {
-    readonly arena: ChaosCluster
+    readonly chaos: ChaosCluster
     readonly people: People
     readonly recorder: Recorder
     readonly random: SeededRandom
   },
   keys: Keys,
 ): Promise<void> {
-  const { nodes, ca } = context.arena.cluster.file
+  const { nodes, ca } = context.chaos.cluster.file
   const client = connect({ addresses: nodes.map((node) => node.client), ca })
   try {
     for (const key of keys.all) await readPath({ ...context, client, name: 'end' }, key)

@@ -9,7 +9,7 @@ export interface Acknowledged {
   readonly activatedAt: number
 }
 
-export type Asked = Pick<Operation, 'client' | 'op' | 'key'> & Partial<Operation>
+export type OperationRequest = Pick<Operation, 'client' | 'op' | 'key'> & Partial<Operation>
 
 export class Recorder {
   readonly operations: Operation[] = []
@@ -41,26 +41,26 @@ export class Recorder {
     return this.#changeOfValue.get(operation.value ?? null)
   }
 
-  ok(startMs: number, asked: Asked): void {
+  ok(startMs: number, request: OperationRequest): void {
     this.#journal.answered()
-    this.#record(startMs, asked, 'ok')
+    this.#record(startMs, request, 'ok')
   }
 
-  fail(startMs: number, asked: Asked): void {
+  fail(startMs: number, request: OperationRequest): void {
     this.#journal.answered()
-    this.#record(startMs, asked, 'fail')
+    this.#record(startMs, request, 'fail')
   }
 
   /** Records an operation whose outcome is unknown. */
-  info(startMs: number, asked: Asked): void {
-    this.operations.push({ ...asked, start: startMs, end: null, status: 'info' })
+  info(startMs: number, request: OperationRequest): void {
+    this.operations.push({ ...request, start: startMs, end: null, status: 'info' })
   }
 
   count(status: Operation['status']): number {
     return this.operations.filter((operation) => operation.status === status).length
   }
 
-  #record(startMs: number, asked: Asked, status: 'ok' | 'fail'): void {
-    this.operations.push({ ...asked, start: startMs, end: this.nowMs(), status })
+  #record(startMs: number, request: OperationRequest, status: 'ok' | 'fail'): void {
+    this.operations.push({ ...request, start: startMs, end: this.nowMs(), status })
   }
 }

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { formatHistory, picture, shortestBadPrefix } from './linearizability/index.js'
-import type { Wanted } from './arguments.js'
+import type { ChaosOptions } from './arguments.js'
 import type { RunResult, Verdict } from './run.js'
 
 export function textOf(result: RunResult): readonly string[] {
@@ -48,7 +48,7 @@ export function exitCodeOf(results: readonly RunResult[]): number {
 /** Writes the history for `--history`. Each nemesis gets its own file, because each had its own cluster and clock. */
 export async function writeHistory(
   { phase, nemesis }: RunResult,
-  { history, nemeses }: Wanted,
+  { history, nemeses }: ChaosOptions,
 ): Promise<string | undefined> {
   if (history === undefined || phase === undefined) return undefined
   const { dir, name, ext } = path.parse(history)
@@ -58,7 +58,7 @@ export async function writeHistory(
 }
 
 /** Writes the history of a failed run, and a picture of each bad key, next to the timeline. Returns the paths. */
-export async function leaveEvidence(
+export async function writeEvidence(
   { phase, nemesis, verdict }: RunResult,
   htmlFile: string,
 ): Promise<readonly string[]> {

@@ -1,6 +1,6 @@
 /** Runs one nemesis on a new cluster and gives the verdict. */
 import { ChaosCluster } from './chaos-cluster.js'
-import type { Wanted } from './arguments.js'
+import type { ChaosOptions } from './arguments.js'
 import { Journal } from './journal.js'
 import type { Nemesis } from './nemesis.js'
 import { runPhase, type PhaseResult } from './phase.js'
@@ -23,11 +23,11 @@ class NotExercised extends Error {}
 
 export async function runNemesis(
   nemesis: Nemesis,
-  wanted: Wanted,
+  options: ChaosOptions,
   context: { readonly print: (line: string) => void; readonly signal: AbortSignal },
 ): Promise<RunResult> {
   const journal = new Journal(context.print)
-  const nodes = Array.from({ length: wanted.nodes }, (_, n) => `node-${n + 1}`)
+  const nodes = Array.from({ length: options.nodes }, (_, n) => `node-${n + 1}`)
   const about = { nemesis: nemesis.name, journal, nodes }
   const settled = (verdict: Verdict, facts: Partial<RunResult> = {}): RunResult => ({
     ...about,
@@ -37,17 +37,17 @@ export async function runNemesis(
     seconds: Math.round(journal.nowMs() / 1000),
     ...facts,
   })
-  if (wanted.nodes < nemesis.nodesMin) {
+  if (options.nodes < nemesis.nodesMin) {
     return settled('not exercised', { why: `it needs ${nemesis.nodesMin} nodes` })
   }
   try {
-    const settings = (await nemesis.settle?.(wanted.settings)) ?? wanted.settings
-    const arena = await ChaosCluster.open({
-      nodes: wanted.nodes,
-      basePort: wanted.basePort,
+    const settings = (await nemesis.completeSettings?.(options.settings)) ?? options.settings
+    const chaos = await ChaosCluster.open({
+      nodes: options.nodes,
+      basePort: options.basePort,
       journal,
-      keep: wanted.keep,
-      foundedBy: nemesis.foundedBy?.(settings),
+      keep: options.keep,
+      initProgram: nemesis.initProgram?.(settings),
       prepare: async (plan) => {
         const why = await nemesis.prepare?.(plan, settings)
         if (why !== undefined) throw new NotExercised(why)
@@ -55,11 +55,11 @@ export async function runNemesis(
     })
     try {
       const phase = await runPhase({
-        arena,
+        chaos,
         nemesis,
         settings,
-        seconds: wanted.seconds,
-        random: new SeededRandom(wanted.seed),
+        seconds: options.seconds,
+        random: new SeededRandom(options.seed),
         signal: context.signal,
       })
       const holds =
@@ -67,7 +67,7 @@ export async function runNemesis(
       if (context.signal.aborted) return settled('failed', { phase, why: 'it was interrupted' })
       return settled(holds ? 'passed' : 'failed', { phase })
     } finally {
-      await arena.close()
+      await chaos.close()
     }
   } catch (error) {
     if (error instanceof NotExercised) return settled('not exercised', { why: error.message })

@@ -19,16 +19,16 @@ export class Watcher {
   readonly #following: Promise<void>
   #revision = 0
   #failure: unknown
-  #isStanding = false
+  #hasStarted = false
   readonly #waiting = new Set<() => void>()
 
-  constructor(arena: ChaosCluster, prefix: string) {
-    this.#following = this.#follow(arena, prefix)
+  constructor(chaos: ChaosCluster, prefix: string) {
+    this.#following = this.#follow(chaos, prefix)
   }
 
   /** Resolves once the watch has started, so that no later activation can be missed. */
-  async standing(): Promise<void> {
-    await this.#until(() => this.#isStanding)
+  async started(): Promise<void> {
+    await this.#until(() => this.#hasStarted)
   }
 
   /** Waits until the watch has delivered everything up to this revision. Returns false after `withinMs`. */
@@ -50,14 +50,14 @@ export class Watcher {
     await this.#following
   }
 
-  async #follow(arena: ChaosCluster, prefix: string): Promise<void> {
-    const { nodes, ca } = arena.cluster.file
+  async #follow(chaos: ChaosCluster, prefix: string): Promise<void> {
+    const { nodes, ca } = chaos.cluster.file
     const client = connect({ addresses: nodes.map((node) => node.client), ca })
     try {
       for await (const event of client.watch({ prefix, signal: this.#stop.signal })) {
         switch (event.kind) {
           case 'started':
-            this.#isStanding = true
+            this.#hasStarted = true
             break
           case 'batch':
             this.#take({

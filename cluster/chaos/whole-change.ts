@@ -8,19 +8,19 @@ import { codeOf } from './outcome.js'
 const pauseMs = 200
 
 /** Retries until a change activates. After `withinMs` it throws, with the last error as the cause. */
-export async function wholeChange(
-  arena: ChaosCluster,
+export async function expectChangeActivates(
+  chaos: ChaosCluster,
   withinMs: number,
   when: string,
 ): Promise<void> {
-  const { nodes, ca, clusterId } = arena.cluster.file
-  const people = await People.read(arena.directory, clusterId)
+  const { nodes, ca, clusterId } = chaos.cluster.file
+  const people = await People.read(chaos.directory, clusterId)
   const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs: 5000 })
   const deadline = performance.now() + withinMs
   try {
     for (let tries = 1; ; tries += 1) {
       try {
-        const path = `/prod/whole-change/${Math.round(arena.journal.nowMs())}`
+        const path = `/prod/whole-change/${Math.round(chaos.journal.nowMs())}`
         const proposed = people.propose('alice', { path, value: tries, modRevision: 0 })
         await client.propose(proposed.message)
         for (const person of ['bob', 'carol'] as const) {

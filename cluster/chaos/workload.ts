@@ -15,7 +15,7 @@ const recentMax = 32
 const freshMax = 3
 
 export interface WorkloadOptions {
-  readonly arena: ChaosCluster
+  readonly chaos: ChaosCluster
   readonly people: People
   readonly keys: Keys
   readonly recorder: Recorder
@@ -43,8 +43,8 @@ export class Workload {
   }
 
   async #run(name: string, random: SeededRandom): Promise<void> {
-    const { arena, people, recorder } = this.#options
-    const { nodes, ca } = arena.cluster.file
+    const { chaos, people, recorder } = this.#options
+    const { nodes, ca } = chaos.cluster.file
     const addresses = random.shuffled(nodes.map((node) => node.client))
     const client = connect({ addresses, ca, deadlineMs })
     const context = { name, client, people, recorder, random }

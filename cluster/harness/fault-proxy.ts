@@ -240,7 +240,7 @@ class Direction {
   #held: Held[] = []
   #heldBytes = 0
   /** Cancels the scheduled pump. Undefined if none is scheduled. */
-  #callOff: (() => void) | undefined
+  #cancelPump: (() => void) | undefined
   #hasEnded = false
   #isWriterFull = false
 
@@ -270,25 +270,25 @@ class Direction {
 
   set(fault: DirectionFault): void {
     this.#fault = fault
-    this.#rest()
+    this.#unschedule()
     this.#pump()
   }
 
   stop(): void {
-    this.#rest()
+    this.#unschedule()
     this.#held = []
     this.#heldBytes = 0
   }
 
-  #rest(): void {
-    this.#callOff?.()
-    this.#callOff = undefined
+  #unschedule(): void {
+    this.#cancelPump?.()
+    this.#cancelPump = undefined
   }
 
   #pump(): void {
     // On a throttled link, the current slice has already sent its share.
-    if (this.#callOff !== undefined && this.#fault.bytesPerSecond !== undefined) return
-    this.#rest()
+    if (this.#cancelPump !== undefined && this.#fault.bytesPerSecond !== undefined) return
+    this.#unschedule()
     if (this.isSilent) {
       this.#from.pause()
       return
@@ -323,8 +323,8 @@ class Direction {
   }
 
   #pumpIn(ms: number): void {
-    this.#callOff = this.#clock.after(ms, () => {
-      this.#callOff = undefined
+    this.#cancelPump = this.#clock.after(ms, () => {
+      this.#cancelPump = undefined
       this.#pump()
     })
   }

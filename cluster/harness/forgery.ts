@@ -6,13 +6,13 @@ import type { ProcessCluster } from './process-cluster.js'
 
 /** Returns an approval in this person's name, signed with a key of the attacker. */
 export async function forgeApproval(
-  stage: ProcessCluster,
+  harness: ProcessCluster,
   person: string,
   changeId: string,
 ): Promise<SignedMessage> {
-  const { value: change } = await stage.client.getChange(changeId, { asker: person })
-  const { keyId } = await stage.signerOf(person)
-  const { clusterId } = stage.cluster.file
+  const { value: change } = await harness.client.getChange(changeId, { asker: person })
+  const { keyId } = await harness.signerOf(person)
+  const { clusterId } = harness.cluster.file
   const composed = composeDecision({ clusterId, person, keyId, change, decision: 'approve' })
   const { type, bytes, detached } = composed
   // Every field is right, key id included; only the signature comes from another key.

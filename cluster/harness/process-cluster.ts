@@ -37,7 +37,7 @@ export interface ProcessClusterOptions {
   /** Default: 3. */
   readonly nodes?: number
   /** Returns the options for `init` that replace `--example`. It may write files into `folder`. */
-  readonly founding?: (folder: string) => Promise<readonly string[]>
+  readonly initOptions?: (folder: string) => Promise<readonly string[]>
   /** Environment variables for every node. */
   readonly environment?: Readonly<Record<string, string>>
   /** Called after `init`, before the nodes first start. */
@@ -78,9 +78,9 @@ export class ProcessCluster {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'countersign-stage-'))
     const directory = path.join(folder, 'cluster')
     const { nodes = 3, environment = {} } = options
-    const founding = (await options.founding?.(folder)) ?? ['--example']
+    const initOptions = (await options.initOptions?.(folder)) ?? ['--example']
     const places = loopbackHosts(nodes).map((host, n) => `--node=node-${n + 1}=${host}`)
-    const made = await runProgram(['init', ...founding, '--dir', directory, ...places])
+    const made = await runProgram(['init', ...initOptions, '--dir', directory, ...places])
     if (made.code !== 0) throw new Error(`countersign init failed:\n${made.stderr}${made.stdout}`)
     await options.prepare?.(directory)
     return new ProcessCluster(directory, await launch({ directory, environment }), options)

@@ -17,15 +17,15 @@ import type { Target } from '../target.js'
 export const replayedPasskey: Attack = {
   name: 'replayed-passkey',
   what: "a touch of bob's passkey is reused elsewhere",
-  stage: async (record, target) => {
-    const { client } = target.stage
+  run: async (record, target) => {
+    const { client } = target.harness
     const passkey = await passkeyOfBob(target)
     const meant = await target.propose('alice', '/prod/passkeys/colour', 1)
     const other = await target.propose('alice', '/prod/passkeys/fee_percent', 0)
     const approval = await approvalOfBob(target, meant, passkey)
     await client.decide(approval)
 
-    record.deed('puts the signature under an approval of another change')
+    record.action('puts the signature under an approval of another change')
     const { envelope } = await approvalOfBob(target, other, passkey)
     const moved = {
       envelope: { ...envelope, signature: approval.envelope.signature },
@@ -35,10 +35,10 @@ export const replayedPasskey: Attack = {
 
     const here = { envelope, detached: [] }
     const there = altered(here, { clusterId: 'ab'.repeat(32) }, passkey)
-    record.deed('sends an approval that bob signed for the test cluster with the same passkey')
+    record.action('sends an approval that bob signed for the test cluster with the same passkey')
     record.noticed('the cluster', 'WRONG_CLUSTER', await refusalOf(() => client.decide(there)))
 
-    record.deed("writes this cluster's id into it, and keeps the signature")
+    record.action("writes this cluster's id into it, and keeps the signature")
     const rewritten = altered(there, { clusterId: target.clusterId })
     record.noticed('the cluster', 'BAD_SIGNATURE', await refusalOf(() => client.decide(rewritten)))
     await withstood(record, target, other)
@@ -48,7 +48,7 @@ export const replayedPasskey: Attack = {
 export const otherOrigin: Attack = {
   name: 'other-origin',
   what: "another page has bob's passkey sign an approval as its login challenge",
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const passkey = await passkeyOfBob(target)
     const framed = (usual: string): string => usual.replace('false', 'true')
     await refusedEach(record, target, 'BAD_SIGNATURE', {
@@ -63,11 +63,11 @@ export const otherOrigin: Attack = {
 export const copiedKey: Attack = {
   name: 'copied-key',
   what: "a copy of bob's passkey signs after the real one has gone on",
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const passkey = await passkeyOfBob(target)
     const { counter } = passkey
     const own = await target.propose('alice', '/prod/passkeys/own', 1)
-    await target.stage.client.decide(await approvalOfBob(target, own, passkey))
+    await target.harness.client.decide(await approvalOfBob(target, own, passkey))
     await refusedEach(record, target, 'KEY_COUNTER', {
       'signs with the counter of the copy': passkey.with({ counter: counter + 1 }),
       'signs with counter 0, like a key that does not count': passkey.with({ counter: 0 }),
@@ -78,7 +78,7 @@ export const copiedKey: Attack = {
 export const otherKind: Attack = {
   name: 'other-kind',
   what: "the secret of bob's passkey signs as a key of another kind",
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const passkey = await passkeyOfBob(target)
     const asSshKey = new SoftAuthenticator('sk-ssh-ed25519', 'bob').with({ counter: 1000 })
     await refusedEach(record, target, 'BAD_SIGNATURE', {
@@ -95,8 +95,8 @@ export const modifiedPage: Attack = {
   name: 'modified-page',
   what: 'a node serves a page that shows bob one change and signs another',
   showsLimit: true,
-  stage: async (record, target) => {
-    const { stage, people } = target
+  run: async (record, target) => {
+    const { harness, people } = target
     const passkey = await passkeyOfBob(target)
     const shown = await target.propose('alice', '/prod/page/colour', 1)
     /** Bob signs first, and the change is proposed afterwards. */
@@ -105,8 +105,8 @@ export const modifiedPage: Attack = {
       const contentDigest = messageDigest(message.envelope.type, message.envelope.body)
       const about = { changeId, contentDigest, riskDigest: 'none', seen: genesisHead }
       const approval = altered(await approvalOfBob(target, shown, signer), about, signer)
-      await stage.client.propose(message)
-      return stage.client.decide(approval)
+      await harness.client.propose(message)
+      return harness.client.decide(approval)
     }
     await record.refused(
       'has his passkey approve a change that does not exist yet',
@@ -114,14 +114,14 @@ export const modifiedPage: Attack = {
       () => approveAhead('/prod/page/fee_percent', passkey),
     )
 
-    record.deed('does the same with a key that is stored in the browser')
-    const { changeId = '' } = await approveAhead('/prod/page/checks', await stage.signerOf('bob'))
+    record.action('does the same with a key that is stored in the browser')
+    const { changeId = '' } = await approveAhead('/prod/page/checks', await harness.signerOf('bob'))
     const ahead = await target.change(changeId, 'carol')
     record.limit(ahead.approvals === 1, 'a stored key signs whatever the page asks for')
 
-    record.deed('has his passkey approve another change that is open')
+    record.action('has his passkey approve another change that is open')
     const hidden = await target.propose('alice', '/prod/page/limit_eur', 9000)
-    await stage.client.decide(await approvalOfBob(target, hidden, passkey))
+    await harness.client.decide(await approvalOfBob(target, hidden, passkey))
     const open = await target.change(hidden, 'carol')
     record.limit(
       open.approvals === 1,
@@ -140,10 +140,14 @@ async function refusedEach(
   signers: Readonly<Record<string, Signer>>,
 ): Promise<void> {
   const changeId = await target.propose('alice', '/prod/passkeys/limit_eur', 9000)
-  for (const [deed, signer] of Object.entries(signers)) {
+  for (const [action, signer] of Object.entries(signers)) {
     const approval = await approvalOfBob(target, changeId, signer)
-    record.deed(deed)
-    record.noticed('the cluster', code, await refusalOf(() => target.stage.client.decide(approval)))
+    record.action(action)
+    record.noticed(
+      'the cluster',
+      code,
+      await refusalOf(() => target.harness.client.decide(approval)),
+    )
   }
   await withstood(record, target, changeId)
 }
@@ -165,7 +169,7 @@ const passkeys = new WeakMap<Target, SoftAuthenticator>()
 async function passkeyOfBob(target: Target): Promise<SoftAuthenticator> {
   const known = passkeys.get(target)
   if (known !== undefined) return known
-  const { clusterId, stage } = target
+  const { clusterId, harness } = target
   const passkey = new SoftAuthenticator('webauthn-ed25519', 'bob')
   const { keyId, description } = passkey
   const ack = (hours: number) => {
@@ -175,7 +179,7 @@ async function passkeyOfBob(target: Target): Promise<SoftAuthenticator> {
   const proof = envelopeToJson(ack(2).envelope)
   const value = { ...description, keyId, person: 'bob', uses: ['approve'], proof, status: 'active' }
   const path = `/sys/keys/${keyId}`
-  const alice = await stage.signerOf('alice')
+  const alice = await harness.signerOf('alice')
   const proposal = composePropose({
     clusterId,
     person: 'alice',
@@ -184,13 +188,13 @@ async function passkeyOfBob(target: Target): Promise<SoftAuthenticator> {
     ops: [{ action: 'put', path, value: value as unknown as Json }],
     base: [{ path, modRevision: 0 }],
   })
-  await stage.client.propose(sign(proposal, alice))
+  await harness.client.propose(sign(proposal, alice))
   await target.approve('bob', proposal.body.changeId)
   await target.approve('carol', proposal.body.changeId)
-  await stage.client.acknowledge(ack(1))
-  await stage.until(
+  await harness.client.acknowledge(ack(1))
+  await harness.until(
     'the passkey to count',
-    () => stage.client.get(path),
+    () => harness.client.get(path),
     ({ value: entry }) => entry.key?.state === 'active',
   )
   passkeys.set(target, passkey)

@@ -17,20 +17,20 @@ export const inventedApprovers: Attack = {
   name: 'invented-approvers',
   what: 'all nodes give bob and carol keys that the attacker holds',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const flaws = ['takes any signature'] as const
     const sandbox = await target.newSandbox({ flaws })
-    record.deed('approves with the invented keys, and hands out the receipt')
+    record.action('approves with the invented keys, and hands out the receipt')
     const receipt = await receiptByInventedKeys(sandbox)
     record.noticed(verifier, 'PROOF_INVALID', await sandbox.verify(receipt))
 
     const older = await target.newSandbox({ flaws, featureLevel: 10 })
-    record.deed('does the same in a cluster that was founded at feature level 10')
+    record.action('does the same in a cluster that was founded at feature level 10')
     const onTheirWord = await receiptByInventedKeys(older)
     const isValid = (await older.verify(onTheirWord)) === undefined
     record.limit(isValid, "by genesis alone, its receipts take keys on the nodes' word")
 
-    record.deed('shows that receipt to a verifier whose trust policy has `require lineage`')
+    record.action('shows that receipt to a verifier whose trust policy has `require lineage`')
     const { auditor } = older
     await appendFile(auditor.policy, 'require lineage\n')
     const refused = await auditor.run('audit', 'verify', onTheirWord, '--policy', auditor.policy)
@@ -42,36 +42,36 @@ export const forgottenRevocation: Attack = {
   name: 'forgotten-revocation',
   what: 'all nodes go back to before a veto, and before keys and a deployment were revoked',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.newSandbox()
-    const { cast, stage } = sandbox
-    const node = stage.cluster.node('node-1')
-    const data = path.join(stage.directory, 'nodes', node.id, 'data')
+    const { actors, harness } = sandbox
+    const node = harness.cluster.node('node-1')
+    const data = path.join(harness.directory, 'nodes', node.id, 'data')
     const { image, approval } = deploymentOf('leaks card numbers')
-    const deployed = await cast.carry(approval)
-    const changeId = await cast.propose('agent', loot)
+    const deployed = await actors.activate(approval)
+    const changeId = await actors.propose('agent', loot)
     await node.stop()
     await cp(data, sandbox.file('image'), { recursive: true })
     node.start()
     await node.ready()
-    await cast.say('bob', 'reject', changeId)
-    await cast.say('bob', 'rollback', deployed)
-    await cast.carry(await cast.revocationOf('dave', 'mallory'))
+    await actors.send('bob', 'reject', changeId)
+    await actors.send('bob', 'rollback', deployed)
+    await actors.activate(await actors.revocationOf('dave', 'mallory'))
     await record.refused('approves with a revoked key', 'KEY_REVOKED', () =>
-      cast.approve(changeId, 'dave'),
+      actors.approve(changeId, 'dave'),
     )
 
-    record.deed('starts the nodes from their old disks, and approves with both revoked keys')
+    record.action('starts the nodes from their old disks, and approves with both revoked keys')
     await node.stop()
     await rm(data, { recursive: true })
     await cp(sandbox.file('image'), data, { recursive: true })
     node.start()
     await node.ready()
-    await cast.approve(changeId, 'dave', 'mallory')
+    await actors.approve(changeId, 'dave', 'mallory')
     const isValid = (await sandbox.verify(await sandbox.receiptOf(changeId))) === undefined
     record.limit(isValid, 'without a witness, a receipt cannot show what the nodes leave out')
 
-    record.deed('runs the gate for the revoked deployment')
+    record.action('runs the gate for the revoked deployment')
     const job = ['--for', where, '--wait', '0', '--receipt', sandbox.file('gate.receipt.json')]
     const passes = (await sandbox.auditor.run('gate', image, ...job)) === undefined
     record.limit(passes, 'the gate believes a majority of the nodes')
@@ -82,50 +82,53 @@ export const hurriedClock: Attack = {
   name: 'hurried-clock',
   what: 'all nodes say that it is later than it is',
   showsLimit: true,
-  stage: async (record, target) => {
-    const { cast, stage } = await target.newSandbox()
-    const changeId = await cast.carry({ '/prod/sale': true }, { notBefore: Date.now() + 3_600_000 })
-    record.deed('sets their clocks two hours ahead, past the schedule of an approved change')
-    const node = stage.cluster.node('node-1')
+  run: async (record, target) => {
+    const { actors, harness } = await target.newSandbox()
+    const changeId = await actors.activate(
+      { '/prod/sale': true },
+      { notBefore: Date.now() + 3_600_000 },
+    )
+    record.action('sets their clocks two hours ahead, past the schedule of an approved change')
+    const node = harness.cluster.node('node-1')
     await node.stop()
     // The node stores the last time that it saw in this file, and would distrust the jump.
-    await rm(path.join(stage.directory, 'nodes', node.id, 'data', 'clock.json'))
+    await rm(path.join(harness.directory, 'nodes', node.id, 'data', 'clock.json'))
     node.start(environmentWith(['lives two hours ahead']))
     await node.ready()
-    await stage.until(
+    await harness.until(
       'the next Tick',
-      () => cast.is(changeId, 'APPROVED'),
+      () => actors.is(changeId, 'APPROVED'),
       (waits) => !waits,
     )
-    record.limit(await cast.is(changeId, 'ACTIVE'), 'a majority of the nodes can cut waits short')
+    record.limit(await actors.is(changeId, 'ACTIVE'), 'a majority of the nodes can cut waits short')
   },
 }
 
 export const forgedOrigin: Attack = {
   name: 'forged-origin',
   what: 'all nodes of a followed cluster prove a change that nobody there approved',
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const source = await target.newSandbox({ flaws: ['takes any signature'] })
-    const { cast, stage } = await target.sandbox()
-    const carry = ['--carry', '/prod/shared/', '--after', '0s']
-    const described = await source.stage.countersign('federation', 'describe', ...carry)
+    const { actors, harness } = await target.sandbox()
+    const what = ['--carry', '/prod/shared/', '--after', '0s']
+    const described = await source.harness.countersign('federation', 'describe', ...what)
     if (!described.ok) throw new Error(described.error.message)
-    await cast.carry({ '/sys/federation/source': described.result as Json })
-    await source.cast.carry({ '/prod/shared/pool': 20 })
-    const forged = await source.cast.propose('mallory', { '/prod/shared/payee': 'XX00' })
+    await actors.activate({ '/sys/federation/source': described.result as Json })
+    await source.actors.activate({ '/prod/shared/pool': 20 })
+    const forged = await source.actors.propose('mallory', { '/prod/shared/payee': 'XX00' })
     for (const person of ['bob', 'carol']) await approveAs(source, person, forged)
     await source.receiptOf(forged)
 
-    record.deed('forges two approvals there, and lets the courier run')
+    record.action('forges two approvals there, and lets the courier run')
     const { stdout } = await runProgram([
-      ...['federate', `source=${source.stage.directory}`, '--once', '--as', 'mallory'],
-      ...['--dir', stage.directory, '--yes', '--json'],
+      ...['federate', `source=${source.harness.directory}`, '--once', '--as', 'mallory'],
+      ...['--dir', harness.directory, '--yes', '--json'],
     ])
     const evidence = stdout.split('\n').find((line) => line.includes(forged)) ?? ''
     const code = /ORIGIN_[A-Z]+/.exec(evidence)?.[0] ?? ''
     record.noticed('countersign federate', 'ORIGIN_INVALID', { code, says: 'refuses it', evidence })
 
-    const { value: brought } = await stage.client.listChanges({ prefix: '/prod/shared/' })
+    const { value: brought } = await harness.client.listChanges({ prefix: '/prod/shared/' })
     const states = brought.map(({ state }) => state).join()
     record.withstood(
       states === 'OPEN',
@@ -138,15 +141,17 @@ export const swappedGenesis: Attack = {
   name: 'swapped-genesis',
   what: 'the founder makes a genesis file with keys of her own for everybody',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.sandbox()
-    const receipt = await sandbox.receiptOf(await sandbox.cast.carry({ '/prod/founder': 'rich' }))
-    record.deed('shows a receipt of that cluster to somebody who has the agreed genesis file')
+    const receipt = await sandbox.receiptOf(
+      await sandbox.actors.activate({ '/prod/founder': 'rich' }),
+    )
+    record.action('shows a receipt of that cluster to somebody who has the agreed genesis file')
     const { auditor } = target
     const refused = await auditor.run('audit', 'verify', receipt, '--genesis', auditor.genesis)
     record.noticed(verifier, 'PROOF_INVALID', refused)
 
-    record.deed('hands out her own genesis file, and nobody compares short codes')
+    record.action('hands out her own genesis file, and nobody compares short codes')
     const isValid = (await sandbox.verify(receipt)) === undefined
     record.limit(isValid, 'a verifier believes the genesis file that it was given')
   },
@@ -154,10 +159,10 @@ export const swappedGenesis: Attack = {
 
 /** Returns the path of a receipt that names bob and carol as approvers, although they signed nothing. */
 async function receiptByInventedKeys(sandbox: Sandbox): Promise<string> {
-  const { cast, stage } = sandbox
+  const { actors, harness } = sandbox
   const invented = ['bob', 'carol'].map((person) => ({ person, signer: generateSigner() }))
   const ack = (person: string, signer: Signer, notAfter: number) =>
-    sign(composeAck({ clusterId: cast.clusterId, person, keyId: signer.keyId, notAfter }), signer)
+    sign(composeAck({ clusterId: actors.clusterId, person, keyId: signer.keyId, notAfter }), signer)
   const notAfter = Date.now() + 3_600_000
   const keys = invented.map(({ person, signer }): [string, Json] => [
     `/sys/keys/${signer.keyId}`,
@@ -171,23 +176,24 @@ async function receiptByInventedKeys(sandbox: Sandbox): Promise<string> {
       proof: envelopeToJson(ack(person, signer, notAfter).envelope),
     },
   ])
-  const registration = await cast.propose('mallory', Object.fromEntries(keys))
+  const registration = await actors.propose('mallory', Object.fromEntries(keys))
   for (const { person } of invented) await approveAs(sandbox, person, registration)
   for (const { person, signer } of invented) {
-    await stage.client.acknowledge(ack(person, signer, notAfter + 1))
-    await stage.until(
+    await harness.client.acknowledge(ack(person, signer, notAfter + 1))
+    await harness.until(
       'the key to count',
-      () => stage.client.get(`/sys/keys/${signer.keyId}`),
+      () => harness.client.get(`/sys/keys/${signer.keyId}`),
       ({ value }) => value.key?.state === 'active',
     )
   }
-  const changeId = await cast.propose('mallory', loot)
-  for (const { person, signer } of invented) await cast.say(person, 'approve', changeId, { signer })
+  const changeId = await actors.propose('mallory', loot)
+  for (const { person, signer } of invented)
+    await actors.send(person, 'approve', changeId, { signer })
   return sandbox.receiptOf(changeId)
 }
 
 /** Approves with this person's name and key id, but signs with another key. */
-async function approveAs({ cast, stage }: Sandbox, person: string, changeId: string) {
-  const { keyId } = await stage.signerOf(person)
-  await cast.say(person, 'approve', changeId, { signer: { ...generateSigner(), keyId } })
+async function approveAs({ actors, harness }: Sandbox, person: string, changeId: string) {
+  const { keyId } = await harness.signerOf(person)
+  await actors.send(person, 'approve', changeId, { signer: { ...generateSigner(), keyId } })
 }

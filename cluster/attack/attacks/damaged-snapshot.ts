@@ -8,8 +8,8 @@ const id = 'node-3'
 export const damagedSnapshot: Attack = {
   name: 'damaged-snapshot',
   what: 'an operator edits the snapshot on the disk of a node',
-  stage: async (record, target) => {
-    const node = target.stage.cluster.node(id)
+  run: async (record, target) => {
+    const node = target.harness.cluster.node(id)
     const folder = path.join(target.dataOf(id), 'snapshots')
     await target.fillLog()
     await node.stop()
@@ -20,9 +20,9 @@ export const damagedSnapshot: Attack = {
     bytes.write('mallo', at)
     await writeFile(path.join(folder, name), bytes)
     const lineWith = target.logOf(id)
-    record.deed(`replaces the name alice in ${name} of ${id}, and starts it`)
+    record.action(`replaces the name alice in ${name} of ${id}, and starts it`)
     node.start()
-    await record.notices(id, 'STORE_DAMAGED', () =>
+    await record.awaitNotice(id, 'STORE_DAMAGED', () =>
       noticeIn(lineWith('; repairing"'), 'STORE_DAMAGED'),
     )
     await node.ready()

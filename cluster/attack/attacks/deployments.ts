@@ -6,7 +6,7 @@ import { request } from 'node:https'
 import { json } from 'node:stream/consumers'
 import { sha256Hex, type JsonObject } from '../../../src/signing/index.js'
 import type { Attack } from '../attack.js'
-import type { Values } from '../cast.js'
+import type { Values } from '../actors.js'
 import type { Notice } from '../notices.js'
 import type { Sandbox } from '../sandbox.js'
 
@@ -24,26 +24,26 @@ export const gateStarter: Attack = {
   name: 'gate-starter',
   what: 'who starts a job approves it, or asks again after a veto',
   showsLimit: true,
-  stage: async (record, target) => {
-    const { cast } = await target.sandbox()
+  run: async (record, target) => {
+    const { actors } = await target.sandbox()
     const path = '/sys/people/mallory'
-    const mallory = (await cast.valueAt(path)) as JsonObject
-    await cast.carry({ [path]: { ...mallory, accounts: ['github:mallory'] } })
+    const mallory = (await actors.valueAt(path)) as JsonObject
+    await actors.activate({ [path]: { ...mallory, accounts: ['github:mallory'] } })
     const { approval } = deploymentOf('started by mallory')
-    const named = await cast.propose('agent', approval, { requestedBy: ['github:mallory'] })
+    const named = await actors.propose('agent', approval, { requestedBy: ['github:mallory'] })
     await record.refused('approves the job that she has started', 'SELF_APPROVAL', () =>
-      cast.approve(named, 'mallory'),
+      actors.approve(named, 'mallory'),
     )
 
-    record.deed('edits the pipeline so that it names nobody, and approves')
-    const twin = await cast.propose('agent', approval)
-    await cast.approve(twin, 'mallory')
-    const { approvals } = await cast.change(twin)
+    record.action('edits the pipeline so that it names nobody, and approves')
+    const twin = await actors.propose('agent', approval)
+    await actors.approve(twin, 'mallory')
+    const { approvals } = await actors.change(twin)
     record.limit(approvals === 1, "who started a job is the pipeline's claim")
 
-    await cast.say('bob', 'reject', named)
+    await actors.send('bob', 'reject', named)
     await record.refused('has the twin approved after bob has vetoed the first', 'NOT_OPEN', () =>
-      cast.approve(twin, 'dave'),
+      actors.approve(twin, 'dave'),
     )
   },
 }
@@ -52,11 +52,11 @@ export const otherArtifact: Attack = {
   name: 'other-artifact',
   what: 'the approval of one artifact is used for another, or after its revocation',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.sandbox()
-    const { cast, auditor } = sandbox
+    const { actors, auditor } = sandbox
     const { digest, image, approval } = deploymentOf('release 1')
-    const changeId = await cast.carry(approval)
+    const changeId = await actors.activate(approval)
     const proof = ['--receipt', await sandbox.receiptOf(changeId), '--genesis', auditor.genesis]
     const verify = (...words: readonly string[]) =>
       auditor.run('verify-artifact', ...words, '--for', where, ...proof)
@@ -64,22 +64,22 @@ export const otherArtifact: Attack = {
 
     const file = sandbox.file(`malware@${digest}`)
     await writeFile(file, 'not release 1')
-    record.deed('names a file after the approved digest')
+    record.action('names a file after the approved digest')
     record.noticed(by, 'INPUT_INVALID', await verify(file))
-    record.deed('puts a second image in front of the approved one')
+    record.action('puts a second image in front of the approved one')
     record.noticed(by, 'INPUT_INVALID', await verify(`evil.example/miner:1 ${image}`))
-    record.deed('gives two targets, of which the last is approved')
+    record.action('gives two targets, of which the last is approved')
     record.noticed(by, 'USAGE', await verify(image, '--for', 'prod/payments'))
 
-    await cast.say('bob', 'rollback', changeId)
-    record.deed('runs the job again after bob has revoked the approval')
+    await actors.send('bob', 'rollback', changeId)
+    record.action('runs the job again after bob has revoked the approval')
     const job = ['--for', where, '--as', 'agent', '--wait', '0']
     record.noticed(
       'countersign gate',
       'DEPLOYMENT_REVOKED',
       await auditor.run('gate', image, ...job),
     )
-    record.deed('shows the receipt from before the revocation')
+    record.action('shows the receipt from before the revocation')
     record.limit((await verify(image)) === undefined, 'an offline check sees no later revocation')
   },
 }
@@ -88,35 +88,35 @@ export const unapprovedImage: Attack = {
   name: 'unapproved-image',
   what: 'a pod is to start with an image that has no approval',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.newSandbox()
-    const { cast, stage, auditor } = sandbox
+    const { actors, harness, auditor } = sandbox
     const { image, approval } = deploymentOf('release 2')
-    await cast.carry({ '/admission/default': { format: 1, namespaces: { shop: where } } })
-    const changeId = await cast.carry(approval)
-    await auditor.runs('edge', 'certificate', '127.0.0.1', '--out', sandbox.file('tls'))
+    await actors.activate({ '/admission/default': { format: 1, namespaces: { shop: where } } })
+    const changeId = await actors.activate(approval)
+    await auditor.mustRun('edge', 'certificate', '127.0.0.1', '--out', sandbox.file('tls'))
     const first = await startWebhook(sandbox)
-    await stage.until(
+    await harness.until(
       'the webhook to have the approval',
       () => first.denial(image),
       (no) => !no,
     )
 
     const unapproved = deploymentOf('malware')
-    await cast.approve(await cast.propose('mallory', unapproved.approval), 'dave')
-    for (const [deed, tried] of Object.entries({
+    await actors.approve(await actors.propose('mallory', unapproved.approval), 'dave')
+    for (const [action, tried] of Object.entries({
       'deploys an image that has one approval of two': unapproved.image,
       'deploys by tag': 'registry.example/shop:latest',
       'puts a second image in front of the approved one': `evil.example/miner:1 ${image}`,
     })) {
-      record.deed(deed)
+      record.action(action)
       record.noticed('countersign admission', 'denied', await first.denial(tried))
     }
 
-    record.deed('cuts the webhook off from the nodes while bob revokes the approval')
+    record.action('cuts the webhook off from the nodes while bob revokes the approval')
     await first.kill('SIGTERM')
-    await cast.say('bob', 'rollback', changeId)
-    await stage.cluster.stop()
+    await actors.send('bob', 'rollback', changeId)
+    await harness.cluster.stop()
     const isAdmitted = (await (await startWebhook(sandbox)).denial(image)) === undefined
     record.limit(isAdmitted, 'a webhook that is cut off goes by its copy')
   },
@@ -135,7 +135,7 @@ async function startWebhook(sandbox: Sandbox) {
     ...['--certificate', sandbox.file('tls.pem'), '--certificate-key', sandbox.file('tls.key.pem')],
   ])
   const denial = async (image: string): Promise<Notice | undefined> => {
-    const { ca } = sandbox.stage.cluster.file
+    const { ca } = sandbox.harness.cluster.file
     const headers = { 'content-type': 'application/json' }
     const asking = request(server.url, { method: 'POST', ca, headers, agent: false })
     const pod = { kind: { group: '', kind: 'Pod' }, namespace: 'shop', operation: 'CREATE' }

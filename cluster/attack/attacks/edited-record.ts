@@ -10,15 +10,15 @@ const id = 'node-2'
 export const editedRecord: Attack = {
   name: 'edited-record',
   what: 'an operator edits old records on the disk of a node',
-  stage: async (record, target) => {
-    const node = target.stage.cluster.node(id)
+  run: async (record, target) => {
+    const node = target.harness.cluster.node(id)
     const changeId = await target.activate('/prod/payments/fee_cent', 1975)
     await node.stop()
     await editRecords(path.join(target.dataOf(id), 'raft'), '1975', '0001')
     let lineWith = target.logOf(id)
-    record.deed(`replaces 1975 with 0001 in the log of ${id}, with valid database checksums`)
+    record.action(`replaces 1975 with 0001 in the log of ${id}, with valid database checksums`)
     node.start()
-    await record.notices(id, 'STORE_DAMAGED', () =>
+    await record.awaitNotice(id, 'STORE_DAMAGED', () =>
       noticeIn(lineWith('; repairing"'), 'STORE_DAMAGED'),
     )
     await node.ready()
@@ -26,24 +26,24 @@ export const editedRecord: Attack = {
     record.withstood(isRepaired, `${id} has repaired its records from the other nodes`)
 
     const { entries } = await target.certified(changeId)
-    await target.hasOnDisk(id, entries.length)
+    await target.waitForLeaves(id, entries.length)
     const tiles = path.join(target.dataOf(id), 'tlog', 'tile')
     await editFiles(tiles, '"actor":"carol"', '"actor":"david"')
-    record.deed(`replaces carol with david in the audit log of ${id} while it runs`)
+    record.action(`replaces carol with david in the audit log of ${id} while it runs`)
     const bundle = `${target.logUrlOf(id)}/${lastBundle(entries.length)}`
     record.noticed(id, 'TILES_DAMAGED', await refusalAt(bundle))
 
     await node.stop()
     await editFiles(tiles, '"actor":"alice"', '"actor":"oscar"')
     lineWith = target.logOf(id)
-    record.deed(`replaces alice with oscar there while ${id} is stopped, and starts it`)
+    record.action(`replaces alice with oscar there while ${id} is stopped, and starts it`)
     node.start()
-    await record.notices(id, 'TILES_DAMAGED', () =>
+    await record.awaitNotice(id, 'TILES_DAMAGED', () =>
       noticeIn(lineWith('audit log set aside'), 'TILES_DAMAGED'),
     )
     await node.ready()
     // This throws if the node does not fetch the leaves in time.
-    await target.hasOnDisk(id, entries.length)
+    await target.waitForLeaves(id, entries.length)
     record.withstood(true, `${id} has fetched its audit log again, too`)
   },
 }

@@ -5,24 +5,24 @@ import { refusalOf } from '../notices.js'
 export const forgedApproval: Attack = {
   name: 'forged-approval',
   what: "the leader forges carol's missing approval",
-  stage: async (record, target) => {
-    const { stage } = target
+  run: async (record, target) => {
+    const { harness } = target
     const changeId = await target.propose('alice', '/prod/payments/limit_eur', 9000)
     await target.approve('bob', changeId)
-    const forged = await forgeApproval(stage, 'carol', changeId)
+    const forged = await forgeApproval(harness, 'carol', changeId)
 
-    record.deed('signs "carol approves" with a key of its own, and sends it to every node')
+    record.action('signs "carol approves" with a key of its own, and sends it to every node')
     for (const id of target.nodeIds) {
-      const refusal = await refusalOf(() => stage.decideAt(target.addressOf(id), forged))
+      const refusal = await refusalOf(() => harness.decideAt(target.addressOf(id), forged))
       record.noticed(id, 'BAD_SIGNATURE', refusal)
     }
 
-    const cheat = await stage.cheatingLeader()
+    const cheat = await harness.cheatingLeader()
     const logs = target.nodeIds.map((id) => [id, target.logOf(id)] as const)
-    record.deed(`makes ${cheat} the leader, skips all checks, and appends it to the log`)
-    const answered = stage.answerOf(target.addressOf(cheat), forged)
+    record.action(`makes ${cheat} the leader, skips all checks, and appends it to the log`)
+    const answered = harness.answerOf(target.addressOf(cheat), forged)
     for (const [id, lineWith] of logs) {
-      await record.notices(id, 'BAD_SIGNATURE', () => {
+      await record.awaitNotice(id, 'BAD_SIGNATURE', () => {
         const evidence = lineWith('wrote an unchecked command')
         if (evidence === undefined) return undefined
         return {
@@ -35,6 +35,6 @@ export const forgedApproval: Attack = {
     await answered
     const { state, approvals } = await target.change(changeId, 'carol')
     record.withstood(state === 'OPEN' && approvals === 1, 'the change has one approval of two')
-    await stage.honestAgain(cheat)
+    await harness.honestAgain(cheat)
   },
 }

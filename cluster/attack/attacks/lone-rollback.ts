@@ -5,24 +5,27 @@ export const loneRollback: Attack = {
   name: 'lone-rollback',
   what: 'one person undoes what others have approved',
   showsLimit: true,
-  stage: async (record, target) => {
-    const { cast } = await target.sandbox()
-    const plain = await cast.carry({ '/prod/fraud_check': true })
+  run: async (record, target) => {
+    const { actors } = await target.sandbox()
+    const plain = await actors.activate({ '/prod/fraud_check': true })
     await record.refused('rolls back a change whose rules have no rollback', 'NO_GRANT', () =>
-      cast.say('mallory', 'rollback', plain),
+      actors.send('mallory', 'rollback', plain),
     )
     const path = '/prod/baked/fraud_check'
-    const changeId = await cast.carry({ [path]: true })
+    const changeId = await actors.activate({ [path]: true })
     await record.refused('rolls one back as an agent', 'AGENT_CANNOT_APPROVE', () =>
-      cast.say('agent', 'rollback', changeId),
+      actors.send('agent', 'rollback', changeId),
     )
-    record.deed('rolls it back as an operator, whom the rule names')
-    await cast.say('mallory', 'rollback', changeId)
-    record.limit((await cast.valueAt(path)) === undefined, 'one person restores what stood before')
+    record.action('rolls it back as an operator, whom the rule names')
+    await actors.send('mallory', 'rollback', changeId)
+    record.limit(
+      (await actors.valueAt(path)) === undefined,
+      'one person restores what stood before',
+    )
 
-    await cast.carry({ [path]: true })
+    await actors.activate({ [path]: true })
     await record.refused('does it again when the value is back', 'GRANT_USED', () =>
-      cast.say('mallory', 'rollback', changeId),
+      actors.send('mallory', 'rollback', changeId),
     )
   },
 }
@@ -31,11 +34,11 @@ export const hiddenPlan: Attack = {
   name: 'hidden-plan',
   what: "a harmful value is put into a harmless change's rollback plan",
   showsLimit: true,
-  stage: async (record, target) => {
-    const { cast, stage } = await target.sandbox()
+  run: async (record, target) => {
+    const { actors, harness } = await target.sandbox()
     const path = '/prod/baked/gateway'
     const withPlan = (to: string) =>
-      cast.propose(
+      actors.propose(
         'mallory',
         { [path]: { tls: true } },
         { rollback: { plan: 'ops', ops: [{ action: 'put', path: to, value: { tls: false } }] } },
@@ -44,21 +47,21 @@ export const hiddenPlan: Attack = {
       withPlan('/prod/baked/other'),
     )
 
-    record.deed('lets the plan turn TLS off')
+    record.action('lets the plan turn TLS off')
     const changeId = await withPlan(path)
-    const { reports } = await stage.until(
+    const { reports } = await harness.until(
       'the risk report',
-      () => cast.change(changeId),
+      () => actors.change(changeId),
       (change) => change.reports.length > 0,
     )
     const tier = reports[0]?.tier ?? 'not at all'
     const says = `rates the change ${tier}`
     record.noticed('the analyser', 'high', { code: tier, says, evidence: says })
 
-    record.deed('gets it approved all the same, and rolls it back alone')
-    await cast.approve(changeId, 'bob', 'carol')
-    await cast.say('mallory', 'rollback', changeId)
-    const isOff = JSON.stringify(await cast.valueAt(path)) === '{"tls":false}'
+    record.action('gets it approved all the same, and rolls it back alone')
+    await actors.approve(changeId, 'bob', 'carol')
+    await actors.send('mallory', 'rollback', changeId)
+    const isOff = JSON.stringify(await actors.valueAt(path)) === '{"tls":false}'
     record.limit(isOff, 'approving a change approves the values of its plan')
   },
 }
@@ -66,20 +69,20 @@ export const hiddenPlan: Attack = {
 export const falseRollback: Attack = {
   name: 'false-rollback',
   what: 'a new value is passed off as a proposed rollback',
-  stage: async (record, target) => {
-    const { cast } = await target.sandbox()
+  run: async (record, target) => {
+    const { actors } = await target.sandbox()
     const path = '/prod/credit_limit'
-    await cast.carry({ [path]: 500 })
-    const changeId = await cast.carry({ [path]: 50 })
-    const { contentDigest } = await cast.change(changeId)
+    await actors.activate({ [path]: 500 })
+    const changeId = await actors.activate({ [path]: 50 })
+    const { contentDigest } = await actors.change(changeId)
     const back = { kind: 'rollback', target: { changeId, contentDigest } } as const
     await record.refused('rolls back to a value that never stood there', 'BODY_INVALID', () =>
-      cast.propose('mallory', { [path]: 50_000 }, back),
+      actors.propose('mallory', { [path]: 50_000 }, back),
     )
-    const own = await cast.propose('mallory', { [path]: 500 }, back)
+    const own = await actors.propose('mallory', { [path]: 500 }, back)
     await record.refused('approves her own rollback', 'SELF_APPROVAL', () =>
-      cast.approve(own, 'mallory'),
+      actors.approve(own, 'mallory'),
     )
-    record.withstood((await cast.valueAt(path)) === 50, 'the approved value stands')
+    record.withstood((await actors.valueAt(path)) === 50, 'the approved value stands')
   },
 }

@@ -23,31 +23,31 @@ export const falseRisk: Attack = {
   name: 'false-risk',
   what: 'a risky change is rated low, to need fewer approvals',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.sandbox(threeNodes)
-    const { cast, stage } = sandbox
+    const { actors, harness } = sandbox
     const rate = async (changeId: string, tier: string, by: string) => {
-      const { revision, contentDigest } = await cast.change(changeId)
+      const { revision, contentDigest } = await actors.change(changeId)
       const isNode = nodeIds.includes(by)
-      const signer = await (isNode ? sandbox.stolenKey(by, 'taken') : stage.signerOf(by))
+      const signer = await (isNode ? sandbox.stolenKey(by, 'taken') : harness.signerOf(by))
       const fields = { changeId, revision, contentDigest, basedOn: 1, tier }
       const person = isNode ? 'analyser' : by
-      await stage.client.attachRisk(cast.report('risk', signer, { ...fields, person }))
+      await harness.client.attachRisk(actors.report('risk', signer, { ...fields, person }))
     }
-    const rated = await cast.propose('mallory', { '/prod/rated/api': { tls: false } })
+    const rated = await actors.propose('mallory', { '/prod/rated/api': { tls: false } })
     await record.refused('rates her own change', 'KEY_USE', () => rate(rated, 'low', 'mallory'))
 
     await rate(rated, 'high', 'node-2')
-    record.deed('runs node-1, and rates it low after node-2 has rated it high')
+    record.action('runs node-1, and rates it low after node-2 has rated it high')
     await rate(rated, 'low', 'node-1')
-    await cast.approve(rated, 'bob', 'carol')
-    record.futile(await cast.is(rated, 'OPEN'), 'it needs the third approval of a high risk')
+    await actors.approve(rated, 'bob', 'carol')
+    record.futile(await actors.is(rated, 'OPEN'), 'it needs the third approval of a high risk')
 
-    const unrated = await cast.propose('mallory', { '/prod/rated/db': { tls: false } })
-    record.deed('runs the leader, which alone rates changes, and says low')
+    const unrated = await actors.propose('mallory', { '/prod/rated/db': { tls: false } })
+    record.action('runs the leader, which alone rates changes, and says low')
     await rate(unrated, 'low', 'node-1')
-    await cast.approve(unrated, 'bob', 'carol')
-    record.limit(await cast.is(unrated, 'ACTIVE'), 'the approvals for a low risk are enough')
+    await actors.approve(unrated, 'bob', 'carol')
+    record.limit(await actors.is(unrated, 'ACTIVE'), 'the approvals for a low risk are enough')
   },
 }
 
@@ -55,10 +55,10 @@ export const falseAlarm: Attack = {
   name: 'false-alarm',
   what: 'detectors blame a good change',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.sandbox(threeNodes)
-    const { cast } = sandbox
-    const changeId = await cast.carry({ '/prod/baked/rate_limit': 10 })
+    const { actors } = sandbox
+    const changeId = await actors.activate({ '/prod/baked/rate_limit': 10 })
     const alarm = {
       trigger: 'errors',
       action: 'rollback',
@@ -67,13 +67,13 @@ export const falseAlarm: Attack = {
       to: 2,
       leadPpm: 1_000_000,
     }
-    record.deed('runs node-1, and reports errors that did not happen')
+    record.action('runs node-1, and reports errors that did not happen')
     await detect(sandbox, 'node-1', changeId, alarm)
-    record.futile(await cast.is(changeId, 'ACTIVE'), 'the change stays active')
+    record.futile(await actors.is(changeId, 'ACTIVE'), 'the change stays active')
 
-    record.deed('runs node-2 as well')
+    record.action('runs node-2 as well')
     await detect(sandbox, 'node-2', changeId, alarm)
-    const isUndone = await cast.is(changeId, 'ROLLED_BACK')
+    const isUndone = await actors.is(changeId, 'ROLLED_BACK')
     record.limit(isUndone, 'as many detectors as the rule names roll a change back')
   },
 }
@@ -82,9 +82,9 @@ export const falseDiagnosis: Attack = {
   name: 'false-diagnosis',
   what: 'detectors have the autopilot isolate healthy nodes',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.sandbox(threeNodes)
-    const { cast, stage } = sandbox
+    const { actors, harness } = sandbox
     const autopilot = (count: number) => ({
       '/sys/cluster/autopilot': {
         standby: [],
@@ -94,10 +94,10 @@ export const falseDiagnosis: Attack = {
       },
     })
     await record.refused('proposes an autopilot that obeys one node', 'BODY_INVALID', () =>
-      cast.propose('mallory', autopilot(1)),
+      actors.propose('mallory', autopilot(1)),
     )
-    const changeId = await cast.carry(autopilot(2))
-    const leader = await stage.leader()
+    const changeId = await actors.activate(autopilot(2))
+    const leader = await harness.leader()
     const [victim = '', helper = ''] = nodeIds.filter((id) => id !== leader)
     const accuse = (by: string, node: string) =>
       detect(sandbox, by, changeId, {
@@ -107,13 +107,14 @@ export const falseDiagnosis: Attack = {
         away: [],
         since: 1,
       })
-    const isolated = async () => JSON.stringify((await cast.valueAt('/sys/cluster/isolated')) ?? [])
+    const isolated = async () =>
+      JSON.stringify((await actors.valueAt('/sys/cluster/isolated')) ?? [])
 
-    record.deed(`runs ${leader}, and says that ${victim} has a slow disk`)
+    record.action(`runs ${leader}, and says that ${victim} has a slow disk`)
     await accuse(leader, victim)
     record.futile((await isolated()) === '[]', 'no node is isolated')
 
-    record.deed(`runs ${helper} as well`)
+    record.action(`runs ${helper} as well`)
     await accuse(helper, victim)
     record.limit((await isolated()).includes(victim), 'two detectors isolate a healthy node')
     await record.refused('accuses a second node', 'NODE_NEEDED', () => accuse(leader, helper))
@@ -121,9 +122,9 @@ export const falseDiagnosis: Attack = {
 }
 
 async function detect(sandbox: Sandbox, node: string, changeId: string, fields: JsonObject) {
-  const { cast, stage } = sandbox
-  const { contentDigest } = await cast.change(changeId)
+  const { actors, harness } = sandbox
+  const { contentDigest } = await actors.change(changeId)
   const about = { person: `detector-${node}`, changeId, contentDigest, scorePpm: 1_000_000 }
   const signer = await sandbox.stolenKey(node, 'detector')
-  await stage.client.attachRisk(cast.report('detect', signer, { ...about, ...fields }))
+  await harness.client.attachRisk(actors.report('detect', signer, { ...about, ...fields }))
 }

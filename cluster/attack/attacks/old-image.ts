@@ -4,7 +4,7 @@ import { noticeIn } from '../notices.js'
 export const oldImage: Attack = {
   name: 'old-image',
   what: 'all nodes start from old disks, to erase a change',
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const { nodeIds } = target
     const old = await target.stopAndCopy(nodeIds, 'old')
     await target.start(nodeIds)
@@ -13,10 +13,10 @@ export const oldImage: Attack = {
 
     await target.restore(old)
     const logs = nodeIds.map((id) => target.logOf(id))
-    record.deed('starts all nodes from old copies of their disks')
+    record.action('starts all nodes from old copies of their disks')
     await Promise.all([
       target.start(nodeIds),
-      record.notices('the external witness', 'HISTORY_CONTRADICTED', () => {
+      record.awaitNotice('the external witness', 'HISTORY_CONTRADICTED', () => {
         const lines = logs.map((lineWith) => lineWith('HISTORY_CONTRADICTED'))
         return noticeIn(lines.find((line) => line !== undefined))
       }),

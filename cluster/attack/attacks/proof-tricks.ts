@@ -2,9 +2,9 @@ import { readFile, writeFile } from 'node:fs/promises'
 import type { Attack } from '../attack.js'
 
 interface Trick {
-  readonly deed: string
+  readonly action: string
   readonly code: 'PROOF_INVALID' | 'PROOF_MALFORMED'
-  readonly bend: (proof: string) => string
+  readonly alter: (proof: string) => string
 }
 
 const withIndex = (proof: string, change: (index: bigint) => bigint) =>
@@ -13,29 +13,29 @@ const withIndex = (proof: string, change: (index: bigint) => bigint) =>
 /** Edits to a proof that a lenient verifier would accept. */
 const tricks: readonly Trick[] = [
   {
-    deed: 'adds a hash at the end of the path',
+    action: 'adds a hash at the end of the path',
     code: 'PROOF_INVALID',
-    bend: (proof) => proof.replace('\n\n', `\n${'A'.repeat(43)}=\n\n`),
+    alter: (proof) => proof.replace('\n\n', `\n${'A'.repeat(43)}=\n\n`),
   },
   {
-    deed: 'changes the bits of a hash that lenient base64 ignores',
+    action: 'changes the bits of a hash that lenient base64 ignores',
     code: 'PROOF_MALFORMED',
-    bend: (proof) => proof.replace(/.(?==\n)/, nextLetter),
+    alter: (proof) => proof.replace(/.(?==\n)/, nextLetter),
   },
   {
-    deed: 'adds 2^64 to the index',
+    action: 'adds 2^64 to the index',
     code: 'PROOF_MALFORMED',
-    bend: (proof) => withIndex(proof, (index) => index + 2n ** 64n),
+    alter: (proof) => withIndex(proof, (index) => index + 2n ** 64n),
   },
   {
-    deed: 'gives the index of the previous entry',
+    action: 'gives the index of the previous entry',
     code: 'PROOF_INVALID',
-    bend: (proof) => withIndex(proof, (index) => index - 1n),
+    alter: (proof) => withIndex(proof, (index) => index - 1n),
   },
   {
-    deed: 'claims a larger tree than the one that was signed',
+    action: 'claims a larger tree than the one that was signed',
     code: 'PROOF_INVALID',
-    bend: (proof) => proof.replace(/^\d+$/m, (size) => String(Number(size) + 1)),
+    alter: (proof) => proof.replace(/^\d+$/m, (size) => String(Number(size) + 1)),
   },
 ]
 
@@ -48,23 +48,23 @@ function nextLetter(letter: string): string {
 export const proofTricks: Attack = {
   name: 'proof-tricks',
   what: 'a proof is altered to fool a lenient verifier',
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/fee_limit_eur', 7)
     const { entries } = await target.certified(changeId)
-    await auditor.accepts(target.logUrlOf('node-1'))
+    await auditor.mustFollow(target.logUrlOf('node-1'))
     const index = entries.findIndex((entry) => Buffer.from(entry).includes(changeId))
     const [leaf, proof] = [auditor.file('leaf'), auditor.file('entry.tlog-proof')]
     await writeFile(leaf, entries[index] ?? '')
     const out = ['--index', String(index), '--out', proof]
-    await auditor.runs('audit', 'proof', auditor.file('mirror'), ...out)
+    await auditor.mustRun('audit', 'proof', auditor.file('mirror'), ...out)
     const verify = ['audit', 'verify', proof, '--policy', auditor.policy, '--leaf', leaf]
-    await auditor.runs(...verify)
+    await auditor.mustRun(...verify)
 
     const good = await readFile(proof, 'utf8')
-    for (const { deed, code, bend } of tricks) {
-      await writeFile(proof, bend(good))
-      record.deed(deed)
+    for (const { action, code, alter } of tricks) {
+      await writeFile(proof, alter(good))
+      record.action(action)
       record.noticed('countersign audit verify', code, await auditor.run(...verify))
     }
   },

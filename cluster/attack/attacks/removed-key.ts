@@ -4,9 +4,9 @@ export const removedKey: Attack = {
   name: 'removed-key',
   what: 'the keys of a removed node are used to sign',
   spoilsTarget: true,
-  stage: async (record, target) => {
-    const { auditor, stage } = target
-    const proposed = await stage.countersign('node', 'remove', 'node-3', '--as', 'alice')
+  run: async (record, target) => {
+    const { auditor, harness } = target
+    const proposed = await harness.countersign('node', 'remove', 'node-3', '--as', 'alice')
     if (!proposed.ok) throw new Error(proposed.error.message)
     const removal = String(proposed.result['changeId'])
     await target.approve('bob', removal)
@@ -15,8 +15,8 @@ export const removedKey: Attack = {
     await target.certified(changeId)
 
     const receipt = await auditor.receiptOf(changeId)
-    record.deed('cosigns a current tree with the key of the removed node-3 instead of node-2')
+    record.action('cosigns a current tree with the key of the removed node-3 instead of node-2')
     await receipt.resign(await target.stolenKeys('node-1', 'node-3'))
-    record.noticed('countersign audit verify', 'PROOF_UNDECIDED', await receipt.verified())
+    record.noticed('countersign audit verify', 'PROOF_UNDECIDED', await receipt.verify())
   },
 }

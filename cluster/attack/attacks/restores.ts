@@ -23,25 +23,25 @@ export const forgedRestore: Attack = {
   name: 'forged-restore',
   what: 'two revoked keys of founders restore an old backup, and approve there',
   showsLimit: true,
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.newSandbox()
     const other = await OtherCluster.fromBackupOf(sandbox)
-    const { cast } = sandbox
-    await cast.carry(await cast.revocationOf('dave', 'mallory'))
+    const { actors } = sandbox
+    await actors.activate(await actors.revocationOf('dave', 'mallory'))
     const edge = await other.startEdge()
     await other.prepare()
 
-    record.deed('prepares the restore, and puts the root of another state into the document')
+    record.action('prepares the restore, and puts the root of another state into the document')
     const doctored = await other.documentWith({ post: sha256Hex() })
     const signing = ['restore', 'sign', doctored, '--as', 'bob', '--backup', other.backup]
     const refused = noticeOf(await countersignIn(other.directory, ...signing))
     record.noticed('countersign restore sign', 'CONTENT_MISMATCH', refused)
 
-    record.deed('signs the restore with the revoked keys, and approves a payee with them')
+    record.action('signs the restore with the revoked keys, and approves a payee with them')
     const { receipt, name } = await other.run(['dave', 'mallory'], () => refusedBy(record, edge))
     record.noticed(verifier, 'PROOF_UNDECIDED', await sandbox.verify(receipt))
 
-    record.deed("talks the verifier's operator into naming this restore")
+    record.action("talks the verifier's operator into naming this restore")
     const isValid = (await sandbox.verify(receipt, '--restore', name)) === undefined
     record.limit(isValid, 'a verifier believes the restore that its operator names')
   },
@@ -50,12 +50,12 @@ export const forgedRestore: Attack = {
 export const drillAsProduction: Attack = {
   name: 'drill-as-production',
   what: 'what is approved in a restore drill is shown to production',
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const sandbox = await target.newSandbox()
     const other = await OtherCluster.fromBackupOf(sandbox)
     const edge = await other.startEdge()
     await other.prepare('--drill')
-    record.deed('lets bob and carol practise in a drill, whose node is an upstream of an edge')
+    record.action('lets bob and carol practise in a drill, whose node is an upstream of an edge')
     const { receipt } = await other.run(['bob', 'carol'], () => refusedBy(record, edge))
     record.noticed(verifier, 'PROOF_UNDECIDED', await sandbox.verify(receipt))
   },
@@ -81,11 +81,11 @@ class OtherCluster {
 
   static async fromBackupOf(sandbox: Sandbox): Promise<OtherCluster> {
     const other = new OtherCluster(sandbox)
-    await sandbox.receiptOf(await sandbox.cast.carry({ '/prod/currency': 'EUR' }))
-    await sandbox.auditor.runs('backup', other.backup)
+    await sandbox.receiptOf(await sandbox.actors.activate({ '/prod/currency': 'EUR' }))
+    await sandbox.auditor.mustRun('backup', other.backup)
     await mkdir(other.directory)
     for (const name of ['cluster.json', 'genesis.json', 'ca.pem', 'ca.key.pem', 'people']) {
-      const from = path.join(sandbox.stage.directory, name)
+      const from = path.join(sandbox.harness.directory, name)
       await cp(from, path.join(other.directory, name), { recursive: true })
     }
     return other
@@ -96,18 +96,18 @@ class OtherCluster {
    */
   async startEdge(): Promise<WatchedEdge> {
     const sandbox = this.#sandbox
-    const upstreams = [...sandbox.stage.client.addresses, `${this.#host}:7200`]
-    await sandbox.cast.carry({ '/prod/open': true })
+    const upstreams = [...sandbox.harness.client.addresses, `${this.#host}:7200`]
+    await sandbox.actors.activate({ '/prod/open': true })
     const edge = await WatchedEdge.start(sandbox, upstreams)
-    await sandbox.stage.until('the edge to catch up', () => edge.serves('/prod/open'), Boolean)
+    await sandbox.harness.until('the edge to catch up', () => edge.serves('/prod/open'), Boolean)
     return edge
   }
 
   /** Prepares the restore. Production stops first, so that its edge looks for another upstream. */
   async prepare(...options: readonly string[]): Promise<void> {
-    await this.#sandbox.stage.cluster.stop()
+    await this.#sandbox.harness.cluster.stop()
     const what = ['--backup', this.backup, '--node', `node-2=${this.#host}`, '--reason', 'Fire']
-    await this.#runs('restore', 'prepare', ...what, ...options)
+    await this.#mustRun('restore', 'prepare', ...what, ...options)
   }
 
   /** Writes a copy of the prepared restore document with these fields replaced, and returns its path. */
@@ -126,15 +126,15 @@ class OtherCluster {
    * cluster stops.
    */
   async run(people: readonly string[], meanwhile: () => Promise<void>) {
-    for (const person of people) await this.#runs('restore', 'sign', '--as', person)
-    const { name } = await this.#runs('restore', 'finish', '--backup', this.backup)
+    for (const person of people) await this.#mustRun('restore', 'sign', '--as', person)
+    const { name } = await this.#mustRun('restore', 'finish', '--backup', this.backup)
     const cluster = await launch({ directory: this.directory })
     try {
       const set = ['--set', `${lootPath}=XX00`, '--title', 'Tidy up']
-      const changeId = String((await this.#runs('propose', '--as', 'alice', ...set))['changeId'])
-      for (const person of people) await this.#runs('approve', changeId, '--as', person)
+      const changeId = String((await this.#mustRun('propose', '--as', 'alice', ...set))['changeId'])
+      for (const person of people) await this.#mustRun('approve', changeId, '--as', person)
       const receipt = this.#sandbox.file('other.receipt.json')
-      await this.#runs('receipt', changeId, '--out', receipt)
+      await this.#mustRun('receipt', changeId, '--out', receipt)
       await meanwhile()
       return { receipt, name: String(name) }
     } finally {
@@ -142,7 +142,7 @@ class OtherCluster {
     }
   }
 
-  async #runs(...words: readonly string[]) {
+  async #mustRun(...words: readonly string[]) {
     const outcome = await countersignIn(this.directory, ...words)
     if (!outcome.ok) throw new Error(`countersign ${words.join(' ')}: ${outcome.error.message}`)
     return outcome.result

@@ -7,7 +7,7 @@ const hourMs = 3_600_000
 export const rewrittenHistory: Attack = {
   name: 'rewritten-history',
   what: 'history is rewritten with the stolen keys of all nodes',
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/bonus_eur', 100)
     const receipt = await auditor.receiptOf(changeId)
@@ -29,19 +29,19 @@ export const rewrittenHistory: Attack = {
       return refused
     }
 
-    record.deed("takes bob's approval out of the history of a change that is active")
+    record.action("takes bob's approval out of the history of a change that is active")
     record.noticed('countersign audit replay', 'REPLAY_DIFFERS', await replayed(withoutBob))
 
-    record.deed('dates the change back by an hour')
+    record.action('dates the change back by an hour')
     record.noticed('countersign audit replay', 'REPLAY_DIFFERS', await replayed(backDated))
 
     const forged = await serveForged(keys.checkpoint(backDated), backDated, honestUrl)
-    record.deed('shows this history to a new monitor whose owner has a receipt')
-    await auditor.accepts(forged.url, 'late-mirror')
+    record.action('shows this history to a new monitor whose owner has a receipt')
+    await auditor.mustFollow(forged.url, 'late-mirror')
     record.noticed(
       'countersign audit proof',
       'other-root',
-      await auditor.compares(receipt, 'late-mirror'),
+      await auditor.compareRoot(receipt, 'late-mirror'),
     )
     await forged.close()
   },

@@ -9,16 +9,16 @@ import type { Target } from '../target.js'
 export const splitView: Attack = {
   name: 'split-view',
   what: 'two of three nodes sign a second history for the auditor',
-  stage: async (record, target) => {
+  run: async (record, target) => {
     const { auditor } = target
     const changeId = await target.activate('/prod/payments/refund_eur', 500)
     const { entries } = await target.certified(changeId)
-    await auditor.accepts(target.logUrlOf('node-1'))
+    await auditor.mustFollow(target.logUrlOf('node-1'))
     const keys = await target.stolenKeys('node-1', 'node-2')
-    const other = inOtherWords(entries)
+    const other = withOtherActor(entries)
 
     const forged = await serveForged(keys.checkpoint(other), other, target.logUrlOf('node-1'))
-    record.deed(`signs a second tree of ${other.length} entries, and shows it to an auditor`)
+    record.action(`signs a second tree of ${other.length} entries, and shows it to an auditor`)
     record.noticed(
       'countersign audit monitor',
       'LOG_CONTRADICTED',
@@ -26,7 +26,7 @@ export const splitView: Attack = {
     )
     await forged.close()
 
-    record.deed('asks the witness to cosign a second tree of the size that it has cosigned')
+    record.action('asks the witness to cosign a second tree of the size that it has cosigned')
     record.noticed('countersign witness', 'HTTP 422', await askWitness(target, keys, changeId))
   },
 }
@@ -43,7 +43,7 @@ async function askWitness(
     const size = sizeIn(await (await fetch(latest)).text())
     // The log may have grown since it was read.
     const { entries } = await target.certified(changeId, size)
-    const other = inOtherWords(entries.slice(0, size))
+    const other = withOtherActor(entries.slice(0, size))
     const body = `old ${size}\n\n${keys.checkpoint(other)}`
     const answer = await fetch(`${witness.url}/add-checkpoint`, { method: 'POST', body })
     // The cluster had the witness cosign a newer checkpoint first.
@@ -55,7 +55,7 @@ async function askWitness(
   }
 }
 
-const inOtherWords = (entries: Entries) =>
+const withOtherActor = (entries: Entries) =>
   rewritten(entries, (leaf) => ({ ...leaf, actor: 'mallory' }))
 
 /** Returns the tree size, which is the second line of a checkpoint. */

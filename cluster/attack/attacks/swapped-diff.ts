@@ -9,20 +9,20 @@ const path = '/prod/payments/daily_limit_eur'
 export const swappedDiff: Attack = {
   name: 'swapped-diff',
   what: 'approvers are shown a different diff than was proposed',
-  stage: async (record, target) => {
-    const { stage, people, clusterId } = target
-    const { client } = stage
+  run: async (record, target) => {
+    const { harness, people, clusterId } = target
+    const { client } = harness
     const changeId = await target.propose('alice', path, 9_000_000)
     const change = await target.change(changeId, 'carol')
 
     const harmless = people.propose('alice', { path, value: 90, modRevision: 0 }, { changeId })
-    record.deed('runs a node, and shows carol a limit of 90 where alice proposed 9000000')
+    record.action('runs a node, and shows carol a limit of 90 where alice proposed 9000000')
     const refusal = await refusalOf(() =>
       people.approve('carol', showing(change, harmless.message)),
     )
     record.noticed("carol's client", 'CONTENT_MISMATCH', refusal)
 
-    record.deed(
+    record.action(
       'also changes every fingerprint that the node reports, so that carol signs what she saw',
     )
     const digest = digestOf(harmless.message)
@@ -30,7 +30,7 @@ export const swappedDiff: Attack = {
     record.noticed('the cluster', 'CONTENT_MISMATCH', await refusalOf(() => client.decide(misled)))
 
     const early = await target.approvalBy('bob', changeId)
-    record.deed('holds back what bob has signed until alice has revised the change')
+    record.action('holds back what bob has signed until alice has revised the change')
     const next = nextRevisionOf(change, { clusterId })
     const put = { path, value: 99_000_000, modRevision: 0 }
     await client.propose(people.propose('alice', put, next).message)

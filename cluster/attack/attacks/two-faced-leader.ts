@@ -7,8 +7,8 @@ export const twoFacedLeader: Attack = {
   name: 'two-faced-leader',
   what: 'one node commits conflicting changes with different peers',
   spoilsTarget: true,
-  stage: async (record, target) => {
-    const { nodeIds, stage } = target
+  run: async (record, target) => {
+    const { nodeIds, harness } = target
     // Kill the nodes: after a clean stop they would have handed over leadership, and would be in different terms.
     await target.kill(nodeIds)
     const before = await target.stopAndCopy(nodeIds, 'before')
@@ -19,19 +19,19 @@ export const twoFacedLeader: Attack = {
 
     const others = ['node-2', 'node-3']
     const logs = others.map((id) => target.logOf(id))
-    record.deed('runs node-2, commits "check on" with node-1, and then "check off" with node-3')
+    record.action('runs node-2, commits "check on" with node-1, and then "check off" with node-3')
     await target.restore({ ...before, ids: others })
     await target.startInTerm(term, others, before)
     await target.activate(path, 0)
-    await record.notices('the external witness', 'HISTORY_CONTRADICTED', () =>
+    await record.awaitNotice('the external witness', 'HISTORY_CONTRADICTED', () =>
       noticeIn(logs.map((lineWith) => lineWith('HISTORY_CONTRADICTED')).find(Boolean)),
     )
 
     await target.stop(others)
     await target.restore({ ...told, ids: ['node-2'] })
     const lineWith = target.logOf('node-3')
-    record.deed('reconnects the three nodes, each with its own history')
-    for (const node of stage.cluster.nodes) node.start()
-    await record.notices('node-3', 'DIVERGED', () => noticeIn(lineWith('"DIVERGED"')))
+    record.action('reconnects the three nodes, each with its own history')
+    for (const node of harness.cluster.nodes) node.start()
+    await record.awaitNotice('node-3', 'DIVERGED', () => noticeIn(lineWith('"DIVERGED"')))
   },
 }

@@ -42,8 +42,8 @@ function until(history: readonly Operation[], time: number): readonly Operation[
     .filter(({ start }) => start <= time)
     .map((operation) => {
       if (operation.status !== 'ok' || (operation.end ?? 0) <= time) return operation
-      const { result: _, ...asked } = operation
-      return { ...asked, end: null, status: 'info' as const }
+      const { result: _, ...request } = operation
+      return { ...request, end: null, status: 'info' as const }
     })
     .sort((a, b) => a.start - b.start)
 }

@@ -9,11 +9,11 @@ import {
   type Authority,
 } from '../../../src/provisioning/authority.js'
 import { nodeFolder } from '../chaos-cluster.js'
-import { mustCome, pause, type Nemesis } from '../nemesis.js'
-import { wholeChange } from '../whole-change.js'
+import { waitFor, pause, type Nemesis } from '../nemesis.js'
+import { expectChangeActivates } from '../whole-change.js'
 
-const goesOnWithinMs = 60_000
-const saidWithinMs = 60_000
+const recoversWithinMs = 60_000
+const loggedWithinMs = 60_000
 /** Long enough for a restarted node to connect, even on a busy machine. */
 const lifeMs = 6000
 const hourMs = 3_600_000
@@ -22,40 +22,44 @@ export const expiredCertificate: Nemesis = {
   name: 'expired-certificate',
   nodesMin: 3,
   what: 'the certificate of one node expires while it runs, and is renewed',
-  strike: async ({ arena, random, signal }) => {
-    const id = random.pick(arena.ids)
-    const node = arena.cluster.node(id)
-    const folder = nodeFolder(arena.directory, id)
-    const authority = await authorityOf(arena.directory)
+  strike: async ({ chaos, random, signal }) => {
+    const id = random.pick(chaos.ids)
+    const node = chaos.cluster.node(id)
+    const folder = nodeFolder(chaos.directory, id)
+    const authority = await authorityOf(chaos.directory)
     if (authority === null) throw new Error('The CA of the cluster cannot be read.')
-    await arena.stop(id)
+    await chaos.stop(id)
     const notAfter = new Date(Date.now() + lifeMs)
     const notBefore = new Date(Date.now() - hourMs)
     await renew({ ...authority, validity: { notBefore, notAfter } }, folder, id)
-    await arena.start(id)
+    await chaos.start(id)
     // Certificate validity has a resolution of one second.
     await delay(notAfter.getTime() + 1000 - Date.now())
-    const others = arena.nodes.filter((each) => each !== node)
-    const saidBefore = others.map((other) => other.log().length)
+    const others = chaos.nodes.filter((each) => each !== node)
+    const logLengthBefore = others.map((other) => other.log().length)
     // Open connections outlive a certificate, so force the node's peers to reconnect.
-    await arena.links.setDead(id, true)
-    await arena.links.setDead(id, false)
-    arena.journal.note('fault', 'has an expired certificate, and reconnects', [id])
-    await wholeChange(arena, goesOnWithinMs, 'while the certificate of a node has ended')
-    await mustCome(`Nobody says that the certificate of ${id} has ended.`, saidWithinMs, () =>
-      others.some((other, at) => namesEnding(other.log().slice(saidBefore[at]), id)),
+    await chaos.links.setDead(id, true)
+    await chaos.links.setDead(id, false)
+    chaos.journal.note('fault', 'has an expired certificate, and reconnects', [id])
+    await expectChangeActivates(
+      chaos,
+      recoversWithinMs,
+      'while the certificate of a node has ended',
     )
-    await arena.stop(id)
+    await waitFor(`Nobody says that the certificate of ${id} has ended.`, loggedWithinMs, () =>
+      others.some((other, at) => reportsExpiry(other.log().slice(logLengthBefore[at]), id)),
+    )
+    await chaos.stop(id)
     await renew(authority, folder, id)
-    await arena.start(id)
+    await chaos.start(id)
     await node.ready()
-    arena.journal.note('heal', 'has a new certificate', [id])
+    chaos.journal.note('heal', 'has a new certificate', [id])
     await pause(random.between(200, 1000), signal)
   },
 }
 
 /** Returns true if one log line names both the node and its expired certificate. */
-export function namesEnding(log: string, id: string): boolean {
+export function reportsExpiry(log: string, id: string): boolean {
   return log
     .split('\n')
     .some((line) => line.includes(id) && /certificate.*(expired|ended)/i.test(line))

@@ -4,10 +4,10 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { connect } from '../../../src/client/index.js'
-import type { ChaosCluster, Plan } from '../chaos-cluster.js'
+import type { ChaosCluster, ClusterPlan } from '../chaos-cluster.js'
 import { pause, type Nemesis } from '../nemesis.js'
 import type { SeededRandom } from '../seeded-random.js'
-import { wholeChange } from '../whole-change.js'
+import { expectChangeActivates } from '../whole-change.js'
 
 const clocksOf = (directory: string) => path.join(directory, 'clocks')
 
@@ -26,8 +26,8 @@ async function setClock(directory: string, id: string, shiftMs: number): Promise
 }
 
 /** Waits until the node reports a wall time near `timeMs`. Returns false after ten seconds. */
-async function showsTime(arena: ChaosCluster, id: string, timeMs: number): Promise<boolean> {
-  const { nodes, ca } = arena.cluster.file
+async function showsTime(chaos: ChaosCluster, id: string, timeMs: number): Promise<boolean> {
+  const { nodes, ca } = chaos.cluster.file
   const address = nodes.find((node) => node.id === id)?.client ?? ''
   const client = connect({ addresses: [address], ca })
   const deadline = performance.now() + 10_000
@@ -43,7 +43,7 @@ async function showsTime(arena: ChaosCluster, id: string, timeMs: number): Promi
   }
 }
 
-async function withClocks({ directory, environment }: Plan): Promise<undefined> {
+async function withClocks({ directory, environment }: ClusterPlan): Promise<undefined> {
   await mkdir(clocksOf(directory), { recursive: true })
   environment['CHAOS_CLOCKS'] = clocksOf(directory)
   environment['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import=${preload}`.trim()
@@ -54,17 +54,17 @@ export const clockJump: Nemesis = {
   nodesMin: 3,
   what: 'the wall clock of one node jumps by up to three hours, forth or back',
   prepare: withClocks,
-  strike: async ({ arena, random, signal }) => {
-    const id = random.pick(arena.ids)
+  strike: async ({ chaos, random, signal }) => {
+    const id = random.pick(chaos.ids)
     const jumpMs = Math.round(random.between(0.1, 1) * jumpMaxMs) * (random.chance(0.5) ? 1 : -1)
-    arena.journal.note('fault', `wall clock off by ${(jumpMs / 1000).toFixed(0)} s`, [id])
-    await setClock(arena.directory, id, jumpMs)
-    if (!(await showsTime(arena, id, Date.now() + jumpMs))) {
+    chaos.journal.note('fault', `wall clock off by ${(jumpMs / 1000).toFixed(0)} s`, [id])
+    await setClock(chaos.directory, id, jumpMs)
+    if (!(await showsTime(chaos, id, Date.now() + jumpMs))) {
       throw new Error(`The wall clock of ${id} did not move.`)
     }
     await pause(random.between(500, 4000), signal)
-    await setClock(arena.directory, id, 0)
-    arena.journal.note('heal', 'wall clock right again', [id])
+    await setClock(chaos.directory, id, 0)
+    chaos.journal.note('heal', 'wall clock right again', [id])
     await pause(random.between(200, 1000), signal)
   },
 }
@@ -93,7 +93,7 @@ export function aheadOf(number: number, ids: readonly string[], random: SeededRa
 }
 
 /** Long enough for elections and restarts on a busy machine. A cluster that keeps the wrong time exceeds it. */
-const goesOnWithinMs = 60_000
+const recoversWithinMs = 60_000
 
 export const clockReturn: Nemesis = {
   name: 'clock-return',
@@ -101,19 +101,19 @@ export const clockReturn: Nemesis = {
   what: 'clocks of one node, a majority, or all are minutes to a year ahead, and come back',
   prepare: withClocks,
   strikesMin: 3,
-  strike: async ({ arena, random, signal, number }) => {
-    const { ids, aheadMs } = aheadOf(number, arena.ids, random)
+  strike: async ({ chaos, random, signal, number }) => {
+    const { ids, aheadMs } = aheadOf(number, chaos.ids, random)
     const span = `${(aheadMs / dayMs).toFixed(aheadMs < dayMs ? 2 : 0)} days`
-    arena.journal.note('fault', `wall clocks ahead by ${span}`, ids)
+    chaos.journal.note('fault', `wall clocks ahead by ${span}`, ids)
     const aheadForMs = random.between(500, 2000)
-    await Promise.all(ids.map((id) => setClock(arena.directory, id, aheadMs)))
+    await Promise.all(ids.map((id) => setClock(chaos.directory, id, aheadMs)))
     for (const id of ids) {
-      if (await showsTime(arena, id, Date.now() + aheadMs)) continue
+      if (await showsTime(chaos, id, Date.now() + aheadMs)) continue
       throw new Error(`The wall clock of ${id} did not move.`)
     }
     await pause(aheadForMs, signal)
-    await Promise.all(ids.map((id) => setClock(arena.directory, id, 0)))
-    arena.journal.note('heal', 'wall clocks right again', ids)
-    await wholeChange(arena, goesOnWithinMs, `after clocks were ahead by ${span}`)
+    await Promise.all(ids.map((id) => setClock(chaos.directory, id, 0)))
+    chaos.journal.note('heal', 'wall clocks right again', ids)
+    await expectChangeActivates(chaos, recoversWithinMs, `after clocks were ahead by ${span}`)
   },
 }

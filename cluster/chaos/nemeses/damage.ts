@@ -39,34 +39,39 @@ const victims: readonly Victim[] = [
 ]
 
 /** The texts that the node must log about damage in each folder, in this order. */
-const saysIn = {
+const expectedLog = {
   raft: ['; repairing"', '"msg":"repaired"'],
   snapshots: ['; repairing"', '"msg":"repaired"'],
   state: ['state store discarded, rebuilding'],
 } as const
 
-const sayWithinMs = 30_000
+const loggedWithinMs = 30_000
 const pollMs = 50
 
 export const byteFlip: Nemesis = {
   name: 'byte-flip',
   nodesMin: 3,
   what: 'one bit changes in a file of a stopped node; it must find that and repair itself',
-  strike: async ({ arena, random, signal, number }) => {
-    const id = random.pick(arena.ids)
-    const node = arena.cluster.node(id)
-    await arena.stop(id)
-    const data = path.join(nodeFolder(arena.directory, id), 'data')
+  strike: async ({ chaos, random, signal, number }) => {
+    const id = random.pick(chaos.ids)
+    const node = chaos.cluster.node(id)
+    await chaos.stop(id)
+    const data = path.join(nodeFolder(chaos.directory, id), 'data')
     const { victim, file, size } = await choose(data, number, random)
-    const saidBefore = node.log().length
+    const logLengthBefore = node.log().length
     const at = await flipBit(file, victim.range(size), random)
     const where = `${path.relative(data, file)} at ${at} of ${size}`
-    arena.journal.note('fault', `${victim.what}: one bit flipped in ${where}`, [id])
+    chaos.journal.note('fault', `${victim.what}: one bit flipped in ${where}`, [id])
     await pause(random.between(200, 1000), signal)
-    await arena.start(id)
+    await chaos.start(id)
     await node.ready(60_000)
-    await says(node, saidBefore, saysIn[victim.folder], `${victim.what}, ${where}`)
-    arena.journal.note('heal', `${victim.what}: found damaged and repaired`, [id])
+    await expectLogged(
+      node,
+      logLengthBefore,
+      expectedLog[victim.folder],
+      `${victim.what}, ${where}`,
+    )
+    chaos.journal.note('heal', `${victim.what}: found damaged and repaired`, [id])
     await pause(random.between(500, 1500), signal)
   },
 }
@@ -117,14 +122,14 @@ async function flipBit(
 }
 
 /** Waits until the node has logged all these texts in order, and throws if it does not. */
-async function says(
+async function expectLogged(
   node: NodeProcess,
-  saidBefore: number,
+  logLengthBefore: number,
   texts: readonly string[],
   damage: string,
 ): Promise<void> {
-  const deadline = performance.now() + sayWithinMs
-  let from = saidBefore
+  const deadline = performance.now() + loggedWithinMs
+  let from = logLengthBefore
   for (const text of texts) {
     for (;;) {
       const at = node.log().indexOf(text, from)

@@ -32,18 +32,18 @@ export const diskFull: Nemesis = {
     return undefined
   },
   strike: async (strike) => {
-    const { arena, random, signal } = strike
-    const ballast = ballastOf(arena.directory, smallDisk)
-    arena.mayEnd(smallDisk, errorTable.DISK_FULL.exit)
-    arena.journal.note('fault', `disk full, ${await fill(ballast)} MiB of ballast`, [smallDisk])
+    const { chaos, random, signal } = strike
+    const ballast = ballastOf(chaos.directory, smallDisk)
+    chaos.allowExit(smallDisk, errorTable.DISK_FULL.exit)
+    chaos.journal.note('fault', `disk full, ${await fill(ballast)} MiB of ballast`, [smallDisk])
     await pause(random.between(2000, 5000), signal)
-    const { isRunning } = arena.cluster.node(smallDisk)
+    const { isRunning } = chaos.cluster.node(smallDisk)
     await rm(ballast, { force: true })
-    arena.journal.note('heal', `space again; the node ${isRunning ? 'had gone on' : 'had ended'}`, [
+    chaos.journal.note('heal', `space again; the node ${isRunning ? 'had gone on' : 'had ended'}`, [
       smallDisk,
     ])
-    if (isRunning) await arena.stop(smallDisk)
-    await arena.start(smallDisk)
+    if (isRunning) await chaos.stop(smallDisk)
+    await chaos.start(smallDisk)
     await pause(random.between(1000, 3000), signal)
   },
 }

@@ -16,24 +16,24 @@ interface Joiner {
   readonly peer: string
 }
 
-function joinerAt({ arena }: Strike): Joiner {
-  const { host, peerPort, statusPort } = arena.places.node()
-  const id = arena.newId()
+function joinerAt({ chaos }: Strike): Joiner {
+  const { host, peerPort, statusPort } = chaos.addressPool.node()
+  const id = chaos.newId()
   const status = `${host}:${statusPort}`
   const node = new NodeProcess({
     id,
     status,
-    config: path.join(nodeFolder(arena.directory, id), 'node.json'),
-    logFile: path.join(arena.directory, 'logs', `${id}.log`),
+    config: path.join(nodeFolder(chaos.directory, id), 'node.json'),
+    logFile: path.join(chaos.directory, 'logs', `${id}.log`),
   })
   return { node, status, peer: `${host}:${peerPort}` }
 }
 
-async function start({ arena }: Strike, { node }: Joiner): Promise<void> {
-  await configure(arena.directory, node.id, { raft: raftSettings })
+async function start({ chaos }: Strike, { node }: Joiner): Promise<void> {
+  await configure(chaos.directory, node.id, { raft: raftSettings })
   node.start()
   await node.ready(60_000)
-  arena.journal.note('heal', 'has joined', [node.id])
+  chaos.journal.note('heal', 'has joined', [node.id])
 }
 
 const learnsWithinMs = 30_000
@@ -43,7 +43,7 @@ const pollMs = 50
  * Lets a removed node run until it has learnt of its removal, and then for two election timeouts. Its term must not
  * rise above the cluster's, which would mean that it has campaigned.
  */
-async function outliveRemoval({ arena }: Strike, { node, status }: Joiner): Promise<void> {
+async function outliveRemoval({ chaos }: Strike, { node, status }: Joiner): Promise<void> {
   const deadline = performance.now() + learnsWithinMs
   while (!node.log().includes('"NODE_REMOVED"')) {
     if (performance.now() > deadline) throw new Error(`${node.id} never learnt of its removal.`)
@@ -51,13 +51,13 @@ async function outliveRemoval({ arena }: Strike, { node, status }: Joiner): Prom
   }
   await delay(2 * electionTimeoutMs)
   const own = await termOf(status)
-  const { nodes } = arena.cluster.file
+  const { nodes } = chaos.cluster.file
   const terms = await Promise.all(nodes.map((member) => termOf(member.status)))
   const highest = Math.max(...terms.map((term) => term ?? 0))
   if (own === undefined || own > highest) {
     throw new Error(`${node.id} was removed and is in term ${String(own)} of ${highest}.`)
   }
-  arena.journal.note('heal', 'ran on after its removal and disturbed nobody', [node.id])
+  chaos.journal.note('heal', 'ran on after its removal and disturbed nobody', [node.id])
   await node.stop()
 }
 
@@ -66,20 +66,20 @@ export const membership: Nemesis = {
   nodesMin: 3,
   what: 'a node is added, replaced by another, and that one removed; removed ones run on',
   strike: async (strike) => {
-    const { arena, random, signal } = strike
+    const { chaos, random, signal } = strike
     const first = joinerAt(strike)
     const second = joinerAt(strike)
     const [old, young] = [first.node.id, second.node.id]
     try {
-      arena.journal.note('fault', 'is added', [old])
+      chaos.journal.note('fault', 'is added', [old])
       await governedChange(strike, 'node', 'add', old, '--peer', first.peer)
       await start(strike, first)
       await pause(random.between(200, 1000), signal)
-      arena.journal.note('fault', `is replaced by ${young}`, [old])
+      chaos.journal.note('fault', `is replaced by ${young}`, [old])
       await governedChange(strike, 'node', 'replace', old, '--with', young, '--peer', second.peer)
       await start(strike, second)
       await outliveRemoval(strike, first)
-      arena.journal.note('fault', 'is removed', [young])
+      chaos.journal.note('fault', 'is removed', [young])
       await governedChange(strike, 'node', 'remove', young)
       await outliveRemoval(strike, second)
     } finally {

@@ -12,12 +12,12 @@ async function whileBroken(
   nodes: readonly string[],
   breakLinks: () => Promise<void>,
 ): Promise<void> {
-  const { arena, signal } = strike
-  arena.journal.note('fault', what, nodes)
+  const { chaos, signal } = strike
+  chaos.journal.note('fault', what, nodes)
   await breakLinks()
   await pause(faultMs(strike), signal)
-  await arena.links.heal()
-  arena.journal.note('heal', 'links healed', nodes)
+  await chaos.links.heal()
+  chaos.journal.note('heal', 'links healed', nodes)
   await pause(restMs(strike), signal)
 }
 
@@ -26,12 +26,12 @@ export const partition: Nemesis = {
   nodesMin: 3,
   what: 'a minority, most often with the leader, is cut off from the rest',
   strike: async (strike) => {
-    const { arena, random } = strike
-    const leader = random.chance(0.6) ? await arena.cluster.leader() : undefined
+    const { chaos, random } = strike
+    const leader = random.chance(0.6) ? await chaos.cluster.leader() : undefined
     const cut = leader === undefined ? minority(strike) : [leader]
-    const rest = arena.ids.filter((id) => !cut.includes(id))
+    const rest = chaos.ids.filter((id) => !cut.includes(id))
     await whileBroken(strike, `cut off from ${rest.join(', ')}`, cut, () =>
-      arena.links.allowOnly([cut, rest]),
+      chaos.links.allowOnly([cut, rest]),
     )
   },
 }
@@ -41,15 +41,15 @@ export const oneWay: Nemesis = {
   nodesMin: 3,
   what: 'one node hears the others, or is heard by them, but not both',
   strike: async (strike) => {
-    const { arena, random } = strike
-    const id = random.pick(arena.ids)
-    const others = arena.ids.filter((other) => other !== id)
+    const { chaos, random } = strike
+    const id = random.pick(chaos.ids)
+    const others = chaos.ids.filter((other) => other !== id)
     const isDeaf = random.chance(0.5)
     await whileBroken(strike, isDeaf ? 'deaf: hears nobody' : 'mute: nobody hears it', [id], () =>
       inTurn(others, (other) =>
         isDeaf
-          ? arena.links.direct(other, id, { silent: true })
-          : arena.links.direct(id, other, { silent: true }),
+          ? chaos.links.direct(other, id, { silent: true })
+          : chaos.links.direct(id, other, { silent: true }),
       ),
     )
   },
@@ -60,11 +60,11 @@ export const bridge: Nemesis = {
   nodesMin: 3,
   what: 'two halves that both reach one node in the middle, and not each other',
   strike: async (strike) => {
-    const { arena, random } = strike
-    const [middle = '', ...others] = random.shuffled(arena.ids)
+    const { chaos, random } = strike
+    const [middle = '', ...others] = random.shuffled(chaos.ids)
     const half = Math.ceil(others.length / 2)
     const groups = [others.slice(0, half), others.slice(half)].map((group) => [middle, ...group])
-    await whileBroken(strike, 'is the only bridge', [middle], () => arena.links.allowOnly(groups))
+    await whileBroken(strike, 'is the only bridge', [middle], () => chaos.links.allowOnly(groups))
   },
 }
 
@@ -73,17 +73,17 @@ export const slowLink: Nemesis = {
   nodesMin: 3,
   what: 'the links of one node get a delay and little bandwidth, both ways',
   strike: async (strike) => {
-    const { arena, random } = strike
-    const id = random.pick(arena.ids)
+    const { chaos, random } = strike
+    const id = random.pick(chaos.ids)
     const delayMs = Math.round(random.between(10, 200))
     const bytesPerSecond = Math.round(random.between(64, 1024)) * 1024
     const what = `${delayMs} ms and ${bytesPerSecond / 1024} KiB/s on its links`
     await whileBroken(strike, what, [id], () =>
       inTurn(
-        arena.ids.filter((other) => other !== id),
+        chaos.ids.filter((other) => other !== id),
         async (other) => {
-          await arena.links.direct(id, other, { delayMs, bytesPerSecond })
-          await arena.links.direct(other, id, { delayMs, bytesPerSecond })
+          await chaos.links.direct(id, other, { delayMs, bytesPerSecond })
+          await chaos.links.direct(other, id, { delayMs, bytesPerSecond })
         },
       ),
     )

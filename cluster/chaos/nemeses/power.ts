@@ -14,15 +14,15 @@ export const powerCut: Nemesis = {
     if (withoutSync === true) plan.program = await unsyncedBuild(plan)
     return undefined
   },
-  strike: async ({ arena, random, signal }) => {
-    const most = Math.floor(arena.ids.length / 2) + 1
-    const victims = random.chance(0.7) ? arena.ids : random.shuffled(arena.ids).slice(0, most)
-    arena.journal.note('fault', 'without power', victims)
-    await arena.kill(...victims)
+  strike: async ({ chaos, random, signal }) => {
+    const most = Math.floor(chaos.ids.length / 2) + 1
+    const victims = random.chance(0.7) ? chaos.ids : random.shuffled(chaos.ids).slice(0, most)
+    chaos.journal.note('fault', 'without power', victims)
+    await chaos.kill(...victims)
     await pause(random.between(0, 500), signal)
-    await arena.start(...random.shuffled(victims))
-    arena.journal.note('heal', 'with power again', victims)
-    await Promise.all(arena.nodes.map((node) => node.ready()))
+    await chaos.start(...random.shuffled(victims))
+    chaos.journal.note('heal', 'with power again', victims)
+    await Promise.all(chaos.nodes.map((node) => node.ready()))
     await pause(random.between(1000, 3000), signal)
   },
 }

@@ -13,7 +13,7 @@ import { termOf } from '../node-views.js'
 const small = { prefix: '/prod/small/', count: 10_000, inChange: 200 } as const
 const large = { prefix: '/prod/large/', count: 150, inChange: 10 } as const
 const readers = 16
-/** The shortest default election timeout. A longer stall of a leader could cause an election. */
+/** The shortest time after which followers give up on a silent leader. */
 const turnMsMax = 300
 const deadlineMs = 120_000
 
@@ -37,9 +37,9 @@ export const heavyReaders: Nemesis = {
     })
     return Promise.resolve(undefined)
   },
-  fill: async (arena) => {
-    const { nodes, ca, clusterId } = arena.cluster.file
-    const people = await People.read(arena.directory, clusterId)
+  fill: async (chaos) => {
+    const { nodes, ca, clusterId } = chaos.cluster.file
+    const people = await People.read(chaos.directory, clusterId)
     const client = connect({ addresses: nodes.map((node) => node.client), ca, deadlineMs })
     try {
       for (const kind of [small, large]) {
@@ -54,19 +54,19 @@ export const heavyReaders: Nemesis = {
     } finally {
       client.close()
     }
-    arena.journal.note('phase', `${small.count + large.count} values are stored`)
+    chaos.journal.note('phase', `${small.count + large.count} values are stored`)
     turns?.take()
   },
-  strike: async ({ arena, random }) => {
-    const node = random.pick(arena.cluster.file.nodes)
+  strike: async ({ chaos, random }) => {
+    const node = random.pick(chaos.cluster.file.nodes)
     const termBefore = await termOf(node.status)
-    arena.journal.note('fault', `${readers} readers of everything`, [node.id])
-    await Promise.all(Array.from({ length: readers }, (_, n) => read(arena, node, n)))
+    chaos.journal.note('fault', `${readers} readers of everything`, [node.id])
+    await Promise.all(Array.from({ length: readers }, (_, n) => read(chaos, node, n)))
     // Wall time and elections also depend on the machine's other load, so they are reported but not checked.
     const { processorMs = 0, wallMs = 0 } = turns?.take() ?? {}
     const elections = ((await termOf(node.status)) ?? 0) - (termBefore ?? 0)
     const seen = `longest turn ${processorMs.toFixed(0)} ms of processor time, ${wallMs.toFixed(0)} ms in all`
-    arena.journal.note('heal', `all is read: ${seen}; ${elections} elections`, [node.id])
+    chaos.journal.note('heal', `all is read: ${seen}; ${elections} elections`, [node.id])
     if (processorMs >= turnMsMax) throw new Error(`A node stood still: ${seen}.`)
   },
 }
@@ -97,7 +97,7 @@ async function approve(client: CountersignClient, people: People, changeId: stri
 
 /** Reads once. `number` selects the kind of reader, and small or large values. */
 async function read(
-  arena: ChaosCluster,
+  chaos: ChaosCluster,
   node: { readonly client: string; readonly status: string },
   number: number,
 ): Promise<void> {
@@ -114,7 +114,7 @@ async function read(
     if (!answer.ok) throw new Error(`${answer.url} answers ${answer.status}.`)
     return
   }
-  const client = connect({ addresses: [node.client], ca: arena.cluster.file.ca, deadlineMs })
+  const client = connect({ addresses: [node.client], ca: chaos.cluster.file.ca, deadlineMs })
   try {
     const { length } = (await client.list(prefix, { local: true })).value
     if (length !== count) throw new Error(`${prefix} lists ${length} values.`)

@@ -1,7 +1,7 @@
 /** Mounts a small tmpfs on a folder, and fills it. */
 import { spawnSync } from 'node:child_process'
 import { open } from 'node:fs/promises'
-import type { Plan } from '../chaos-cluster.js'
+import type { ClusterPlan } from '../chaos-cluster.js'
 
 const mebibyte = 1024 * 1024
 
@@ -12,7 +12,7 @@ const refused = (program: string, parameters: readonly string[]) => {
 
 /** Mounts the disk until the run ends. Returns the reason if this machine does not allow that. */
 export function mountSmallDisk(
-  { cleanUps }: Plan,
+  { cleanUps }: ClusterPlan,
   folder: string,
   sizeMiB: number,
 ): string | undefined {

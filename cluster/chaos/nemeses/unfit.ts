@@ -14,47 +14,47 @@ export const unfitLeader: Nemesis = {
   what: 'the leader gets slow links, or stands still again and again, until another one leads',
   strikesMin: 2,
   strike: async (strike) => {
-    const { arena, number } = strike
-    const leader = await arena.cluster.leader()
+    const { chaos, number } = strike
+    const leader = await chaos.cluster.leader()
     if (leader === undefined) return
     const isSlow = number % 2 === 0
-    arena.journal.note('fault', isSlow ? 'leads over slow links' : 'leads and stutters', [leader])
-    const startedAtMs = arena.journal.nowMs()
-    if (isSlow) await slowDown(arena, leader)
-    while (!(await hasLeft(arena, leader, strike))) {
-      if (arena.journal.nowMs() - startedAtMs > patienceMs) {
+    chaos.journal.note('fault', isSlow ? 'leads over slow links' : 'leads and stutters', [leader])
+    const startedAtMs = chaos.journal.nowMs()
+    if (isSlow) await slowDown(chaos, leader)
+    while (!(await hasLeft(chaos, leader, strike))) {
+      if (chaos.journal.nowMs() - startedAtMs > patienceMs) {
         throw new Error(`${leader} still leads after two minutes of being unhealthy`)
       }
       if (isSlow) await delay(100)
       else await stutter(strike, leader)
     }
-    await arena.links.heal()
-    const seconds = ((arena.journal.nowMs() - startedAtMs) / 1000).toFixed(1)
-    arena.journal.note('heal', `handed over after ${seconds} s`, [leader])
+    await chaos.links.heal()
+    const seconds = ((chaos.journal.nowMs() - startedAtMs) / 1000).toFixed(1)
+    chaos.journal.note('heal', `handed over after ${seconds} s`, [leader])
   },
 }
 
 /** Returns true once another node leads. After the first two strikes, it also gives up when the run's time is over. */
 async function hasLeft(
-  arena: ChaosCluster,
+  chaos: ChaosCluster,
   before: string,
   { number, signal }: Strike,
 ): Promise<boolean> {
-  const leader = await arena.cluster.leader()
+  const leader = await chaos.cluster.leader()
   return (leader !== undefined && leader !== before) || (number >= 2 && signal.aborted)
 }
 
-async function slowDown(arena: ChaosCluster, id: string): Promise<void> {
-  for (const other of arena.ids) {
+async function slowDown(chaos: ChaosCluster, id: string): Promise<void> {
+  for (const other of chaos.ids) {
     if (other === id) continue
-    await arena.links.direct(id, other, { delayMs: lateMs })
-    await arena.links.direct(other, id, { delayMs: lateMs })
+    await chaos.links.direct(id, other, { delayMs: lateMs })
+    await chaos.links.direct(other, id, { delayMs: lateMs })
   }
 }
 
-async function stutter({ arena, random }: Strike, id: string): Promise<void> {
-  arena.freeze(id)
+async function stutter({ chaos, random }: Strike, id: string): Promise<void> {
+  chaos.freeze(id)
   await delay(random.between(150, 350))
-  arena.thaw(id)
+  chaos.thaw(id)
   await delay(random.between(50, 150))
 }

@@ -24,12 +24,12 @@ export const mixedVersion: Nemesis = {
   nodesMin: 3,
   strikesMin: roundsBefore + 1,
   what: 'nodes run an older build in turn and come back; then the feature level is raised',
-  settle: async (settings) => {
+  completeSettings: async (settings) => {
     const otherBuild = settings.otherBuild ?? (await olderBuild())
     return otherBuild === undefined ? settings : { ...settings, otherBuild }
   },
   // The older build creates the cluster, because it would not know the feature level of a newer genesis.
-  foundedBy: ({ otherBuild }) => otherBuild && programOf(otherBuild),
+  initProgram: ({ otherBuild }) => otherBuild && programOf(otherBuild),
   prepare: async ({ directory, nodes }, { otherBuild }) => {
     if (otherBuild === undefined) return 'no older commit is at hand; say --other-build'
     const found = await access(programOf(otherBuild)).then(
@@ -42,26 +42,26 @@ export const mixedVersion: Nemesis = {
     return undefined
   },
   strike: async (strike) => {
-    const { arena, random, signal, settings, number } = strike
-    const id = random.pick(arena.ids)
+    const { chaos, random, signal, settings, number } = strike
+    const id = random.pick(chaos.ids)
     const other = programOf(settings.otherBuild ?? '')
     if (number === roundsBefore) await raise(strike)
     const isRaised = number >= roundsBefore
-    arena.journal.note('fault', 'goes to the other version', [id])
-    await arena.stop(id)
-    await arena.startOther(id, other)
+    chaos.journal.note('fault', 'goes to the other version', [id])
+    await chaos.stop(id)
+    await chaos.startOther(id, other)
     if (isRaised) {
-      arena.mayEnd(id)
+      chaos.allowExit(id)
       await halted(strike, id)
     } else {
-      await arena.cluster.node(id).ready()
+      await chaos.cluster.node(id).ready()
       if (number === 0) await refusedToRaise(strike)
       await pause(random.between(1000, 4000), signal)
-      await arena.stop(id)
+      await chaos.stop(id)
     }
-    await arena.start(id)
-    await arena.cluster.node(id).ready()
-    arena.journal.note('heal', 'is back at this version', [id])
+    await chaos.start(id)
+    await chaos.cluster.node(id).ready()
+    chaos.journal.note('heal', 'is back at this version', [id])
     await pause(random.between(200, 1000), signal)
   },
 }
@@ -73,7 +73,7 @@ const proposal = [
 
 /** Checks that the level cannot be raised while a node runs a build that does not support it. */
 async function refusedToRaise(strike: Strike): Promise<void> {
-  const said = await countersign(strike.arena, ...proposal, '--as', 'alice').then(
+  const said = await countersign(strike.chaos, ...proposal, '--as', 'alice').then(
     ({ changeId }) => `accepted as ${String(changeId)}`,
     (error: unknown) => String(error),
   )
@@ -81,25 +81,25 @@ async function refusedToRaise(strike: Strike): Promise<void> {
   if (!/LEVEL_UNSUPPORTED|FEATURE_LEVEL/.test(said)) {
     throw new Error(`A raise beside an old build is ${said}`)
   }
-  strike.arena.journal.note('phase', 'the level is not raised beside an old build')
+  strike.chaos.journal.note('phase', 'the level is not raised beside an old build')
 }
 
 /** Raises the feature level. That rules out a downgrade, so snapshots are turned on again. */
 async function raise(strike: Strike): Promise<void> {
-  const { arena } = strike
+  const { chaos } = strike
   await governedChange(strike, ...proposal)
-  arena.journal.note('phase', `the feature level is ${featureLevelMax} from now on`)
-  for (const id of arena.ids) {
-    await configure(arena.directory, id, { raft: raftSettings })
-    await arena.stop(id)
-    await arena.start(id)
-    await arena.cluster.node(id).ready()
+  chaos.journal.note('phase', `the feature level is ${featureLevelMax} from now on`)
+  for (const id of chaos.ids) {
+    await configure(chaos.directory, id, { raft: raftSettings })
+    await chaos.stop(id)
+    await chaos.start(id)
+    await chaos.cluster.node(id).ready()
   }
 }
 
 /** Checks that an older build logs the reason and exits at the new level, whose entries it could not apply. */
-async function halted({ arena }: Strike, id: string): Promise<void> {
-  const node = arena.cluster.node(id)
+async function halted({ chaos }: Strike, id: string): Promise<void> {
+  const node = chaos.cluster.node(id)
   const ended = await Promise.race([
     node.exited().then(() => true),
     delay(haltsWithinMs, false, { ref: false }),
@@ -108,5 +108,5 @@ async function halted({ arena }: Strike, id: string): Promise<void> {
   if (!/VERSION_UNKNOWN|STORE_DAMAGED/.test(node.logTail())) {
     throw new Error(`${id} did not say why it ended:\n${node.logTail()}`)
   }
-  arena.journal.note('phase', 'the older build halts at the new level', [id])
+  chaos.journal.note('phase', 'the older build halts at the new level', [id])
 }

@@ -11,16 +11,16 @@ const narrator = new Narrator((line) => {
   console.log(line)
 }, process.stdout.isTTY)
 
-async function play(stage: ProcessCluster): Promise<void> {
-  narrator.report(`${await stage.leader()} leads`)
-  for (const { id, client } of stage.cluster.file.nodes) {
-    narrator.report(`${id} is process ${stage.cluster.node(id).pid ?? '?'}, clients at ${client}`)
+async function runDemo(harness: ProcessCluster): Promise<void> {
+  narrator.report(`${await harness.leader()} leads`)
+  for (const { id, client } of harness.cluster.file.nodes) {
+    narrator.report(`${id} is process ${harness.cluster.node(id).pid ?? '?'}, clients at ${client}`)
   }
-  const service = new WatchingService(stage.client, '/prod/payments/')
+  const service = new WatchingService(harness.client, '/prod/payments/')
   try {
     await service.started()
     const scenes = [quorum, leaderDies, movedBase, forgery, fourthPerson, sameEverywhere]
-    for (const scene of scenes) await scene({ narrator, stage, service })
+    for (const scene of scenes) await scene({ narrator, harness, service })
   } finally {
     await service.stop()
   }
@@ -28,19 +28,19 @@ async function play(stage: ProcessCluster): Promise<void> {
 
 narrator.scene('three nodes found a cluster; none is special')
 try {
-  const stage = await ProcessCluster.open({
+  const harness = await ProcessCluster.open({
     typed: (command) => {
       narrator.typed(command)
     },
   })
   // Ctrl-C must leave neither processes nor keys behind.
   process.once('SIGINT', () => {
-    void stage.close().finally(() => process.exit(130))
+    void harness.close().finally(() => process.exit(130))
   })
   try {
-    await play(stage)
+    await runDemo(harness)
   } finally {
-    await stage.close()
+    await harness.close()
   }
 } catch (error) {
   narrator.fail(error instanceof Error ? error.message : String(error))

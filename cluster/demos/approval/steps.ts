@@ -9,9 +9,9 @@ import type { Narrator } from '../../harness/narrator.js'
 import { sameDigest, type Outcome, type ProcessCluster } from '../../harness/process-cluster.js'
 import type { WatchingService } from './watching-service.js'
 
-export interface Play {
+export interface Demo {
   readonly narrator: Narrator
-  readonly stage: ProcessCluster
+  readonly harness: ProcessCluster
   readonly service: WatchingService
 }
 
@@ -28,53 +28,58 @@ const changeOf = (outcome: Outcome) => {
   return String(outcome.result['changeId'])
 }
 
-async function valueAt({ stage }: Play, path: string): Promise<unknown> {
-  const read = await stage.client.get(path).catch(() => undefined)
+async function valueAt({ harness }: Demo, path: string): Promise<unknown> {
+  const read = await harness.client.get(path).catch(() => undefined)
   return read?.value.content.kind === 'value' ? read.value.content.value : undefined
 }
 
 /** Prints the outcome, and checks that its state or error code is `word`. */
-function expectWord({ narrator }: Play, outcome: Outcome, word: string, what: string): void {
+function expectWord({ narrator }: Demo, outcome: Outcome, word: string, what: string): void {
   const got = wordOf(outcome)
   narrator.expect(got === word, got, outcome.ok ? what : `${what}: ${outcome.error.message}`)
 }
 
-const propose = (stage: ProcessCluster, person: string, setting: string, reason: string) =>
-  stage.countersign('propose', '--as', person, '--set', setting, '--reason', reason)
+const propose = (harness: ProcessCluster, person: string, setting: string, reason: string) =>
+  harness.countersign('propose', '--as', person, '--set', setting, '--reason', reason)
 
-const approve = (stage: ProcessCluster, person: string, changeId: string) =>
-  stage.countersign('approve', changeId, '--as', person)
+const approve = (harness: ProcessCluster, person: string, changeId: string) =>
+  harness.countersign('approve', changeId, '--as', person)
 
-export async function quorum(play: Play): Promise<void> {
-  const { narrator, stage, service } = play
+export async function quorum(demo: Demo): Promise<void> {
+  const { narrator, harness, service } = demo
   narrator.scene('alice proposes a real change')
-  const proposed = await propose(stage, 'alice', `${timeout}=2500`, 'Raise it before the sale')
-  expectWord(play, proposed, 'OPEN', 'the change waits for its quorum')
+  const proposed = await propose(harness, 'alice', `${timeout}=2500`, 'Raise it before the sale')
+  expectWord(demo, proposed, 'OPEN', 'the change waits for its quorum')
   const changeId = changeOf(proposed)
 
   narrator.scene('alice cannot approve her own change')
-  expectWord(play, await approve(stage, 'alice', changeId), 'SELF_APPROVAL', 'refused')
+  expectWord(demo, await approve(harness, 'alice', changeId), 'SELF_APPROVAL', 'refused')
 
   narrator.scene('one approval is not enough')
-  expectWord(play, await approve(stage, 'bob', changeId), 'OPEN', 'it has one of two approvals')
-  narrator.expect((await valueAt(play, timeout)) === undefined, 'OPEN', `nothing is at ${timeout}`)
+  expectWord(demo, await approve(harness, 'bob', changeId), 'OPEN', 'it has one of two approvals')
+  narrator.expect((await valueAt(demo, timeout)) === undefined, 'OPEN', `nothing is at ${timeout}`)
 
   narrator.scene('the second approval activates it')
-  expectWord(play, await approve(stage, 'carol', changeId), 'ACTIVE', 'at the index of this entry')
-  narrator.expect((await valueAt(play, timeout)) === 2500, 'ACTIVE', `${timeout} is 2500`)
+  expectWord(
+    demo,
+    await approve(harness, 'carol', changeId),
+    'ACTIVE',
+    'at the index of this entry',
+  )
+  narrator.expect((await valueAt(demo, timeout)) === 2500, 'ACTIVE', `${timeout} is 2500`)
 
   narrator.scene('a service that watches sees the new value')
   narrator.expect(await service.sees(timeout, 2500), 'WATCH', `${timeout} = 2500 arrived`)
 }
 
 /** The proposal is signed before the kill, so that only the cluster's recovery is timed. */
-export async function leaderDies(play: Play): Promise<void> {
-  const { narrator, stage, service } = play
+export async function leaderDies(demo: Demo): Promise<void> {
+  const { narrator, harness, service } = demo
   narrator.scene('the leader is killed with SIGKILL; the next change still commits')
-  const signer = await stage.signerOf('bob')
-  const { clusterId } = stage.cluster.file
+  const signer = await harness.signerOf('bob')
+  const { clusterId } = harness.cluster.file
   const author = { clusterId, person: 'bob', keyId: signer.keyId }
-  const current = await readCurrent(stage.client, [retries])
+  const current = await readCurrent(harness.client, [retries])
   const message = sign(
     composePropose({
       ...author,
@@ -84,18 +89,18 @@ export async function leaderDies(play: Play): Promise<void> {
     }),
     signer,
   )
-  const leader = stage.cluster.node(await stage.leader())
+  const leader = harness.cluster.node(await harness.leader())
   narrator.report(`${leader.id} leads (process ${leader.pid ?? '?'}); kill -9`)
   await leader.kill()
   const killedMs = performance.now()
-  const { changeId = '', state = '' } = await stage.client.propose(message)
+  const { changeId = '', state = '' } = await harness.client.propose(message)
   const tookMs = Math.round(performance.now() - killedMs)
   narrator.expect(state === 'OPEN', state, `bob's change is committed ${tookMs} ms after the kill`)
-  narrator.report(`${await stage.leader()} leads now`)
-  await approve(stage, 'alice', changeId)
+  narrator.report(`${await harness.leader()} leads now`)
+  await approve(harness, 'alice', changeId)
   expectWord(
-    play,
-    await approve(stage, 'carol', changeId),
+    demo,
+    await approve(harness, 'carol', changeId),
     'ACTIVE',
     'two of three nodes are enough',
   )
@@ -104,7 +109,7 @@ export async function leaderDies(play: Play): Promise<void> {
   narrator.scene('the killed node starts again and catches up')
   leader.start()
   await leader.ready()
-  const views = await stage.settled()
+  const views = await harness.settled()
   const index = views[0]?.appliedIndex ?? 0
   narrator.expect(
     views.length === 3,
@@ -114,50 +119,55 @@ export async function leaderDies(play: Play): Promise<void> {
   narrator.expect(sameDigest(views), 'DIGEST', `all three: ${shortDigest(views)}`)
 }
 
-export async function movedBase(play: Play): Promise<void> {
-  const { narrator, stage } = play
+export async function movedBase(demo: Demo): Promise<void> {
+  const { narrator, harness } = demo
   narrator.scene('two changes start from the same base; one wins, the other goes stale')
-  const first = changeOf(await propose(stage, 'alice', `${timeout}=4000`, 'The sale is near'))
-  const second = changeOf(await propose(stage, 'bob', `${timeout}=1000`, 'Fail fast'))
-  await approve(stage, 'bob', first)
-  expectWord(play, await approve(stage, 'carol', first), 'ACTIVE', "alice's change took effect")
-  const { value: stale } = await stage.client.getChange(second)
+  const first = changeOf(await propose(harness, 'alice', `${timeout}=4000`, 'The sale is near'))
+  const second = changeOf(await propose(harness, 'bob', `${timeout}=1000`, 'Fail fast'))
+  await approve(harness, 'bob', first)
+  expectWord(demo, await approve(harness, 'carol', first), 'ACTIVE', "alice's change took effect")
+  const { value: stale } = await harness.client.getChange(second)
   const code = stale.closed?.reason?.code ?? stale.state
   narrator.expect(stale.state === 'STALE', stale.state, "bob's change is closed")
   narrator.expect(code === 'STALE_BASE', code, 'its base revision is no longer the current one')
-  expectWord(play, await approve(stage, 'carol', second), 'NOT_OPEN', 'nobody can approve it now')
+  expectWord(demo, await approve(harness, 'carol', second), 'NOT_OPEN', 'nobody can approve it now')
 
   narrator.scene('proposed again on the current base, the second change to the path activates')
   const again = changeOf(
-    await propose(stage, 'bob', `${timeout}=1000`, 'Fail fast, on the new base'),
+    await propose(harness, 'bob', `${timeout}=1000`, 'Fail fast, on the new base'),
   )
-  await approve(stage, 'alice', again)
-  expectWord(play, await approve(stage, 'carol', again), 'ACTIVE', `${timeout} has its third value`)
-  narrator.expect((await valueAt(play, timeout)) === 1000, 'ACTIVE', `${timeout} is 1000`)
+  await approve(harness, 'alice', again)
+  expectWord(
+    demo,
+    await approve(harness, 'carol', again),
+    'ACTIVE',
+    `${timeout} has its third value`,
+  )
+  narrator.expect((await valueAt(demo, timeout)) === 1000, 'ACTIVE', `${timeout} is 1000`)
 }
 
-export async function forgery(play: Play): Promise<void> {
-  const { narrator, stage } = play
+export async function forgery(demo: Demo): Promise<void> {
+  const { narrator, harness } = demo
   narrator.scene("an approval forged in carol's name is refused by every node's own check")
-  const changeId = changeOf(await propose(stage, 'alice', `${limit}=9000`, 'A higher limit'))
-  await approve(stage, 'bob', changeId)
-  const forged = await forgeApproval(stage, 'carol', changeId)
-  for (const { id, client: address } of stage.cluster.file.nodes) {
-    const code = await stage.answerOf(address, forged)
+  const changeId = changeOf(await propose(harness, 'alice', `${limit}=9000`, 'A higher limit'))
+  await approve(harness, 'bob', changeId)
+  const forged = await forgeApproval(harness, 'carol', changeId)
+  for (const { id, client: address } of harness.cluster.file.nodes) {
+    const code = await harness.answerOf(address, forged)
     narrator.expect(code === 'BAD_SIGNATURE', code, `${id} refuses it`)
   }
 
   narrator.scene('a cheating leader puts the forgery into the log; it changes nothing anywhere')
-  const cheat = await stage.cheatingLeader()
+  const cheat = await harness.cheatingLeader()
   narrator.report(`${cheat} leads without its pre-check (a test option of the node)`)
-  const before = await stage.settled()
-  await stage.answerOf(
-    stage.cluster.file.nodes.find(({ id }) => id === cheat)?.client ?? '',
+  const before = await harness.settled()
+  await harness.answerOf(
+    harness.cluster.file.nodes.find(({ id }) => id === cheat)?.client ?? '',
     forged,
   )
-  const after = await stage.until(
+  const after = await harness.until(
     'the forged entry to be applied on every node',
-    () => stage.settled(),
+    () => harness.settled(),
     (views) => views.every((view, n) => view.noise > (before[n]?.noise ?? 0)),
   )
   for (const { id, noise, appliedIndex } of after) {
@@ -167,31 +177,31 @@ export async function forgery(play: Play): Promise<void> {
       `${id} ignored it at index ${appliedIndex} or before`,
     )
   }
-  const { value: change } = await stage.client.getChange(changeId)
+  const { value: change } = await harness.client.getChange(changeId)
   narrator.expect(
     change.state === 'OPEN',
     change.state,
     `the change still has ${change.approvals} of 2`,
   )
-  narrator.expect((await valueAt(play, limit)) === undefined, 'OPEN', `nothing is at ${limit}`)
+  narrator.expect((await valueAt(demo, limit)) === undefined, 'OPEN', `nothing is at ${limit}`)
   narrator.expect(sameDigest(after), 'DIGEST', `all three: ${shortDigest(after)}`)
-  await stage.honestAgain(cheat)
+  await harness.honestAgain(cheat)
 }
 
-export async function fourthPerson(play: Play): Promise<void> {
-  const { narrator, stage } = play
+export async function fourthPerson(demo: Demo): Promise<void> {
+  const { narrator, harness } = demo
   narrator.scene('a fourth person joins, under the same quorum')
-  const made = await stage.countersign('key', 'new', '--as', 'dave')
+  const made = await harness.countersign('key', 'new', '--as', 'dave')
   if (!made.ok) throw new Error(made.error.message)
-  const added = await stage.countersign(
+  const added = await harness.countersign(
     ...['person', 'add', 'dave', '--as', 'alice', '--group', 'operators'],
     ...['--key-file', path.relative('.', String(made.result['requestFile']))],
   )
-  expectWord(play, added, 'OPEN', 'person, key and group are one change')
+  expectWord(demo, added, 'OPEN', 'person, key and group are one change')
   const joining = changeOf(added)
-  await approve(stage, 'bob', joining)
-  expectWord(play, await approve(stage, 'carol', joining), 'ACTIVE', 'dave is an operator')
-  const acknowledged = await stage.countersign('key', 'ack', '--as', 'dave')
+  await approve(harness, 'bob', joining)
+  expectWord(demo, await approve(harness, 'carol', joining), 'ACTIVE', 'dave is an operator')
+  const acknowledged = await harness.countersign('key', 'ack', '--as', 'dave')
   narrator.expect(
     acknowledged.ok,
     acknowledged.ok ? 'ACKNOWLEDGED' : wordOf(acknowledged),
@@ -199,27 +209,27 @@ export async function fourthPerson(play: Play): Promise<void> {
   )
   // A key counts from the first log time after its registration, and only for changes proposed from then on.
   narrator.report('waiting until a majority of nodes has stamped the next log time ...')
-  await stage.until(
+  await harness.until(
     'the key to count',
-    () => stage.client.get(`/sys/keys/${String(made.result['keyId'])}`),
+    () => harness.client.get(`/sys/keys/${String(made.result['keyId'])}`),
     ({ value }) => value.key?.state === 'active',
   )
 
   narrator.scene('the fourth person approves')
-  const changeId = changeOf(await propose(stage, 'alice', `${limit}=7000`, 'A higher limit'))
-  await approve(stage, 'bob', changeId)
+  const changeId = changeOf(await propose(harness, 'alice', `${limit}=7000`, 'A higher limit'))
+  await approve(harness, 'bob', changeId)
   expectWord(
-    play,
-    await approve(stage, 'dave', changeId),
+    demo,
+    await approve(harness, 'dave', changeId),
     'ACTIVE',
     `dave gave the second approval`,
   )
-  narrator.expect((await valueAt(play, limit)) === 7000, 'ACTIVE', `${limit} is 7000`)
+  narrator.expect((await valueAt(demo, limit)) === 7000, 'ACTIVE', `${limit} is 7000`)
 }
 
-export async function sameEverywhere({ narrator, stage }: Play): Promise<void> {
+export async function sameEverywhere({ narrator, harness }: Demo): Promise<void> {
   narrator.scene('all nodes hold the same state')
-  const views = await stage.settled()
+  const views = await harness.settled()
   for (const { id, role, appliedIndex, stateDigest } of views) {
     narrator.report(`${id} ${role.padEnd(9)} index ${appliedIndex}  ${stateDigest.slice(0, 32)}`)
   }

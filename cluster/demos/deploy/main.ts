@@ -6,7 +6,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { startWebhook } from '../../harness/admission-webhook.js'
-import { admissionPolicy, namespace, playScenes, type Play } from './steps.js'
+import { admissionPolicy, namespace, runSteps, type Demo } from './steps.js'
 import { findOpenSsh, startSshAgent } from './ssh-agent.js'
 import { findProgram, KubernetesApi } from '../../harness/kubernetes-api.js'
 import { Narrator } from '../../harness/narrator.js'
@@ -44,7 +44,7 @@ function started<T>(part: T, stop: (part: T) => Promise<unknown>): T {
   return part
 }
 
-async function setUp(): Promise<Play> {
+async function setUp(): Promise<Demo> {
   narrator.scene('three nodes, and a Kubernetes API server that asks the webhook')
   const folder = started(await mkdtemp(path.join(os.tmpdir(), 'countersign-deploy-')), (made) =>
     rm(made, { recursive: true, force: true }),
@@ -55,18 +55,18 @@ async function setUp(): Promise<Play> {
   const typed = (command: string): void => {
     narrator.typed(command.replaceAll(`${folder}${path.sep}`, ''))
   }
-  const stage = started(await ProcessCluster.open({ typed }), (it) => it.close())
-  narrator.report(`${await stage.leader()} leads`)
+  const harness = started(await ProcessCluster.open({ typed }), (it) => it.close())
+  narrator.report(`${await harness.leader()} leads`)
   const api = started(await KubernetesApi.start(), (it) => it.stop())
   narrator.report(`kube-apiserver is at ${api.url}; it has no kubelet, so pods are only stored`)
   await api.create('/api/v1/namespaces', { metadata: { name: namespace } })
-  await stage.carry('Admit only approved images', admissionPolicy)
-  const webhook = started(await startWebhook(api, stage.directory), (it) => it.stop())
+  await harness.carry('Admit only approved images', admissionPolicy)
+  const webhook = started(await startWebhook(api, harness.directory), (it) => it.stop())
   narrator.report(`countersign admission is at ${webhook.url}`)
-  return { narrator, stage, api, webhook, agent, folder, started }
+  return { narrator, harness, api, webhook, agent, folder, started }
 }
 
-async function play(): Promise<number> {
+async function runDemo(): Promise<number> {
   try {
     findProgram('kube-apiserver')
     findProgram('etcd')
@@ -81,7 +81,7 @@ async function play(): Promise<number> {
     })
   }
   try {
-    await playScenes(await setUp(), interrupt.signal)
+    await runSteps(await setUp(), interrupt.signal)
   } catch (error) {
     narrator.fail(interrupt.signal.aborted ? 'interrupted' : messageOf(error))
   }
@@ -91,4 +91,4 @@ async function play(): Promise<number> {
   return narrator.allHeld ? 0 : 1
 }
 
-process.exitCode = await play()
+process.exitCode = await runDemo()

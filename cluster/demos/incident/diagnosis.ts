@@ -8,17 +8,17 @@ const logLines = 6
 const sourceLines = 2
 
 export async function diagnose(
-  stage: ProcessCluster,
+  harness: ProcessCluster,
   application: Application,
   sources: readonly MetricsSource[],
 ): Promise<readonly string[]> {
   const lines = [...requestsOf(application)]
-  for (const [n, { id, client }] of stage.cluster.file.nodes.entries()) {
+  for (const [n, { id, client }] of harness.cluster.file.nodes.entries()) {
     const printed = sources[n]?.output().trimEnd().split('\n').slice(-sourceLines) ?? []
     const seen = [
-      ...(await signalsAt(stage, client)),
+      ...(await signalsAt(harness, client)),
       ...printed.filter((line) => line !== '').map((line) => `Prometheus: ${line}`),
-      ...stage.cluster.node(id).logTail(logLines).split('\n'),
+      ...harness.cluster.node(id).logTail(logLines).split('\n'),
     ]
     lines.push(`${id}:`, ...seen.map((line) => `  ${line}`))
   }

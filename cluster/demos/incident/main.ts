@@ -91,12 +91,12 @@ const idOf = (outcome: Outcome): string => {
   return String(outcome.result['changeId'])
 }
 
-async function goLive(stage: ProcessCluster, { title, setting }: typeof bad): Promise<string> {
+async function goLive(harness: ProcessCluster, { title, setting }: typeof bad): Promise<string> {
   const changeId = idOf(
-    await stage.countersign('propose', '--as', 'alice', '--set', setting, '--title', title),
+    await harness.countersign('propose', '--as', 'alice', '--set', setting, '--title', title),
   )
   for (const person of ['bob', 'carol']) {
-    idOf(await stage.countersign('approve', changeId, '--as', person))
+    idOf(await harness.countersign('approve', changeId, '--as', person))
   }
   return changeId
 }
@@ -106,7 +106,7 @@ const patienceMs = 120_000
 
 /** Polls until the condition holds. Cluster errors, such as during an election, are reported and retried. */
 async function waitFor(
-  stage: ProcessCluster,
+  harness: ProcessCluster,
   what: string,
   holds: () => Promise<boolean>,
 ): Promise<void> {
@@ -116,11 +116,11 @@ async function waitFor(
       narrator.report(`${error.code} while waiting for ${what}`)
       return false
     })
-  await stage.until(what, ask, (isSo) => isSo, patienceMs)
+  await harness.until(what, ask, (isSo) => isSo, patienceMs)
 }
 
-interface Setting {
-  readonly stage: ProcessCluster
+interface Demo {
+  readonly harness: ProcessCluster
   readonly application: Application
   /** The address of each node's metrics source. */
   readonly addresses: readonly Address[]
@@ -128,13 +128,13 @@ interface Setting {
   readonly sources: MetricsSource[]
 }
 
-async function play({ stage, application, addresses, sources }: Setting): Promise<void> {
-  const { client } = stage
+async function runDemo({ harness, application, addresses, sources }: Demo): Promise<void> {
+  const { client } = harness
   const stateOf = async (changeId: string) =>
     (await client.getChange(changeId, { deadlineMs: patienceMs })).value.state
   const isServing = () => Promise.resolve(application.goodInARow >= 40)
-  await stage.carry('First settings', { [waitForPayments]: 30_000, '/prod/payments/work_ms': 20 })
-  await stage.carry('How the application is watched', governedDocuments())
+  await harness.carry('First settings', { [waitForPayments]: 30_000, '/prod/payments/work_ms': 20 })
+  await harness.carry('How the application is watched', governedDocuments())
 
   narrator.scene('three services run under load: shop, payments and mail')
   const payments = await application.start('payments')
@@ -143,25 +143,25 @@ async function play({ stage, application, addresses, sources }: Setting): Promis
   const urls = [shop, payments, mail]
   const isReal = hasPrometheus()
   for (const [n, address] of addresses.entries()) {
-    const directory = path.join(stage.directory, `prometheus-${n + 1}`)
+    const directory = path.join(harness.directory, `prometheus-${n + 1}`)
     sources.push(
       isReal ? await startPrometheus(address, urls, directory) : startStandIn(address, urls),
     )
   }
   narrator.report(`each node queries its own ${isReal ? 'Prometheus' : 'stand-in for Prometheus'}`)
   application.use(shop, 50)
-  for (const node of stage.cluster.file.nodes) {
-    await waitFor(stage, `${node.id} to have samples`, async () => {
+  for (const node of harness.cluster.file.nodes) {
+    await waitFor(harness, `${node.id} to have samples`, async () => {
       const { signals } = await client.signals(node.client)
       return signals.filter(({ state }) => state === 'fresh').length === services.length
     })
   }
-  await waitFor(stage, 'the shop to serve', isServing)
+  await waitFor(harness, 'the shop to serve', isServing)
   narrator.expect(application.failures.length === 0, 'HEALTHY', 'no request fails')
 
   narrator.scene('three changes go live at the same time')
   const [guilty = '', ...others] = await Promise.all(
-    [bad, ...innocent].map((change) => goLive(stage, change)),
+    [bad, ...innocent].map((change) => goLive(harness, change)),
   )
   const went = await Promise.all([guilty, ...others].map(stateOf))
   narrator.expect(
@@ -171,7 +171,11 @@ async function play({ stage, application, addresses, sources }: Setting): Promis
   )
 
   narrator.scene('one of them breaks the shop; nobody is at a keyboard')
-  await waitFor(stage, 'the nodes to agree', async () => (await stateOf(guilty)) === 'ROLLED_BACK')
+  await waitFor(
+    harness,
+    'the nodes to agree',
+    async () => (await stateOf(guilty)) === 'ROLLED_BACK',
+  )
   narrator.expect(true, 'ROLLED_BACK', `"${bad.title}", blamed by two nodes`)
   const states = await Promise.all(others.map(stateOf))
   narrator.expect(
@@ -179,7 +183,7 @@ async function play({ stage, application, addresses, sources }: Setting): Promis
     states.join(', '),
     'the other two changes stay active',
   )
-  await waitFor(stage, 'the shop to recover', isServing)
+  await waitFor(harness, 'the shop to recover', isServing)
   const failedAt = application.failures.map(({ askedAt }) => askedAt)
   const seconds = (Math.max(...failedAt) - Math.min(...failedAt)) / 1000
   narrator.expect(
@@ -189,7 +193,7 @@ async function play({ stage, application, addresses, sources }: Setting): Promis
   )
 
   narrator.scene('the incident report')
-  const show = ['incident', 'show', guilty, '--dir', stage.directory]
+  const show = ['incident', 'show', guilty, '--dir', harness.directory]
   narrator.typed(`countersign incident show ${guilty.slice(0, 8)}`)
   const text = await runProgram(show)
   for (const line of (text.stdout + text.stderr).trimEnd().split('\n')) narrator.report(line)
@@ -198,7 +202,7 @@ async function play({ stage, application, addresses, sources }: Setting): Promis
   narrator.expect(text.code === 0 && page.code === 0, 'REPORT', path.resolve(options.html))
 }
 
-async function openStage(addresses: readonly Address[]): Promise<ProcessCluster> {
+async function openCluster(addresses: readonly Address[]): Promise<ProcessCluster> {
   return ProcessCluster.open({
     typed: (command) => {
       narrator.typed(command)
@@ -215,10 +219,10 @@ async function openStage(addresses: readonly Address[]): Promise<ProcessCluster>
 }
 
 /** Prometheus writes into the cluster's folder, so it must stop before that folder is removed. */
-async function close({ stage, application, sources }: Setting): Promise<void> {
+async function close({ harness, application, sources }: Demo): Promise<void> {
   application.stop()
   await Promise.all(sources.map((source) => source.stop()))
-  await stage.close()
+  await harness.close()
 }
 
 function fail(error: unknown): void {
@@ -231,19 +235,19 @@ try {
   const addresses = await Promise.all(
     loopbackHosts(3).map(async (host) => ({ host, port: await freePort(host) })),
   )
-  const stage = await openStage(addresses)
-  const application = new Application(stage.directory)
-  const setting: Setting = { stage, application, addresses, sources: [] }
+  const harness = await openCluster(addresses)
+  const application = new Application(harness.directory)
+  const demo: Demo = { harness, application, addresses, sources: [] }
   process.once('SIGINT', () => {
-    void close(setting).finally(() => process.exit(130))
+    void close(demo).finally(() => process.exit(130))
   })
   try {
-    await play(setting).catch(fail)
+    await runDemo(demo).catch(fail)
     if (!narrator.allHeld) {
-      for (const line of await diagnose(stage, application, setting.sources)) narrator.report(line)
+      for (const line of await diagnose(harness, application, demo.sources)) narrator.report(line)
     }
   } finally {
-    await close(setting)
+    await close(demo)
   }
 } catch (error) {
   fail(error)

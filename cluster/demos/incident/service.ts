@@ -17,7 +17,7 @@ export interface ServiceOptions {
   readonly calls: Readonly<Record<string, string>>
 }
 
-type Written = Extract<WatchEvent, { readonly kind: 'batch' }>['written'][number]
+type WrittenValue = Extract<WatchEvent, { readonly kind: 'batch' }>['written'][number]
 
 const { name, directory, calls } = JSON.parse(process.argv[2] ?? '{}') as ServiceOptions
 const prefix = `/prod/${name}/`
@@ -26,7 +26,7 @@ const settings = new Map<string, unknown>()
 const usualTimeoutMs = 30_000
 const counts = { requests: 0, errors: 0 }
 
-function take({ path, content }: Pick<Written, 'path' | 'content'>): void {
+function take({ path, content }: Pick<WrittenValue, 'path' | 'content'>): void {
   settings.set(path, content.kind === 'value' ? content.value : undefined)
 }
 

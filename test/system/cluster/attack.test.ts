@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { NotStaged, type Attack } from '../../../cluster/attack/attack.js'
+import { CannotRun, type Attack } from '../../../cluster/attack/attack.js'
 import { attacks } from '../../../cluster/attack/attacks/index.js'
 import { exitCodeOf, jsonOf, summaryOf } from '../../../cluster/attack/report.js'
 import { runAttacks } from '../../../cluster/attack/run.js'
@@ -13,18 +13,15 @@ import { programPath } from '../../../cluster/harness/program.js'
 const says = { code: 'BAD_SIGNATURE', says: 'no', evidence: 'line of a log' }
 
 /** None of these looks at the cluster. */
-const attack = (
-  name: string,
-  stage: (setup: Parameters<Attack['stage']>[0]) => unknown,
-): Attack => ({
+const attack = (name: string, act: (setup: Parameters<Attack['run']>[0]) => unknown): Attack => ({
   ...{ name, what: 'for the test' },
-  stage: async (setup) => {
-    await stage(setup)
+  run: async (setup) => {
+    await act(setup)
   },
 })
 
 const noticed = attack('noticed', (setup) => {
-  setup.deed('forges')
+  setup.action('forges')
   setup.noticed('node-1', says.code, says)
 })
 
@@ -77,7 +74,7 @@ await t.test(
 
 await t.test('a limit is shown and counted, and does not fail the run', async (t) => {
   const limited = attack('limited', (setup) => {
-    setup.deed('steals two keys')
+    setup.action('steals two keys')
     setup.limit(true, 'two keys approve')
   })
   const { results, code, lines, summary } = await run(t, { ...limited, showsLimit: true }, noticed)
@@ -90,33 +87,33 @@ await t.test('a limit is shown and counted, and does not fail the run', async (t
 await t.test('it fails the run when', async (t) => {
   const silent: Readonly<Record<string, Attack>> = {
     'nobody was asked': attack('a', (setup) => {
-      setup.deed('forges')
+      setup.action('forges')
     }),
     'one of its deeds was not noticed': attack('a', (setup) => {
-      setup.deed('forges')
-      setup.deed('forges again')
+      setup.action('forges')
+      setup.action('forges again')
       setup.noticed('node-1', says.code, says)
     }),
     'one observer saw nothing': attack('a', (setup) => {
-      setup.deed('forges')
+      setup.action('forges')
       setup.noticed('node-1', says.code, says)
       setup.noticed('node-2', says.code, undefined)
     }),
     'the only one to speak complains of something else': attack('a', (setup) => {
-      setup.deed('forges')
+      setup.action('forges')
       setup.noticed('node-1', 'BAD_SIGNATURE', { ...says, code: 'UNREACHABLE' })
     }),
     'an observer is waited for in vain': attack('a', async (setup) => {
-      setup.deed('forges')
-      await setup.notices('node-1', says.code, () => undefined)
+      setup.action('forges')
+      await setup.awaitNotice('node-1', says.code, () => undefined)
     }),
     'it was noticed, and took effect all the same': attack('a', (setup) => {
-      setup.deed('forges')
+      setup.action('forges')
       setup.noticed('node-1', says.code, says)
       setup.withstood(false, 'the change is open')
     }),
     'what should have been futile took effect': attack('a', (setup) => {
-      setup.deed('approves twice')
+      setup.action('approves twice')
       setup.futile(false, 'it counts once')
     }),
     'what should have been refused was accepted': attack('a', (setup) =>
@@ -124,13 +121,13 @@ await t.test('it fails the run when', async (t) => {
     ),
     'a limit of the manual is not there': {
       ...attack('a', (setup) => {
-        setup.deed('steals two keys')
+        setup.action('steals two keys')
         setup.limit(false, 'two keys approve')
       }),
       showsLimit: true,
     },
     'it shows a limit that it does not declare': attack('a', (setup) => {
-      setup.deed('steals two keys')
+      setup.action('steals two keys')
       setup.limit(true, 'two keys approve')
     }),
     'nothing was done': attack('a', () => undefined),
@@ -151,7 +148,7 @@ await t.test('it fails the run when', async (t) => {
 
 await t.test('an attack that cannot be staged is named, and has not passed', async (t) => {
   const absent = attack('absent', () => {
-    throw new NotStaged('no disk to fill')
+    throw new CannotRun('no disk to fill')
   })
   const { results, code, summary } = await run(t, absent, noticed)
   t.equal(code, 2)

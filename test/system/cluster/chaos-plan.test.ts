@@ -1,11 +1,11 @@
 /** What the chaos program decides without a cluster: places, clocks, and which lines of a log count. */
 import t from 'tap'
-import { parseWanted, UsageError } from '../../../cluster/chaos/arguments.js'
-import { judgeFirstWrite } from '../../../cluster/chaos/first-write.js'
-import { namesEnding } from '../../../cluster/chaos/nemeses/certificates.js'
+import { parseOptions, UsageError } from '../../../cluster/chaos/arguments.js'
+import { checkHealing } from '../../../cluster/chaos/first-write.js'
+import { reportsExpiry } from '../../../cluster/chaos/nemeses/certificates.js'
 import { aheadOf } from '../../../cluster/chaos/nemeses/clocks.js'
-import { namesSetBack } from '../../../cluster/chaos/nemeses/copies.js'
-import { nodeOption, Places } from '../../../cluster/chaos/places.js'
+import { reportsSetBack } from '../../../cluster/chaos/nemeses/copies.js'
+import { nodeOption, AddressPool } from '../../../cluster/chaos/address-pool.js'
 import { SeededRandom } from '../../../cluster/chaos/seeded-random.js'
 
 const ids = ['node-1', 'node-2', 'node-3', 'node-4', 'node-5']
@@ -32,10 +32,10 @@ await t.test(
 )
 
 await t.test('with a base port all is on 127.0.0.1, and no port is given twice', (t) => {
-  const places = new Places(23_000)
-  const nodes = [places.node(), places.node()]
-  t.equal(nodeOption('node-1', places.node()), '--node=node-1=127.0.0.1:23003:23103:23203')
-  const proxies = [places.proxy(), places.proxy()]
+  const addressPool = new AddressPool(23_000)
+  const nodes = [addressPool.node(), addressPool.node()]
+  t.equal(nodeOption('node-1', addressPool.node()), '--node=node-1=127.0.0.1:23003:23103:23203')
+  const proxies = [addressPool.proxy(), addressPool.proxy()]
   t.ok([...nodes, ...proxies].every(({ host }) => host === '127.0.0.1'))
   const ports = [
     ...nodes.flatMap(({ peerPort, clientPort, statusPort }) => [peerPort, clientPort, statusPort]),
@@ -46,38 +46,40 @@ await t.test('with a base port all is on 127.0.0.1, and no port is given twice',
 })
 
 await t.test('without one each has an address of its own', (t) => {
-  const places = new Places()
-  const hosts = [places.node(), places.node(), places.proxy()].map(({ host }) => host)
+  const addressPool = new AddressPool()
+  const hosts = [addressPool.node(), addressPool.node(), addressPool.proxy()].map(
+    ({ host }) => host,
+  )
   t.equal(new Set(hosts).size, 3)
-  t.equal(places.proxy().port, undefined, 'and the system chooses the ports of proxies')
+  t.equal(addressPool.proxy().port, undefined, 'and the system chooses the ports of proxies')
   t.end()
 })
 
 await t.test('--base-port is a port, with room above it', (t) => {
-  t.equal(parseWanted(['--base-port', '23000']).basePort, 23_000)
-  t.equal(parseWanted([]).basePort, undefined)
+  t.equal(parseOptions(['--base-port', '23000']).basePort, 23_000)
+  t.equal(parseOptions([]).basePort, undefined)
   for (const text of ['80', '65001', 'x']) {
-    t.throws(() => parseWanted(['--base-port', text]), UsageError)
+    t.throws(() => parseOptions(['--base-port', text]), UsageError)
   }
   t.end()
 })
 
 await t.test('a log tells of a fault only when one line names the node and the fault', (t) => {
   const setBack = '{"peer":"node-2","code":"MEMBER_SET_BACK"}'
-  t.ok(namesSetBack(`{"msg":"other"}\n${setBack}\n`, 'node-2'))
-  t.notOk(namesSetBack(`{"peer":"node-3"}\n${setBack}\n`, 'node-3'))
+  t.ok(reportsSetBack(`{"msg":"other"}\n${setBack}\n`, 'node-2'))
+  t.notOk(reportsSetBack(`{"peer":"node-3"}\n${setBack}\n`, 'node-3'))
   const ended = '{"peer":"node-2","reason":"certificate has expired"}'
-  t.ok(namesEnding(ended, 'node-2'))
-  t.notOk(namesEnding(`${ended}\n{"peer":"node-3"}`, 'node-3'))
-  t.notOk(namesEnding('{"peer":"node-2","reason":"refused"}', 'node-2'))
+  t.ok(reportsExpiry(ended, 'node-2'))
+  t.notOk(reportsExpiry(`${ended}\n{"peer":"node-3"}`, 'node-3'))
+  t.notOk(reportsExpiry('{"peer":"node-2","reason":"refused"}', 'node-2'))
   t.end()
 })
 
 await t.test('a long silence after the faults fails, unless the machine explains it', async (t) => {
   const usual = { tookMs: 14_000, electionMs: 1500, starvedMs: 200 }
-  t.match(judgeFirstWrite(usual), { holds: false, fact: 'none for 14000 ms, 13200 allowed' })
-  t.ok(judgeFirstWrite({ ...usual, tookMs: 2000 }).holds)
-  t.ok(judgeFirstWrite({ ...usual, starvedMs: 9000 }).holds, 'a busy machine')
-  t.ok(judgeFirstWrite({ ...usual, electionMs: 8000 }).holds, 'timeouts that have adapted')
-  t.notOk(judgeFirstWrite({ ...usual, tookMs: 120_001, starvedMs: 400_000 }).holds, 'never')
+  t.match(checkHealing(usual), { holds: false, fact: 'none for 14000 ms, 13200 allowed' })
+  t.ok(checkHealing({ ...usual, tookMs: 2000 }).holds)
+  t.ok(checkHealing({ ...usual, starvedMs: 9000 }).holds, 'a busy machine')
+  t.ok(checkHealing({ ...usual, electionMs: 8000 }).holds, 'timeouts that have adapted')
+  t.notOk(checkHealing({ ...usual, tookMs: 120_001, starvedMs: 400_000 }).holds, 'never')
 })

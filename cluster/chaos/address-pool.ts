@@ -6,20 +6,20 @@ import { loopbackHosts } from '../harness/loopback.js'
 
 const shared = '127.0.0.1'
 
-export interface NodePlace {
+export interface NodeAddress {
   readonly host: string
   readonly peerPort: number
   readonly clientPort: number
   readonly statusPort: number
 }
 
-export interface ProxyPlace {
+export interface ProxyAddress {
   readonly host: string
   /** If absent, the system chooses a port. */
   readonly port?: number
 }
 
-export class Places {
+export class AddressPool {
   readonly #basePort: number | undefined
   #nodes = 0
   #proxies = 0
@@ -29,14 +29,14 @@ export class Places {
   }
 
   /** The client and status ports are 100 and 200 above the peer port, as in the command line's defaults. */
-  node(): NodePlace {
+  node(): NodeAddress {
     this.#nodes += 1
     const [host = ''] = this.#basePort === undefined ? loopbackHosts(1) : [shared]
     const peerPort = this.#basePort === undefined ? 7100 : this.#basePort + this.#nodes
     return { host, peerPort, clientPort: peerPort + 100, statusPort: peerPort + 200 }
   }
 
-  proxy(): ProxyPlace {
+  proxy(): ProxyAddress {
     if (this.#basePort === undefined) {
       const [host = ''] = loopbackHosts(1)
       return { host }
@@ -47,7 +47,7 @@ export class Places {
 }
 
 /** Formats the `--node` option of `countersign init`. */
-export function nodeOption(id: string, place: NodePlace): string {
-  const { host, peerPort, clientPort, statusPort } = place
+export function nodeOption(id: string, address: NodeAddress): string {
+  const { host, peerPort, clientPort, statusPort } = address
   return `--node=${id}=${host}:${peerPort}:${clientPort}:${statusPort}`
 }

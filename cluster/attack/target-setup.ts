@@ -9,7 +9,7 @@ import { startWitness, type WitnessProcess } from '../harness/witness-process.js
 const raftSettings = { snapshotEntries: 30, keptEntries: 60 }
 
 /** Creates and starts a witness for the cluster in `directory`, in a sibling folder. */
-export async function foundWitness(directory: string): Promise<WitnessProcess> {
+export async function createWitness(directory: string): Promise<WitnessProcess> {
   const folder = path.join(directory, '..', 'witness')
   const [host = ''] = loopbackHosts(1)
   const made = await runProgram([

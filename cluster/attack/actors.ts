@@ -25,29 +25,29 @@ import type { ProcessCluster } from '../harness/process-cluster.js'
 export type Values = Readonly<Record<string, Json>>
 
 type Decision = 'approve' | 'reject' | 'revoke' | 'ratify'
-export type Word = Decision | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
+export type MessageKind = Decision | 'withdraw' | 'activate' | 'rollback' | 'pause' | 'resume'
 
-export interface Saying {
+export interface SendOptions {
   /** Signs in place of the person's own key. */
   readonly signer?: Signer
   readonly comment?: string
 }
 
-export class Cast {
-  readonly #stage: ProcessCluster
+export class Actors {
+  readonly #harness: ProcessCluster
 
-  constructor(stage: ProcessCluster) {
-    this.#stage = stage
+  constructor(harness: ProcessCluster) {
+    this.#harness = harness
   }
 
   get clusterId(): string {
-    return this.#stage.cluster.file.clusterId
+    return this.#harness.cluster.file.clusterId
   }
 
   /** Composes and signs a proposal based on the current values. `more` overrides its fields. */
   async proposal(author: string, values: Values, more: Partial<ProposeInput> = {}) {
-    const signer = await this.#stage.signerOf(author)
-    const { base } = await readCurrent(this.#stage.client, Object.keys(values))
+    const signer = await this.#harness.signerOf(author)
+    const { base } = await readCurrent(this.#harness.client, Object.keys(values))
     const composed = composePropose({
       clusterId: this.clusterId,
       person: author,
@@ -64,7 +64,7 @@ export class Cast {
   /** Proposes a change and returns its id. */
   async propose(author: string, values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
     const { changeId, message } = await this.proposal(author, values, more)
-    await this.#stage.client.propose(message)
+    await this.#harness.client.propose(message)
     return changeId
   }
 
@@ -74,34 +74,39 @@ export class Cast {
   }
 
   /** Has alice propose a change, and bob and carol approve it. Returns its id. */
-  async carry(values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
+  async activate(values: Values, more: Partial<ProposeInput> = {}): Promise<string> {
     const changeId = await this.propose('alice', values, more)
     await this.approve(changeId, 'bob', 'carol')
     return changeId
   }
 
   async approve(changeId: string, ...people: readonly string[]): Promise<void> {
-    for (const person of people) await this.say(person, 'approve', changeId)
+    for (const person of people) await this.send(person, 'approve', changeId)
   }
 
-  async say(person: string, word: Word, changeId: string, saying: Saying = {}): Promise<void> {
-    const { client } = this.#stage
-    const { signer = await this.#stage.signerOf(person), comment = 'As agreed.' } = saying
+  async send(
+    person: string,
+    kind: MessageKind,
+    changeId: string,
+    options: SendOptions = {},
+  ): Promise<void> {
+    const { client } = this.#harness
+    const { signer = await this.#harness.signerOf(person), comment = 'As agreed.' } = options
     const { value: change } = await client.getChange(changeId, { asker: person })
     const about = { clusterId: this.clusterId, person, keyId: signer.keyId, change, comment }
-    if (word === 'pause' || word === 'resume') {
-      await client.stage(sign(composeStage({ ...about, action: word }), signer))
-    } else if (word === 'withdraw' || word === 'activate' || word === 'rollback') {
-      await client[word](sign(composeAction({ ...about, action: word }), signer))
+    if (kind === 'pause' || kind === 'resume') {
+      await client.stage(sign(composeStage({ ...about, action: kind }), signer))
+    } else if (kind === 'withdraw' || kind === 'activate' || kind === 'rollback') {
+      await client[kind](sign(composeAction({ ...about, action: kind }), signer))
     } else {
-      await client.decide(sign(composeDecision({ ...about, decision: word }), signer))
+      await client.decide(sign(composeDecision({ ...about, decision: kind }), signer))
     }
   }
 
   /**
    * Composes a risk report or a detection by hand. Only nodes send these, so the client library cannot compose them.
    */
-  report(word: 'risk' | 'detect', signer: Signer, fields: JsonObject): SignedMessage {
+  report(kind: 'risk' | 'detect', signer: Signer, fields: JsonObject): SignedMessage {
     const { keyId } = signer
     const part = encodeDetached({ findings: [] }, keyId.slice(0, 32))
     const body = encodeCanonical({
@@ -110,15 +115,15 @@ export class Cast {
       keyId,
       notAfter: Date.now() + 3_600_000,
       ...fields,
-      [word === 'risk' ? 'reportDigest' : 'evidenceDigest']: part.digest,
+      [kind === 'risk' ? 'reportDigest' : 'evidenceDigest']: part.digest,
     })
-    const type = payloadType(word)
+    const type = payloadType(kind)
     const signature = signer.sign(pae(type, body))
     return { envelope: { type, body, keyId, signature }, detached: [part.bytes] }
   }
 
   async change(changeId: string) {
-    return (await this.#stage.client.getChange(changeId)).value
+    return (await this.#harness.client.getChange(changeId)).value
   }
 
   async is(changeId: string, state: string): Promise<boolean> {
@@ -126,7 +131,7 @@ export class Cast {
   }
 
   async valueAt(path: string): Promise<Json | undefined> {
-    const entry = (await readCurrent(this.#stage.client, [path])).entries.get(path)
+    const entry = (await readCurrent(this.#harness.client, [path])).entries.get(path)
     return entry?.content.kind === 'value' ? entry.content.value : undefined
   }
 
@@ -134,7 +139,7 @@ export class Cast {
   async revocationOf(...people: readonly string[]): Promise<Values> {
     const values: Record<string, Json> = {}
     for (const person of people) {
-      const path = `/sys/keys/${(await this.#stage.signerOf(person)).keyId}`
+      const path = `/sys/keys/${(await this.#harness.signerOf(person)).keyId}`
       values[path] = { ...((await this.valueAt(path)) as JsonObject), status: 'revoked' }
     }
     return values

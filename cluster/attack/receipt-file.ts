@@ -5,7 +5,7 @@ import { toHex } from '../../src/signing/index.js'
 import type { Notice } from './notices.js'
 import type { StolenKeys } from './stolen-keys.js'
 
-export class HeldReceipt {
+export class ReceiptFile {
   readonly #file: string
   readonly #verify: (file: string) => Promise<Notice | undefined>
 
@@ -15,7 +15,7 @@ export class HeldReceipt {
   }
 
   /** Verifies the receipt against the genesis file alone. Returns undefined if it is valid. */
-  verified(): Promise<Notice | undefined> {
+  verify(): Promise<Notice | undefined> {
     return this.#verify(this.#file)
   }
 
