@@ -71,7 +71,7 @@ export default defineConfig(
   {
     ignores: [
       ...['node_modules/', 'dist/', 'dist.next/', '.tap/', '.countersign/', 'site/', '.fuzz/'],
-      ...['src/wire/generated/', 'test/fixtures/'],
+      ...['.builds/', 'src/wire/generated/', 'test/fixtures/'],
     ],
   },
   {

@@ -3,10 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { cp, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { programPath } from '../harness/program.js'
+import { distPath } from '../harness/program.js'
 import type { ClusterPlan } from './chaos-cluster.js'
 
-const root = path.resolve(path.dirname(programPath), '..', '..', '..')
+const root = path.dirname(distPath)
 
 /** The syncs that protect acknowledged entries from a power cut, and the edits that remove them. */
 const syncs = [
@@ -20,11 +20,11 @@ export async function unsyncedBuild({ directory }: ClusterPlan): Promise<string>
   await mkdir(folder)
   await symlink(path.join(root, 'node_modules'), path.join(folder, 'node_modules'))
   await cp(path.join(root, 'package.json'), path.join(folder, 'package.json'))
-  const source = path.resolve(path.dirname(programPath), '..')
+  const source = path.join(distPath, 'src')
   const copy = path.join(folder, 'dist', 'src')
   await cp(source, copy, { recursive: true })
   // Worker threads still load the bundle. The main program must run from the edited files, so it is the unbundled one.
-  await symlink(path.join(source, '..', 'bundle'), path.join(folder, 'dist', 'bundle'))
+  await symlink(path.join(distPath, 'bundle'), path.join(folder, 'dist', 'bundle'))
   await cp(path.join(copy, 'cli', 'main.unbundled.js'), path.join(copy, 'cli', 'main.js'))
   for (const { file, find, replace } of syncs) {
     const before = await readFile(path.join(copy, file), 'utf8')
@@ -43,7 +43,8 @@ const levelFile = 'src/approval/bodies/features.ts'
 export async function olderBuild(): Promise<string | undefined> {
   const commit = lastOfLowerLevel()
   if (commit === undefined) return undefined
-  const folder = path.join(root, '.countersign', 'builds', commit)
+  // Not in .countersign/: `npm start` refuses to create its cluster in a folder that holds other files.
+  const folder = path.join(root, '.builds', commit)
   const dist = path.join(folder, 'dist')
   if (existsSync(dist)) return dist
   const making = `${folder}.${process.pid}`

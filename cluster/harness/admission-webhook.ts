@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { parseAllDocuments } from 'yaml'
 import type { CertificateFiles, KubernetesApi } from './kubernetes-api.js'
-import { programPath } from './program.js'
+import { distPath } from './program.js'
 import { startServer, type ServerProcess } from './server-process.js'
 
 export const configurationsRoute =
@@ -35,7 +35,7 @@ interface Configuration extends Manifest {
 
 /** Returns the objects of a file in cluster/kubernetes/, with its variables filled in. */
 export function readManifests(name: string, ca: string): readonly Manifest[] {
-  const root = path.join(path.dirname(programPath), '..', '..', '..')
+  const root = path.dirname(distPath)
   const text = readFileSync(path.join(root, 'cluster', 'kubernetes', name), 'utf8')
     .replaceAll('${IMAGE}', webhookImage)
     .replaceAll('${API_SERVERS}', '192.0.2.0/28')

@@ -16,6 +16,7 @@ const made = new Set([
   '.tap',
   'site',
   '.fuzz',
+  '.builds',
   '.git',
   '.countersign',
 ])
