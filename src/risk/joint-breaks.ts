@@ -1,31 +1,28 @@
 /**
- * Invariants that hold after this change and after the others, and break when both are active.
+ * Finds invariants that hold after this change alone and after other changes alone, but break when both are active.
  *
- * Every order of activation is covered without trying them all. A change is refused once one of its paths
- * was written after its base, so the changes that are active together write different paths, and their
- * order does not matter. And an invariant sees only the paths that it reads: at most one writer for each of
- * them, with what those wait for, gives every state that it can ever meet.
+ * This covers every order of activation without enumerating them. A change is refused once one of its paths was written
+ * after its base, so changes that are active together write disjoint paths and their order is irrelevant. An invariant
+ * depends only on the paths that it reads. So choosing at most one writer per path, with its dependencies, gives every
+ * state that the invariant can see.
  */
 import { afterChanges, type ConfigurationView, type OpenChange } from './subject.js'
 
-/** A sentence about several values that must stay true, such as a relation between two limits. */
+/** A constraint on several values, such as a relation between two limits. */
 export interface Invariant {
-  /** `flush-time-below-timeout` */
+  /** For example `flush-time-below-timeout`. */
   readonly id: string
-  /** What must hold, for people. */
+  /** The constraint in words. */
   readonly sentence: string
-  /** Every path that `holds` asks for. */
+  /** Every path that `holds` reads. */
   readonly reads: readonly string[]
   readonly holds: (configuration: ConfigurationView) => boolean
 }
 
-/** An invariant of two paths meets as many states as there are other writers; this bounds long ones. */
+/** Bounds the combinations that are tried, which multiply with each path that an invariant reads. */
 const statesMax = 2000
 
-/**
- * The smallest set of other changes after which this one, which writes a path that the invariant reads,
- * breaks it; null when none does.
- */
+/** Returns the smallest set of other changes after which this change breaks the invariant, or null if there is none. */
 export function jointBreak(
   invariant: Invariant,
   change: OpenChange,
@@ -40,11 +37,11 @@ export function jointBreak(
   const free = invariant.reads.filter((path) => !own.has(path))
   for (const writers of choices(free.map((path) => others.get(path) ?? []))) {
     const active = new Set([...alone].filter((one) => one !== change))
-    // A writer that waits for itself adds nothing: it never becomes active.
+    // A writer in a dependency cycle never becomes active, so it adds nothing.
     for (const writer of writers) {
       for (const one of dependencies.closureOf(writer) ?? []) active.add(one)
     }
-    // Also when one of them waits for this change: then it is listed twice.
+    // This also skips writers that depend on this change, because the change is then listed twice.
     if (!areApart([...active, change])) continue
     if (smallest !== null && smallest.size <= active.size) continue
     if (!invariant.holds(afterChanges(configuration, active))) continue
@@ -55,12 +52,12 @@ export function jointBreak(
 
 interface Surroundings {
   readonly configuration: ConfigurationView
-  /** The other open changes by the paths that they write. */
+  /** The other open changes, by the paths that they write. */
   readonly others: ReadonlyMap<string, readonly OpenChange[]>
   readonly dependencies: Dependencies
 }
 
-/** Whether no path is written twice, so that no one makes the base of another stale. */
+/** Returns true if no path is written twice, so that no change makes another stale. */
 function areApart(changes: Iterable<OpenChange>): boolean {
   const written = new Set<string>()
   for (const { edits } of changes) {
@@ -72,7 +69,7 @@ function areApart(changes: Iterable<OpenChange>): boolean {
   return true
 }
 
-/** One writer or none for each path, in every combination. */
+/** Yields every combination of at most one writer per path. */
 function* choices(writers: readonly (readonly OpenChange[])[]): Iterable<ReadonlySet<OpenChange>> {
   const picked = writers.map(() => -1)
   for (let state = 0; state < statesMax; state++) {
@@ -82,7 +79,7 @@ function* choices(writers: readonly (readonly OpenChange[])[]): Iterable<Readonl
         return writer === undefined ? [] : [writer]
       }),
     )
-    // Counts up, with the writers of a path as the digits of its place.
+    // Increment like an odometer, with one digit per path.
     let place = 0
     while (place < picked.length) {
       picked[place] = (picked[place] as number) + 1
@@ -93,7 +90,7 @@ function* choices(writers: readonly (readonly OpenChange[])[]): Iterable<Readonl
   }
 }
 
-/** What has to be active before a change, out of those that are open; asked for once each. */
+/** The dependency graph of the open changes. Closures are cached. */
 export class Dependencies {
   readonly #open: ReadonlyMap<string, OpenChange>
   readonly #known = new Map<string, ReadonlySet<OpenChange> | null>()
@@ -102,7 +99,7 @@ export class Dependencies {
     this.#open = new Map([...open].map((change) => [change.changeId, change]))
   }
 
-  /** The change and all that it waits for, directly or not; null when it waits for itself. */
+  /** Returns the change with all its direct and indirect dependencies, or null if it depends on a cycle. */
   closureOf(change: OpenChange): ReadonlySet<OpenChange> | null {
     const known = this.#known.get(change.changeId)
     if (known !== undefined) return known
@@ -111,7 +108,7 @@ export class Dependencies {
     return closure
   }
 
-  /** The first circle that the change waits for, in the order in which its members wait. */
+  /** Returns the first cycle that the change depends on, in dependency order. */
   cycleFrom(change: OpenChange): readonly OpenChange[] | null {
     const done = new Set<string>()
     const way: { readonly change: OpenChange; next: number }[] = [{ change, next: 0 }]
@@ -133,7 +130,7 @@ export class Dependencies {
 
   #walk(change: OpenChange): ReadonlySet<OpenChange> {
     const found = new Set([change])
-    // A set is walked in the order of insertion, also through what is added on the way.
+    // Breadth-first search: iterating over a Set also visits the items that are added meanwhile.
     for (const { dependsOn } of found) {
       for (const id of dependsOn) {
         const dependency = this.#open.get(id)

@@ -1,12 +1,12 @@
 /**
- * A change may name the values that its rollback writes. They become active with the approvals of the change, so they
- * are rated with it.
+ * A change may specify the values that its rollback writes. The change's approvals cover those values too, so they are
+ * rated with it.
  */
 import { afterChanges, isSame, type Finding, type Subject } from './subject.js'
 
 /**
- * The plan as a change of its own, twice: fired after the change, and proposed today in its place. Either can hide
- * what the other shows. None where the plan only restores all of today's values, as a rollback without a plan does.
+ * Returns the plan as two changes to analyse: applied after the change, and applied instead of it. Each view can hide a
+ * problem that the other shows. Returns none if the plan only restores the current values, like an ordinary rollback.
  */
 export function planSubjects({ plan, ...change }: Subject): readonly Subject[] {
   if (plan === undefined) return []
@@ -26,10 +26,10 @@ export function planSubjects({ plan, ...change }: Subject): readonly Subject[] {
   return [fired, today]
 }
 
-/** These rules look at paths alone. A plan writes only paths of its change, which has these findings already. */
+/** These rules look only at paths. A plan writes only paths of its change, which already has these findings. */
 const aboutPaths = ['conflict.', 'way-back.', 'history.', 'impact.', 'extent.many-paths']
 
-/** What to list of the findings in `planSubjects`. A fault that both show is listed once. */
+/** Merges the findings for the two results of `planSubjects`. A finding that both have is listed once. */
 export function planFindings(found: readonly (readonly Finding[])[]): readonly Finding[] {
   const [fired = [], today = []] = found
   const keyOf = ({ ruleId, severity, path }: Finding): string =>

@@ -1,11 +1,11 @@
 /**
- * A function of a text, without asking it twice: the same names and values come up with every change that is
- * analysed. What it gives must depend on the text alone, and nobody may alter it.
+ * Memoizes a function of a string, because the same names and values recur in every analysis. The function must be
+ * pure, and callers must not modify its results.
  */
 export function remembered<Result>(compute: (text: string) => Result): (text: string) => Result {
   const known = new Map<string, Result>()
   return (text) => {
-    // Long texts are rare, and would fill the memory.
+    // Long strings are rare and would fill the memory.
     if (text.length > lengthMax) return compute(text)
     const before = known.get(text)
     if (before !== undefined || known.has(text)) return before as Result
@@ -17,5 +17,5 @@ export function remembered<Result>(compute: (text: string) => Result): (text: st
 }
 
 const lengthMax = 200
-/** More than one subject has; after that it starts again. */
+/** More strings than one analysis needs. At this size the cache is cleared. */
 const knownMax = 50_000

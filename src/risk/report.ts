@@ -1,18 +1,18 @@
-/** Everything that the analyses find in a change, as one report with one tier (docs/risk.md). */
+/** Combines the findings of all analyses into one report with one risk tier (docs/risk.md). */
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
 import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
-/** What a model has learned from past changes about this one. */
+/** A model's prediction for a change. */
 interface Outlook {
-  /** Chance of a bad end, in parts per million. */
+  /** The probability of a bad outcome, in parts per million. */
   readonly chancePpm: number
-  /** Past changes that it was learned from. */
+  /** The number of past outcomes that the model learned from. */
   readonly labels: number
-  /** SHA-256: anybody with the log can learn the same model again. */
+  /** The SHA-256 of the model, which can be reproduced from the log. */
   readonly modelDigest: string
-  /** What raised or lowered it most; thousandths of the logarithm of the odds. */
+  /** The features with the largest effect, in thousandths of the log odds. */
   readonly reasons: readonly Reason[]
 }
 
@@ -29,33 +29,33 @@ export interface Analyses {
 export interface RiskReport {
   readonly tier: Severity
   readonly scorePpm: number
-  /** The gravest first. */
+  /** The most severe finding comes first. */
   readonly findings: readonly Finding[]
-  /** Findings beyond the limit. */
+  /** The number of findings that were dropped because of the limit. */
   readonly omitted: number
   readonly reasons: readonly Reason[]
   readonly wayBack: {
-    /** Paths that a rollback sets back to their current values. */
+    /** The number of paths that a rollback restores to their current values. */
     readonly restores: number
-    /** Paths that it cannot restore. */
+    /** The paths that a rollback cannot restore. */
     readonly stays: readonly string[]
   }
   readonly models: readonly { readonly name: string; readonly digest: string }[]
-  /** Version of the build that made it. */
+  /** The version of the build that made the report. */
   readonly analyser: string
 }
 
 const whole = 1_000_000
 
-/** What one finding, or a learned chance, has to reach for a tier. */
+/** The score of one finding of each severity, which is also the threshold of that tier. */
 const scoreOf: Readonly<Record<Severity, number>> = { low: 50_000, medium: 300_000, high: 700_000 }
 
-/** Below it only the order of the chances says something, not their size. */
+/** With fewer labels the predicted probability is not calibrated, and does not count for the score. */
 const labelsMin = 100
 
 const findingsMax = 100
 
-/** The score is that of the change, or of its own rollback plan where that is higher. */
+/** The score is the higher of the change's and that of its rollback plan. */
 export function assess(
   subject: Subject,
   analyses: Analyses,
@@ -85,7 +85,7 @@ export function assess(
 }
 
 interface Rating {
-  /** The gravest first. */
+  /** The most severe finding comes first. */
   readonly found: readonly Finding[]
   readonly scorePpm: number
   readonly outlook: Outlook | undefined
@@ -97,7 +97,7 @@ function rate(subject: Subject, analyses: Analyses): Rating {
   const outlook = analyses.predict?.(subject)
   const learned = outlook !== undefined && outlook.labels >= labelsMin ? [outlook.chancePpm] : []
   const scorePpm = together([...gravestOfEachRule(found), ...learned])
-  // Reasons of a chance that counts for nothing would only be in the way.
+  // Omit the model's reasons if its prediction does not count for the score.
   return { found, scorePpm, outlook, reasons: learned.length === 0 ? [] : reasonsOf(outlook) }
 }
 
@@ -109,7 +109,7 @@ function tierOf(scorePpm: number): Severity {
   return severities.findLast((severity) => scorePpm >= scoreOf[severity]) ?? 'low'
 }
 
-/** One fault in a hundred paths is one fault: each rule counts once, by its gravest finding. */
+/** Each rule counts once, by its most severe finding, so that one mistake in a hundred paths counts as one. */
 function gravestOfEachRule(sorted: readonly Finding[]): readonly number[] {
   const seen = new Map<string, number>()
   for (const { ruleId, severity } of sorted) {
@@ -118,7 +118,7 @@ function gravestOfEachRule(sorted: readonly Finding[]): readonly number[] {
   return [...seen.values()]
 }
 
-/** The chance that at least one of them comes true, taken as independent; in integers. */
+/** Returns the probability that at least one of these independent risks occurs, in integer arithmetic. */
 function together(scores: readonly number[]): number {
   const none = scores.reduce((left, ppm) => Math.floor((left * (whole - ppm)) / whole), whole)
   return whole - none
@@ -133,8 +133,8 @@ function byGravity(a: Finding, b: Finding): number {
 }
 
 /**
- * A report out of the log, for those who show it; null when it is none. Later analysers may say more: what is not
- * understood is left out.
+ * Parses a report from the log for display. Returns null if it is not a report. Unknown fields, which later versions
+ * may add, are ignored.
  */
 export function readReport(json: Json | undefined): RiskReport | null {
   const { tier, scorePpm, findings, omitted, reasons, wayBack, models, analyser } = membersOf(json)

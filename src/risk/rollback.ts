@@ -12,31 +12,29 @@ import {
 
 /** How a change can be rolled back. */
 interface RollbackPlan {
-  /** The values from before, in the order of their paths; undefined: delete it again. */
+  /** The previous values, sorted by path. An undefined value means that the path is deleted. */
   readonly steps: readonly { readonly path: string; readonly value: Json | undefined }[]
-  /** What these steps leave as it is. */
+  /** The paths that the rollback does not restore. */
   readonly stays: readonly { readonly path: string; readonly why: 'one-way' | 'written-since' }[]
-  /**
-   * Later changes that build on this one. Roll them back first, in this order, to roll back all of it.
-   */
+  /** Later changes that build on this one. A complete rollback undoes them first, in this order. */
   readonly first: readonly string[]
-  /** Whether the steps restore everything, and nothing builds on it. */
+  /** True if the steps restore every path and no later change builds on this one. */
   readonly isClean: boolean
-  /** Nine of ten past rollbacks took no longer; undefined while there was none. */
+  /** The 90th percentile of the duration of past rollbacks. Undefined if there were none. */
   readonly expectedMs: number | undefined
 }
 
 interface Since {
-  /** The current one, with the change in it. */
+  /** The current configuration, which includes the change. */
   readonly configuration: ConfigurationView
-  /** What became active after the change, in this order. */
+  /** The changes activated after this one, oldest first. */
   readonly later: readonly PastChange[]
   readonly services: Pick<Services, 'isOneWay'>
   /** How long past rollbacks took, from the decision to the activation. */
   readonly pastMs: readonly number[]
 }
 
-/** For a change that is active. */
+/** Plans the rollback of an active change. */
 export function planRollback(
   change: { readonly changeId: string; readonly edits: readonly Edit[] },
   { configuration, later, services, pastMs }: Since,
@@ -46,7 +44,7 @@ export function planRollback(
   const stays: { path: string; why: 'one-way' | 'written-since' }[] = []
   for (const { path, before, after } of change.edits) {
     if (services.isOneWay(path)) stays.push({ path, why: 'one-way' })
-    // The history may not reach back to the change, so the value itself is looked at too.
+    // The history may not reach back to the change, so compare the value too.
     else if (rewritten.has(path) || !isSame(configuration.valueAt(path), after)) {
       stays.push({ path, why: 'written-since' })
     } else steps.push({ path, value: before })
@@ -63,8 +61,8 @@ export function planRollback(
 }
 
 /**
- * Whatever wrote over it or waited for it, and over or for those in turn. What builds on a change is always
- * later than it, so one pass finds them all, and newest first is an order in which nothing is in the way.
+ * Returns the changes that overwrote this one or depend on it, transitively. Such a change is always later than its
+ * base, so one pass finds them all. They are returned newest first, the order in which they can be rolled back.
  */
 function buildingOn(
   change: { readonly changeId: string; readonly edits: readonly Edit[] },
@@ -83,13 +81,13 @@ function buildingOn(
   return found
 }
 
-/** The smallest value that at least this share does not exceed. */
+/** Returns the smallest value that at least this share of the values does not exceed. */
 function quantile(values: readonly number[], share: number): number | undefined {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.ceil(share * sorted.length) - 1]
 }
 
-/** For a change that is not active yet: the rollback that it will have, and what is in its way. */
+/** Plans the rollback of a change that is not active yet, and reports the paths that it would not restore. */
 export function previewRollback(
   subject: Pick<Subject, 'changeId' | 'edits' | 'configuration'>,
   {

@@ -1,7 +1,6 @@
 /**
- * What is analysed: a change before it goes live, beside the configuration that it would change, the
- * changes that are open with it, and those that were made before. Plain data, passed in by the caller,
- * so that the same subject always gives the same findings.
+ * The input of an analysis: a change that is not active yet, the current configuration, the other open changes, and
+ * past changes. It is plain data from the caller, so the same subject always gives the same findings.
  */
 import type { ApprovalGap } from '../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
@@ -9,109 +8,108 @@ import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
 /** One path that a change writes. */
 export interface Edit {
   readonly path: string
-  /** Undefined: the path has no value. */
+  /** Undefined if the path has no value. */
   readonly before: Json | undefined
-  /** Undefined: the change deletes it. */
+  /** Undefined if the change deletes the path. */
   readonly after: Json | undefined
 }
 
 /** The configuration without the change. */
 export interface ConfigurationView {
-  /** Undefined when the path has no value. */
+  /** Returns undefined if the path has no value. */
   valueAt(path: string): Json | undefined
-  /** Everything below a path that ends with `/`, in the order of the paths. */
+  /** Yields all values under a prefix that ends with `/`, sorted by path. */
   under(prefix: string): Iterable<readonly [path: string, value: Json]>
 }
 
-/** Another change that is not active yet. */
+/** A change that is not active yet. */
 export interface OpenChange {
   readonly changeId: string
   readonly title: string
   readonly edits: readonly Edit[]
-  /** Changes that must be active before it. */
+  /** The changes that must be active before this one. */
   readonly dependsOn: readonly string[]
 }
 
-/** A change that is active and still watched: what it did may show at any moment. */
+/** An active change that is still in its bake time, during which its signals are watched. */
 export interface BakingChange {
   readonly changeId: string
   readonly title: string
-  /** What it was the last to write. */
+  /** The paths that this change was the last to write. */
   readonly paths: readonly string[]
-  /** Log time, milliseconds since 1970; absent before the first Tick after its activation. */
+  /** The end of the bake, in log time. Absent until the first Tick after the activation. */
   readonly until?: number
 }
 
-/** How a change ended that was active. `open`: nobody can tell yet. */
+/** The outcome of an activated change. `open` means that it is not known yet. */
 export type Outcome = 'quiet' | 'rolled-back' | 'blamed' | 'open'
 
 export interface PastChange {
   readonly changeId: string
   readonly author: string
-  /** Log time, milliseconds since 1970. */
+  /** Log time, in milliseconds since the Unix epoch. */
   readonly activatedAt: number
   readonly edits: readonly Edit[]
-  /** Changes that had to be active before it. */
+  /** The changes that had to be active before this one. */
   readonly dependsOn?: readonly string[]
   readonly outcome: Outcome
-  /** It wrote more than `edits`, which are only those at the paths of the subject. */
+  /** Set if `edits` has only the edits at the subject's paths, and the change wrote more. */
   readonly isExcerpt?: true
 }
 
-/** What a change of people, keys or policies does to later approvals. */
+/** The effect of a change to people, keys or policies on later approvals. */
 interface Approvals {
   readonly gaps: readonly ApprovalGap[]
-  /** Of genesis: `24h`. */
+  /** The cool-off period from the genesis, such as `24h`. */
   readonly coolOff: string
 }
 
-/** What a change names for its own rollback. */
+/** The values that a change specifies for its own rollback. */
 export interface Plan {
   /** `before` is the current value, as in the edits of the change. */
   readonly edits: readonly Edit[]
-  /** Paths at which it writes a sealed value. Absent: none. */
+  /** The paths at which the plan writes a sealed value, if any. */
   readonly sealed?: readonly string[]
-  /** The approvals of the change and its plan together. */
+  /** The combined effect of the change and its plan on later approvals. */
   readonly approvals?: Approvals
 }
 
 export interface Subject extends OpenChange {
-  /** Paths at which it writes a sealed value. They have no edit. Absent: none. */
+  /** The paths at which the change writes a sealed value, if any. They are not in `edits`. */
   readonly sealed?: readonly string[]
-  /** Absent: a rollback restores the current values, or there is none. */
+  /** Absent if a rollback would restore the current values, or if there is no rollback. */
   readonly plan?: Plan
   readonly author: string
-  /** Log time, milliseconds since 1970. */
+  /** Log time, in milliseconds since the Unix epoch. */
   readonly now: number
   readonly configuration: ConfigurationView
   readonly open: readonly OpenChange[]
-  /** Absent: none. */
   readonly baking?: readonly BakingChange[]
-  /** Services that watch one of its paths now, as far as it is known. Absent: none. */
+  /** The services that are known to be watching one of the change's paths. */
   readonly consumers?: readonly string[]
-  /** Absent for a change of anything else. */
+  /** Present only for a change to people, keys or policies. */
   readonly approvals?: Approvals
-  /** In the order of their activation. */
+  /** In order of activation. */
   readonly history: readonly PastChange[]
 }
 
 export const severities = ['low', 'medium', 'high'] as const
 export type Severity = (typeof severities)[number]
 
-/** What an analysis says about a change, in words that an approver can act on. */
+/** One result of an analysis, worded so that an approver can act on it. */
 export interface Finding {
-  /** Stable, `family.name` as docs/risk.md lists it: `security.tls-off`. */
+  /** A stable id of the form `family.name`, such as `security.tls-off`. docs/risk.md lists them all. */
   readonly ruleId: string
   readonly severity: Severity
-  /** Of the configuration; absent when it is about the change as a whole. */
+  /** The configuration path. Absent if the finding concerns the whole change. */
   readonly path?: string
-  /** What was found, with the values or numbers that show it. Never a secret itself. */
+  /** The problem, with the values or numbers that show it. It never contains a secret. */
   readonly message: string
-  /** What to do about it. */
+  /** How to fix the problem. */
   readonly advice: string
 }
 
-/** Whether two values of the configuration are equal, whatever the order of their members. */
+/** Compares two values, ignoring the order of object members. */
 export function isSame(one: Json | undefined, other: Json | undefined): boolean {
   if (one === other || !isComposed(one) || !isComposed(other)) return one === other
   return canonicalText(one) === canonicalText(other)
@@ -121,7 +119,7 @@ function isComposed(value: Json | undefined): value is Json {
   return typeof value === 'object' && value !== null
 }
 
-/** A configuration of these values. Nobody may alter the map afterwards. */
+/** Wraps a map as a configuration. The map must not be modified afterwards. */
 export function configurationOf(values: ReadonlyMap<string, Json>): ConfigurationView {
   let sorted: readonly string[] | undefined
   return {
@@ -147,7 +145,7 @@ function firstAtOrAfter(paths: readonly string[], prefix: string): number {
   return low
 }
 
-/** The configuration once these changes are active. They write different paths, so any order will do. */
+/** Returns the configuration after these changes. They write disjoint paths, so their order is irrelevant. */
 export function afterChanges(
   before: ConfigurationView,
   changes: Iterable<Pick<OpenChange, 'edits'>>,

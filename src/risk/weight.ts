@@ -1,12 +1,12 @@
 import type { Json } from '../signing/index.js'
 import type { Edit } from './subject.js'
 
-/** A member of an object or a list costs about as much as so many characters of a text. */
+/** A member of an object or list costs about as much as this many characters. */
 const memberWeight = 8
-/** The path of an edit, and the rows that are read for it. */
+/** The fixed cost of an edit: its path, and the rows that are read for it. */
 export const editWeight = 200
 
-/** What a value costs to keep, to copy to a thread and to analyse, in characters. */
+/** Estimates the cost of storing a value, copying it to a thread and analysing it, in characters. */
 export function weightOf(value: Json | undefined): number {
   if (typeof value === 'string') return memberWeight + value.length
   let weight = memberWeight

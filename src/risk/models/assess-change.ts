@@ -1,6 +1,6 @@
 /**
- * The learned risk of a change: what the changes before it, and how they ended, say about this one. A pure
- * function of the subject, so that anybody with the log can compute it again.
+ * Estimates the risk of a change from the outcomes of earlier changes. It is a pure function of the subject, so the
+ * result can be reproduced from the log.
  */
 import { invariant } from '../../base/invariant.js'
 import { encodeCanonical, sha256Hex, type Json } from '../../signing/index.js'
@@ -20,24 +20,24 @@ import { Ripening, RiskLearner, type RiskEstimate } from './learner.js'
 import { LinearModel, priorFor } from './linear-model.js'
 
 interface ChangeAssessment {
-  /** Chance of a bad end in parts per million; see `labels`. */
+  /** The probability of a bad outcome, in parts per million. See `labels` for its reliability. */
   readonly chancePpm: number
-  /** How many past changes it was learned from. Below 100 only the order of the scores says something. */
+  /** The number of past outcomes that the model learned from. Below 100, only the order of scores is meaningful. */
   readonly labels: number
-  /** Share of the latest past changes that were thought less risky, in parts per million. */
+  /** The share of recent changes that were rated less risky, in parts per million. */
   readonly riskierThanPpm: number
-  /** SHA-256 of the model; the same history gives the same. */
+  /** The SHA-256 of the model. The same history gives the same digest. */
   readonly modelDigest: string
-  /** What raised or lowered it most. */
+  /** The features with the largest effect on the estimate. */
   readonly reasons: readonly Reason[]
   readonly features: Features
 }
 
 const featureOrder: readonly FeatureName[] = [...changeFeatures, ...configurationFeatures]
 
-/** Older ones say little of today, and every assessment learns from all of them again. */
+/** Older changes are less relevant, and every assessment retrains on the whole history. */
 const historyMax = 1000
-/** A change that was active for so long without an incident is taken as good. */
+/** A change that was active for this long without an incident is labelled good. */
 const quietMs = 7 * 24 * 60 * 60 * 1000
 
 export function assessChange(subject: Subject): ChangeAssessment {
@@ -57,7 +57,7 @@ export function assessChange(subject: Subject): ChangeAssessment {
     scores.push(estimated.opinion.logOdds)
     memory.remember(change)
     if (outcome === 'open') continue
-    // Known by now, whenever it became known; before a bad end had time to show, nobody knew.
+    // A label becomes available after the quiet period, or now at the latest.
     const ripeAt = Math.min(activatedAt + quietMs, subject.now)
     const bad = outcome !== 'quiet'
     learner.expect(estimated, { features: valuesOf(features), bad }, ripeAt)
@@ -80,9 +80,9 @@ function valuesOf(features: Features): number[] {
   return featureOrder.map((name) => features[name])
 }
 
-/** The learned risk of code that is to be deployed, by the model that comes with this program. */
+/** The estimated risk of deploying a code change, by the model that ships with this program. */
 export interface DeploymentAssessment {
-  /** Chance that the code brings a fault, in parts per million, as in the projects that taught the model. */
+  /** The probability that the code introduces a fault, in parts per million, calibrated on the training projects. */
   readonly chancePpm: number
   readonly modelDigest: string
   readonly reasons: readonly Reason<ChangeFeature>[]
@@ -100,7 +100,7 @@ export function assessDeployment(features: Features<ChangeFeature>): DeploymentA
   }
 }
 
-/** A model as it is hashed: its numbers become text, which canonical JSON keeps to the last bit. */
+/** Converts a model for hashing. Numbers become strings, which canonical JSON preserves exactly. */
 function modelJson(part: unknown): Json {
   if (typeof part === 'number') return String(part)
   if (typeof part === 'string' || part === null) return part
@@ -109,12 +109,12 @@ function modelJson(part: unknown): Json {
   return Object.fromEntries(Object.entries(part).map(([name, inner]) => [name, modelJson(inner)]))
 }
 
-/** Identifies a model in a report: the same examples give the same one. */
+/** Identifies a model in a report. The same training examples give the same digest. */
 export function modelDigest(model: object): string {
   return sha256Hex(encodeCanonical(modelJson(model)))
 }
 
-/** A share or chance as it is signed: parts per million, an integer. */
+/** Converts a share or probability to parts per million, because signed data has only integers. */
 function toPpm(share: number): number {
   return Math.round(share * 1_000_000)
 }

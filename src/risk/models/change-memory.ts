@@ -1,7 +1,6 @@
 /**
- * Who changed what, and when: the half of a change's risk that does not stand in its diff. The same for
- * lines of code and for values of a configuration, and counted as in the data that the shipped model was
- * fitted on: a change's own touch counts.
+ * Tracks who changed what and when, for the risk features that a diff does not show. It serves both code and
+ * configuration. Counts follow the training data of the shipped model, in which they include the change itself.
  */
 import { log } from './portable-math.js'
 import type { ChangeFeature, Features } from './features.js'
@@ -9,21 +8,21 @@ import type { ChangeFeature, Features } from './features.js'
 /** One file of a change, or one path of a configuration. */
 export interface TouchedFile {
   readonly path: string
-  /** The part of the system that it belongs to, and its place in there. */
+  /** The subsystem and the folder that contain the file. */
   readonly service: string
   readonly folder: string
-  /** Lines or values; one that was altered is both. */
+  /** Counts of lines or values. A modified one counts as both added and removed. */
   readonly added: number
   readonly removed: number
-  /** Before the change. */
+  /** The number of lines or values before the change. */
   readonly size: number
 }
 
 interface TouchingChange {
   readonly author: string
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly at: number
-  /** It takes something back or repairs it. */
+  /** True for a rollback or a fix. */
   readonly restores: boolean
   readonly files: readonly TouchedFile[]
 }
@@ -41,7 +40,7 @@ interface FilePast {
 interface AuthorPast {
   readonly touches: { readonly at: number; readonly files: number }[]
   touchedFiles: number
-  /** How many of its files the author has touched. */
+  /** The number of files that the author has touched in each service. */
   readonly filesOfService: Map<string, number>
 }
 
@@ -51,7 +50,7 @@ export class ChangeMemory {
   readonly #files = new Map<string, FilePast>()
   readonly #authors = new Map<string, AuthorPast>()
 
-  /** Give changes in the order in which they were made. */
+  /** Changes must be added in chronological order. */
   remember({ author, at, files }: PastTouch): void {
     const own: AuthorPast = this.#authors.get(author) ?? {
       touches: [],
@@ -85,7 +84,7 @@ export class ChangeMemory {
     let [idleDays, revisions, known] = [0, files.length, 0]
     for (const { path } of files) {
       const past = this.#files.get(path)
-      // A file that was never changed counts as changed just now, as in that data.
+      // A new file has an age of zero, as in the training data.
       if (past === undefined) continue
       for (const one of past.authors) authors.add(one)
       if (past.authors.has(author)) known += 1
@@ -104,7 +103,7 @@ export class ChangeMemory {
         (sum, then) => sum + then.files / (1 + daysSince(then.at)),
         files.length,
       ),
-      // Those of this change that are new to the author, and all that are not.
+      // Count the files that the author already knows in these services, plus the new ones in this change.
       localExperience: [...services].reduce(
         (sum, service) => sum + (own?.filesOfService.get(service) ?? 0),
         files.length - known,
@@ -113,7 +112,7 @@ export class ChangeMemory {
   }
 }
 
-/** What does not depend on the past. */
+/** The features that do not depend on history. */
 interface Shape {
   readonly services: ReadonlySet<string>
   readonly folders: number
@@ -124,7 +123,7 @@ interface Shape {
   readonly size: number
 }
 
-/** Learning from the same past again passes in the same files. */
+/** Cached, because retraining on the same history passes in the same arrays. */
 const shapes = new WeakMap<readonly TouchedFile[], Shape>()
 
 function shapeOf(files: readonly TouchedFile[]): Shape {
@@ -147,8 +146,8 @@ function shapeOf(files: readonly TouchedFile[]): Shape {
 }
 
 /**
- * How evenly a change is spread over its files, in bits: 0 when all of it is in one, log2 n when n files have
- * equal shares (Hassan 2009).
+ * Returns how evenly a change is spread over its files, in bits: 0 for one file, and log2 n for n files with equal
+ * shares (Hassan 2009).
  */
 function entropyOf(amounts: readonly number[]): number {
   const total = amounts.reduce((sum, amount) => sum + amount, 0)

@@ -1,4 +1,4 @@
-/** Features of a change of the configuration, from its edits and the changes before it. */
+/** Computes the features of a configuration change from its edits and from earlier changes. */
 import { canonicalText, type Json } from '../../signing/index.js'
 import { magnitude } from './portable-math.js'
 import { remembered } from '../remembered.js'
@@ -6,10 +6,10 @@ import { isSame, type Edit } from '../subject.js'
 import { ChangeMemory, type TouchedFile } from './change-memory.js'
 import type { Features } from './features.js'
 
-/** What a change to come and a past one have in common. */
+/** The fields that a proposed change and a past change share. */
 export interface ConfigurationChange {
   readonly author: string
-  /** Log time, milliseconds since 1970. */
+  /** Log time, in milliseconds since the Unix epoch. */
   readonly at: number
   readonly edits: readonly Edit[]
 }
@@ -21,12 +21,12 @@ const firstHourOfWeek = 3 * 24
 
 export class ConfigurationMemory {
   readonly #touches = new ChangeMemory()
-  /** What stood at a path before its last change. */
+  /** The value of each path before its last change. */
   readonly #earlier = new Map<string, Json | undefined>()
   readonly #changedAt = new Map<string, number[]>()
   readonly #ends = new Map<string, { count: number; bad: number }>()
 
-  /** Give changes in the order of their activation. */
+  /** Changes must be added in order of activation. */
   remember(change: ConfigurationChange): void {
     const { files, services } = diffOf(change)
     this.#touches.remember({ author: change.author, at: change.at, files })
@@ -38,7 +38,7 @@ export class ConfigurationMemory {
     }
   }
 
-  /** Only once it is known how the change ended. */
+  /** Records the outcome of a change. Call it only once the outcome is known. */
   rememberEnd(change: ConfigurationChange, bad: boolean): void {
     for (const service of diffOf(change).services) {
       const key = endsKey(change.author, service)
@@ -61,7 +61,7 @@ export class ConfigurationMemory {
     }
   }
 
-  /** A path gets back what it had before its last change. */
+  /** Returns true if the edit restores the value from before the path's last change. */
   #restores({ path, after }: Edit): boolean {
     return this.#earlier.has(path) && isSame(this.#earlier.get(path), after)
   }
@@ -72,15 +72,15 @@ export class ConfigurationMemory {
   }
 }
 
-/** The features of a change that do not depend on its past. */
+/** The features of a change that do not depend on history. */
 interface Diff {
   readonly files: readonly TouchedFile[]
   readonly services: readonly string[]
-  /** The largest step of a number. */
+  /** The largest change of a number, on a logarithmic scale. */
   readonly jump: number
 }
 
-/** A cache: every analysis sees the same past. */
+/** Cached, because every analysis sees the same history. */
 const diffs = new WeakMap<readonly Edit[], Diff>()
 
 function diffOf({ edits }: ConfigurationChange): Diff {
@@ -109,7 +109,7 @@ function touchedFile({ path, before, after }: Edit): TouchedFile {
 
 const placeOf = remembered((path) => ({
   path,
-  /** Environment and name: `/prod/payments` of `/prod/payments/limits/timeout_ms`. */
+  /** The service is the first two segments: `/prod/payments` for `/prod/payments/limits/timeout_ms`. */
   service: path.split('/').slice(0, 3).join('/'),
   folder: path.slice(0, path.lastIndexOf('/')),
 }))
@@ -118,15 +118,15 @@ function endsKey(author: string, service: string): string {
   return `${author} ${service}`
 }
 
-/** Starts at one in ten, which ten changes outweigh: a single incident brands nobody. */
+/** The share of bad outcomes, with a prior of one in ten so that a single incident does not mark an author. */
 function badShare(ends: { readonly count: number; readonly bad: number } | undefined): number {
   return ((ends?.bad ?? 0) + 1) / ((ends?.count ?? 0) + 10)
 }
 
 /**
- * What lines are to a file, leaves are to a value: the parts that change one by one. Every scalar with the names
- * above it; of a text, every line. How often each occurs, without the place in a list, so that one
- * inserted item is one difference.
+ * Splits a value into leaves, which play the role of a file's lines. A leaf is a scalar with its member path, or one
+ * line of a string. List indexes are ignored, so that inserting an item makes one difference. Returns how often each
+ * leaf occurs.
  */
 function leavesOf(value: Json | undefined): ReadonlyMap<string, number> {
   const leaves = new Map<string, number>()
@@ -144,7 +144,7 @@ function leavesOf(value: Json | undefined): ReadonlyMap<string, number> {
   return leaves
 }
 
-/** How many leaves the first has that the second lacks. */
+/** Counts the leaves that are in `one` and not in `other`. */
 function leavesBeyond(
   one: ReadonlyMap<string, number>,
   other: ReadonlyMap<string, number>,
@@ -154,7 +154,7 @@ function leavesBeyond(
   return beyond
 }
 
-/** The largest step of a number that occurs in both, in orders of magnitude (base e). */
+/** Returns the largest change of a number that occurs in both values, as a difference of natural logarithms. */
 function largestJump(before: Json | undefined, after: Json | undefined): number {
   if (typeof before === 'number' && typeof after === 'number') {
     return Math.abs(magnitude(after) - magnitude(before))

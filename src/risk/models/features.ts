@@ -1,9 +1,9 @@
 /**
- * The fourteen features by which changes of code are known to be risky (Kamei 2013), in words that fit a
- * change of the configuration as well, and what only a configuration tells.
+ * The features of the risk model: the fourteen known for code changes (Kamei 2013), named so that they also fit
+ * configuration, and a few that only configuration has.
  */
 
-/** In the order in which models take them. Beside each name, the one that it has in the literature. */
+/** The order is that of the model's inputs. The comments give the names used in the literature. */
 export const changeFeatures = [
   'services', // ns, subsystems
   'folders', // nd
@@ -22,14 +22,14 @@ export const changeFeatures = [
 ] as const
 export type ChangeFeature = (typeof changeFeatures)[number]
 
-/** Only a change of the configuration has these; they come after the others. */
+/** Only configuration changes have these features. They follow the others in the model's inputs. */
 export const configurationFeatures = ['jump', 'hourOfWeek', 'sameDay', 'incidents'] as const
 type ConfigurationFeature = (typeof configurationFeatures)[number]
 
 export type FeatureName = ChangeFeature | ConfigurationFeature
 export type Features<Name extends FeatureName = FeatureName> = Readonly<Record<Name, number>>
 
-/** What people read. A file is a path of the configuration, a line one of its values. */
+/** The descriptions shown to people. For configuration, a file means a path and a line means a value. */
 const featureMeanings: Readonly<Record<FeatureName, string>> = {
   services: 'services touched',
   folders: 'folders touched',
@@ -51,19 +51,19 @@ const featureMeanings: Readonly<Record<FeatureName, string>> = {
   incidents: "share of the author's changes here that ended badly",
 }
 
-/** Why a model says what it says, in integers: what is signed carries no fractions. */
+/** One feature's contribution to an estimate. It uses integers, because signed data has no fractions. */
 export interface Reason<Name extends FeatureName = FeatureName> {
   readonly feature: Name
   readonly meaning: string
   /** The feature's value, in thousandths. */
   readonly valueMilli: number
-  /** By how much it raised (or lowered) the logarithm of the odds, in thousandths: 693 doubles them. */
+  /** The feature's contribution to the log odds, in thousandths. A contribution of 693 doubles the odds. */
   readonly logOddsMilli: number
 }
 
 const reasonsMax = 5
 
-/** The strongest first; what moved nothing is left out. */
+/** Returns the largest non-zero contributions, strongest first. */
 export function reasonsOf<Name extends FeatureName>(
   names: readonly Name[],
   features: Features<Name>,

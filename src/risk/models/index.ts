@@ -1,6 +1,6 @@
-/** The side door of models: apply must not reach them, and so not through src/risk/index.ts either. */
+/** The models have their own entry point, because the state machine imports risk/index.ts and must not reach them. */
 export { assessChange, assessDeployment, type DeploymentAssessment } from './assess-change.js'
 export type { ChangeFeature, Features, Reason } from './features.js'
 
-// For code that reads changes from elsewhere, such as a clone.
+// These are for callers that read changes from another source, such as a git repository.
 export { ChangeMemory, type PastTouch, type TouchedFile } from './change-memory.js'

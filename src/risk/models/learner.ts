@@ -1,24 +1,24 @@
 /**
- * Learns from changes as they happen. Each is estimated first and learned from later, when its label is ripe:
- * a model that learns from labels that nobody had yet looks better than it is (Cabral 2019). The estimates from before
- * the labels were known also say how to calibrate the model.
+ * Learns from changes online. Each change is estimated first and learned from only once its label is available, because
+ * training on labels from the future makes a model look better than it is (Cabral 2019). The earlier estimates are also
+ * used to calibrate the model.
  */
 import { sigmoid } from './portable-math.js'
 import { LinearModel, type Example, type LinearState, type Opinion } from './linear-model.js'
 
-/** What was thought of a change before it was known how it ends. */
+/** The estimate for a change, made before its outcome is known. */
 export interface RiskEstimate {
-  /** That the change turns out bad, 0 to 1. */
+  /** The probability of a bad outcome, from 0 to 1. */
   readonly chance: number
   readonly opinion: Opinion
 }
 
-/** An example with what was thought of it before its end was known. */
+/** An example with the estimate that was made before its outcome was known. */
 interface Trial extends Example {
   readonly logOdds: number
 }
 
-/** The latest ripe changes by which the model is calibrated. */
+/** The number of recent labelled changes used for calibration. */
 const trialsMax = 3000
 const labelsBetweenCalibrations = 100
 
@@ -29,7 +29,7 @@ export class RiskLearner {
   #trials: Trial[] = []
   #labels = 0
 
-  /** `start`: a model fitted before, for the time until there are labels of one's own. */
+  /** `start` is a pretrained model, which serves until the cluster has labels of its own. */
   constructor(start: LinearState) {
     this.#model = new LinearModel(start)
   }
@@ -38,22 +38,25 @@ export class RiskLearner {
     return this.#labels
   }
 
-  /** By all labels that are ripe at this moment, in any unit of time. */
+  /** Estimates a change, after learning from all labels that are available at `now`. Any unit of time will do. */
   estimate(features: readonly number[], now: number): RiskEstimate {
     for (const trial of this.#pending.takeUntil(now)) this.#learn(trial)
     const opinion = this.#model.opinion(features)
     return { chance: chanceOf(this.#calibration, opinion.logOdds), opinion }
   }
 
-  /** The change took effect after that estimate. Give changes in the order in which they ripen. */
+  /**
+   * Schedules an activated change for learning. Changes must be added in the order in which their labels become
+   * available.
+   */
   expect({ opinion }: RiskEstimate, example: Example, ripeAt: number): void {
     this.#model.observe(example.features)
     this.#pending.add({ ...example, logOdds: opinion.logOdds }, ripeAt)
   }
 
   /**
-   * All that the next estimate depends on, as plain data. Reports carry its digest, so its form stays: `trees` and
-   * `champion` belong to it though there is one model only.
+   * Returns everything that the next estimate depends on. Reports contain its digest, so its shape must not change:
+   * `trees` and `champion` stay although there is only one model.
    */
   state(): {
     readonly linear: LinearState
@@ -80,28 +83,27 @@ export class RiskLearner {
 }
 
 /**
- * Turns the log odds of a model into a chance that can be taken at its word (Platt 1999): of a hundred
- * changes that get 20 %, about twenty turn out bad. Two numbers, rising, so the order of the changes stays.
+ * Platt scaling (Platt 1999) turns log odds into a calibrated probability: of a hundred changes rated 20%, about twenty
+ * turn out bad. The slope is positive, so the order of the changes is preserved.
  */
 interface Calibration {
   readonly slope: number
   readonly offset: number
 }
 
-/** Takes the log odds as they are. */
 const uncalibrated: Calibration = { slope: 1, offset: 0 }
 
 const roundsMax = 30
-/** Below it another round changes no digit that anybody sees. */
+/** Iteration stops below this step, where no displayed digit changes. */
 const stepMin = 1e-9
 const slopeMin = 0.05
-/** Where there are few examples, the log odds stay about as they are. */
+/** Regularisation keeps the calibration near the identity while there are few examples. */
 const slopePull = 5
 const offsetPull = 0.5
-/** Far from the goal the loss is flat, and a full step would leap past it. */
+/** Far from the optimum the loss is flat, and a full Newton step would overshoot. */
 const stepMax = 1
 
-/** Newton's method on the logistic loss; a few rounds are enough for two numbers. */
+/** Minimises the logistic loss with Newton's method. Two parameters need only a few rounds. */
 export function calibrate(
   trials: readonly { readonly logOdds: number; readonly bad: boolean }[],
 ): Calibration {
@@ -126,7 +128,7 @@ export function calibrate(
     offset -= offsetStep
     if (Math.abs(slopeStep) + Math.abs(offsetStep) < stepMin) break
   }
-  // A model that is wrong more often than right is not turned around: its order is kept, its say is small.
+  // A model that is worse than chance is not inverted. It keeps its order but gets little weight.
   return { slope: Math.max(slope, slopeMin), offset }
 }
 
@@ -138,16 +140,16 @@ export function chanceOf({ slope, offset }: Calibration, logOdds: number): numbe
   return sigmoid(slope * logOdds + offset)
 }
 
-/** Things that may not be known before their moment has come. */
+/** A queue of labels, each of which may be used only from a given time on. */
 export class Ripening<Thing> {
   #waiting: { readonly thing: Thing; readonly ripeAt: number }[] = []
 
-  /** Give them in the order in which they ripen. */
+  /** Items must be added in order of their times. */
   add(thing: Thing, ripeAt: number): void {
     this.#waiting.push({ thing, ripeAt })
   }
 
-  /** Each is given once. */
+  /** Removes and returns the items that are available at `now`. */
   takeUntil(now: number): Thing[] {
     const unripe = this.#waiting.findIndex(({ ripeAt }) => ripeAt > now)
     const count = unripe === -1 ? this.#waiting.length : unripe

@@ -1,43 +1,43 @@
 /**
- * Logistic regression that learns one change at a time, so that yesterday's incident counts today.
+ * Online logistic regression, so that yesterday's incident counts today.
  *
- * Features are taken by their order of magnitude and standardised by a running mean and spread. Steps are
- * those of AdaGrad (Duchi 2011): a feature that rarely says anything keeps its large steps.
+ * Features are log-scaled, then standardised by a running mean and variance. Step sizes follow AdaGrad (Duchi 2011), so
+ * a rarely active feature keeps large steps.
  */
 import { magnitude, sigmoid } from './portable-math.js'
 import { codeChangeModel } from './code-change-model.js'
 
-/** Plain data: hand it to a constructor, and the model goes on as if it had never stopped. */
+/** Plain data from which a model resumes exactly where it stopped. */
 export interface LinearState {
   readonly weights: readonly number[]
   readonly bias: number
-  /** Sums of squared gradients; the last belongs to the bias. */
+  /** The sums of squared gradients. The last one belongs to the bias. */
   readonly squares: readonly number[]
   readonly means: readonly number[]
   readonly variances: readonly number[]
-  /** Changes that mean and variance stand for. */
+  /** The number of changes that the means and variances summarise. */
   readonly seen: number
 }
 
-/** A change whose end is known. Features in the fixed order of the model's names. */
+/** A change with a known outcome. The features are in the model's input order. */
 export interface Example {
   readonly features: readonly number[]
   readonly bad: boolean
 }
 
 export interface Opinion {
-  /** Natural logarithm of the odds that the change turns out bad. */
+  /** The natural logarithm of the odds of a bad outcome. */
   readonly logOdds: number
-  /** What each feature added to or took from it; the rest is what holds for every change. */
+  /** Each feature's contribution to the log odds. The remainder is the bias. */
   readonly contributions: readonly number[]
 }
 
 const stepSize = 0.1
 const shrinkage = 1e-4
 const firstSquare = 1
-/** From a thousand changes on, older ones fade: a team's habits move. */
+/** The minimum weight of a new observation. Changes beyond the last thousand fade, because a team's habits change. */
 const freshness = 1e-3
-/** In standard deviations: one freak value must not decide alone. */
+/** Features are clipped to this many standard deviations, so that one outlier cannot decide alone. */
 const deviationMax = 4
 const varianceMin = 1e-6
 
@@ -70,7 +70,7 @@ export class LinearModel {
     })
   }
 
-  /** Moves mean and spread; the change's end need not be known for that. */
+  /** Updates the means and variances, which does not require the change's outcome. */
   observe(features: readonly number[]): void {
     this.#seen += 1
     const share = Math.max(1 / this.#seen, freshness)
@@ -78,7 +78,7 @@ export class LinearModel {
       const mean = this.#means[at] ?? 0
       const off = magnitude(feature) - mean
       this.#means[at] = mean + share * off
-      // The first value has no spread yet.
+      // A single value has no variance.
       if (this.#seen > 1) {
         this.#variances[at] = (1 - share) * ((this.#variances[at] ?? 0) + share * off * off)
       }
@@ -133,12 +133,12 @@ export class LinearModel {
   }
 }
 
-/** After as many changes, a cluster's own sizes count as much as those that the prior was fitted on. */
+/** After this many changes, a cluster's own feature statistics count as much as those of the prior. */
 const changesOfPrior = 30
 
 /**
- * What a model of these features starts from while there are no labels of one's own: how changes of code ended.
- * Features that this prior does not know begin without weight.
+ * Returns the initial model for these features, which was trained on code changes. Features that it does not know start
+ * with weight zero.
  */
 export function priorFor(names: readonly string[]): LinearState {
   const known = names.map((name) => codeChangeModel.features.findIndex((each) => each === name))

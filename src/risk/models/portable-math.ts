@@ -1,10 +1,10 @@
 /**
- * Exponential and logarithm out of the four basic operations. IEEE 754 fixes these to the last bit, while
- * `Math.exp` and `Math.log` differ between builds of V8. So anybody who fits a model again on the same
- * examples gets the same bytes on any machine, and can compare the digest.
+ * Exponential and logarithm built from the four basic operations. IEEE 754 specifies those to the last bit, while
+ * `Math.exp` and `Math.log` differ between builds of V8. So refitting a model on the same examples gives the same
+ * digest on every machine.
  */
 
-/** ln 2 in two parts: k times the first is exact for every k that a double's exponent can have. */
+/** The constant ln 2, split in two so that k times the high part is exact for every exponent k of a double. */
 const ln2High = 0.69314718036912381649
 const ln2Low = 1.90821492927058770002e-10
 const expTerms = 13
@@ -16,13 +16,13 @@ export function exp(x: number): number {
   if (x < -700) return 0
   const k = Math.round(x / (ln2High + ln2Low))
   const r = x - k * ln2High - k * ln2Low
-  // Taylor by Horner's rule; |r| is at most 0.35, so the next term is below 1e-17.
+  // Taylor series by Horner's rule. |r| is at most 0.35, so the next term is below 1e-17.
   let sum = 1
   for (let n = expTerms; n >= 1; n -= 1) sum = 1 + (r / n) * sum
   return sum * powerOfTwo(k)
 }
 
-/** Exact: doubling and halving lose no bit. */
+/** The result is exact, because multiplying powers of two loses no bits. */
 function powerOfTwo(k: number): number {
   let power = 1
   let base = k < 0 ? 0.5 : 2
@@ -33,7 +33,7 @@ function powerOfTwo(k: number): number {
   return power
 }
 
-/** Of a number above 0. */
+/** Returns the natural logarithm, or NaN unless `x` is positive. */
 export function log(x: number): number {
   if (!(x > 0) || x === Number.POSITIVE_INFINITY) return x > 0 ? x : Number.NaN
   let mantissa = x
@@ -58,7 +58,7 @@ export function sigmoid(logit: number): number {
   return 1 / (1 + exp(-logit))
 }
 
-/** Counts and times spread over decades: their order of magnitude is what tells. Keeps the sign. */
+/** A signed log scale for counts and times, which span many orders of magnitude. */
 export function magnitude(x: number): number {
   return x < 0 ? -log(1 - x) : log(1 + x)
 }

@@ -1,6 +1,6 @@
 /**
- * The single values that an edit changes, also inside of objects, with the words of their names: what a
- * value means for safety shows in its name first (`tls.skipVerify`, `ALLOWED_CIDRS`).
+ * Breaks edits down into the individual fields that they change, including nested ones. The security rules mostly
+ * recognise a field by the words in its name (`tls.skipVerify`, `ALLOWED_CIDRS`).
  */
 import type { Json, JsonObject } from '../../signing/index.js'
 import type { Edit, Finding, Severity } from '../subject.js'
@@ -8,17 +8,17 @@ import type { Edit, Finding, Severity } from '../subject.js'
 export type Scalar = string | number | boolean | null
 
 export interface ChangedField {
-  /** Of the configuration. */
+  /** The configuration path that holds the field. */
   readonly path: string
-  /** Inside of the value: `listeners[0].tls`; empty when the value itself is the field. */
+  /** The field's location within the value, such as `listeners[0].tls`. Empty if the value itself is the field. */
   readonly inside: string
-  /** Of the field's own name and of the names above it, lower-case, the field's own last. */
+  /** The lower-case words of the enclosing names, followed by those of the field's own name. */
   readonly words: readonly string[]
   /** The words of the field's own name. */
   readonly name: readonly string[]
-  /** A single value is a list of one. Undefined: nothing stood there. */
+  /** A single value is a list of one. Undefined if the field was not set. */
   readonly before: readonly Scalar[] | undefined
-  /** Undefined: the change takes it away. */
+  /** Undefined if the change removes the field. */
   readonly after: readonly Scalar[] | undefined
 }
 
@@ -26,7 +26,7 @@ export function changedFields(edits: readonly Edit[]): readonly ChangedField[] {
   const found: ChangedField[] = []
   for (const { path, before, after } of edits) {
     const names = path.split('/').slice(1).map(wordsOf)
-    // The first names tell the environment and the service, not what the value is for.
+    // Leading segments name the environment and the service, and say nothing about the value's purpose.
     collect({ path, inside: '', names: names.slice(-2) }, before, after, found)
   }
   return found
@@ -72,7 +72,10 @@ function collect(
   }
 }
 
-/** Of an object, or of a list that holds any; null for what is compared as a whole. */
+/**
+ * Returns the members of an object, or of a list that contains non-scalars. Returns null for a value that is compared
+ * as a whole.
+ */
 function membersOf(value: Json | undefined): ReadonlyMap<string, Json> | null {
   if (typeof value !== 'object' || value === null) return null
   if (!Array.isArray(value)) return new Map(Object.entries(value as JsonObject))
@@ -96,7 +99,7 @@ function same(a: readonly Scalar[] | undefined, b: readonly Scalar[] | undefined
   return a.length === b.length && a.every((one, index) => one === b[index])
 }
 
-/** `maxIdleTLS_conns` as max, idle, tls, conns. */
+/** Splits a name into words: `maxIdleTLS_conns` gives max, idle, tls, conns. */
 function wordsOf(name: string): readonly string[] {
   return name
     .replace(/([a-z0-9])([A-Z])/g, '$1 $2')
@@ -106,11 +109,11 @@ function wordsOf(name: string): readonly string[] {
     .filter((word) => word !== '')
 }
 
-/** What a rule of this folder adds to the old value and the new. */
+/** The parts of a finding that a security rule supplies. */
 interface FindingWords {
   readonly rule: string
   readonly severity: Severity
-  /** What the new value does: `allows every address`. */
+  /** The effect of the new value, such as `allows every address`. */
   readonly what: string
   readonly advice: string
 }
@@ -135,7 +138,7 @@ function shown(values: readonly Scalar[] | undefined): string {
   return more > 0 ? `${said} and ${more} more` : said === '' ? '(empty)' : said
 }
 
-/** Reports are read by more people than the value: a secret in a list of names stays there. */
+/** Hides random-looking strings, because more people read the report than the value, and they may be secrets. */
 function saidOf(value: Scalar): string {
   const text = String(value)
   if (looksRandom(text)) return '(a random string)'
@@ -146,24 +149,21 @@ export function hasAny(words: readonly string[], wanted: readonly string[]): boo
   return words.some((word) => wanted.includes(word))
 }
 
-/** A part of a text without a separator that could be a token. */
+/** A substring without separators that could be a token. */
 interface Run {
   readonly length: number
-  /** How random it is, for each character. */
+  /** The entropy per character. */
   readonly bits: number
 }
 
-/** Below 20 characters, words are as mixed as tokens. */
+/** Below 20 characters, words cannot be told from tokens by their entropy. */
 const lengthMin = 20
-/** Random hex comes near 4 bits in long texts, words spelt with a to f stay far below 3. */
+/** Long random hex has almost 4 bits per character. Words spelled with a to f stay far below 3. */
 const hexBitsMin = 3
-/** Random base64 of 20 characters has about 4.1 bits; long English names without blanks have 3.6. */
+/** Twenty characters of random base64 have about 4.1 bits each. Long English identifiers have 3.6. */
 const mixedBitsMin = 3.9
 
-/**
- * Undefined when nothing in the text looks like a key or token. These are made to be random, names and
- * sentences are not.
- */
+/** Returns the first substring that is random enough to be a key or token, or undefined. */
 export function randomRun(text: string): Run | undefined {
   for (const run of text.match(/[A-Za-z0-9+/_=-]{20,}/g) ?? []) {
     const bits = entropyOf(run)
@@ -182,13 +182,13 @@ function shape(run: string, bits: number): Run {
   return { length: run.length, bits }
 }
 
-/** Digits between letters, and no path or sentence of words: those are long and harmless. */
+/** Requires a long word with both letters and digits, which excludes harmless paths and phrases. */
 function isMixed(run: string): boolean {
   const words = run.split(/[/_=+-]+/)
   return words.some((word) => word.length >= 12 && /[0-9]/.test(word) && /[A-Za-z]/.test(word))
 }
 
-/** In bits a character (Shannon 1948), over the letters of the text itself. */
+/** Returns the Shannon entropy of the text's own character frequencies, in bits per character. */
 function entropyOf(text: string): number {
   const counts = new Map<string, number>()
   for (const letter of text) counts.set(letter, (counts.get(letter) ?? 0) + 1)

@@ -9,16 +9,16 @@ import {
 import { findSwitchedOff } from './switched-off.js'
 import { findWidening } from './widening.js'
 
-/** A token of a well-known form in a new value: `node/` looks for them with secretlint. */
+/** A token of a well-known format in a new value. `node/` finds these with secretlint. */
 export interface KnownSecret {
   readonly path: string
-  /** What it is: `GitHub token`. Never the token itself. */
+  /** The kind of secret, such as `GitHub token`. Never the secret itself. */
   readonly what: string
 }
 
 /**
- * What a change opens, switches off or gives away. `known` are secrets of well-known form that a scanner
- * found in the new values; a value with a secret is spoken of once, and never repeated.
+ * Reports widened access, disabled protections and leaked secrets. `known` lists the secrets that a scanner found in
+ * the new values. Such a path gets only that finding, so that no other message quotes its value.
  */
 export function findSecurityFaults(
   { edits }: Pick<Subject, 'edits'>,
@@ -43,8 +43,8 @@ function knownSecret({ path, what }: KnownSecret): Finding {
 }
 
 /**
- * In plain text every reader of the configuration has it, and the history keeps it for ever. Found by the name
- * of the field, and by how random the text is.
+ * Detects a plain-text secret by the field's name or the value's entropy. Every reader of the configuration would see
+ * it, and the history keeps it forever.
  */
 function findSecret(field: ChangedField): Finding | null {
   const { path, inside, after = [] } = field
@@ -54,7 +54,7 @@ function findSecret(field: ChangedField): Finding | null {
     const message = `${place} is named like a secret and is in plain text`
     return { ruleId: 'security.secret', severity: 'high', path, message, advice }
   }
-  // Public keys, and signatures by those who hold them.
+  // Documents under /sys/ contain public keys and signatures, which look random.
   if (path.startsWith('/sys/') || hasAny(field.words, harmlessWords)) return null
   for (const text of texts) {
     const run = randomRun(text)
@@ -74,12 +74,12 @@ const secretWords = [
   ...['credential', 'credentials', 'apikey'],
 ]
 const keyWords = ['api', 'private', 'access', 'signing', 'encryption', 'secret', 'master']
-/** `password_file`, `token_ttl`, `secret_name` say where it is or how it is used. */
+/** These last words describe a secret without holding it, as in `password_file`, `token_ttl` and `secret_name`. */
 const aboutWords = [
   ...['file', 'path', 'dir', 'name', 'ref', 'id', 'url', 'uri', 'endpoint', 'issuer', 'type'],
   ...['ttl', 'expiry', 'expires', 'timeout', 'policy', 'store', 'provider', 'header', 'algorithm'],
 ]
-/** Random by nature, and meant to be seen. */
+/** Fields with these words are random-looking but public. */
 const harmlessWords = [
   ...['digest', 'sha', 'sha1', 'sha256', 'sha512', 'hash', 'checksum', 'fingerprint', 'etag'],
   ...['commit', 'revision', 'image', 'public', 'pub', 'cert', 'certificate', 'ca', 'uuid', 'id'],
@@ -91,7 +91,7 @@ function isNamedSecret({ name }: ChangedField): boolean {
   return hasAny(name, secretWords) || (last === 'key' && hasAny(name, keyWords))
 }
 
-/** Not a number, and not the name of a place where the secret lies. */
+/** Returns true for a string that is not a reference to a secret stored elsewhere. */
 function isSpelledOut(value: Scalar): value is string {
   return typeof value === 'string' && !reference.test(value)
 }

@@ -1,4 +1,4 @@
-/** Protection that a change takes away: encryption, the check of a certificate, authentication. */
+/** Reports a change that weakens encryption, certificate verification or authentication. */
 import type { Finding } from '../subject.js'
 import { finding, hasAny, type ChangedField, type Scalar } from './changed-fields.js'
 
@@ -38,12 +38,12 @@ const weakened: Readonly<Record<Subject, string>> = {
   protection: 'a protection',
 }
 
-/** Nouns of the unprotected state: `insecure: true`. */
+/** Words that name the unprotected state, as in `insecure: true`. */
 const unprotected = ['insecure', 'unsafe', 'anonymous', 'unauthenticated', 'plaintext', 'cleartext']
-/** What turns the words behind it round: `skip_tls_verify: true`. */
+/** Words that negate the words after them, as in `skip_tls_verify: true`. */
 const negating = ['skip', 'disable', 'disabled', 'no', 'without', 'bypass', 'ignore']
 
-/** What the value of the field means when it is on; null when it is about no protection. */
+/** Returns which protection a field controls, and whether turning the field on protects. Null for other fields. */
 function meaningOf({
   name,
   words,
@@ -55,7 +55,7 @@ function meaningOf({
     return { subject: subject ?? 'protection', protects: negation >= 0 && negation < state }
   }
   if (subject !== undefined) return { subject, protects: negation < 0 }
-  // `tls: { enabled: false }`: the name above says what is enabled.
+  // In `tls: { enabled: false }`, the enclosing name says what is enabled.
   const switches = ['enabled', 'enable', 'required', 'require', 'mode', 'disabled']
   const above = protecting.find(([, known]) => hasAny(words, known))?.[0]
   if (above === undefined || !hasAny(name, switches)) return null
@@ -67,10 +67,10 @@ function weakerProtection(field: ChangedField): Finding | null {
   if (meaning === null) return null
   const [before, after] = [strengthOf(field.before), strengthOf(field.after)]
   if (after === null) return null
-  // A number is a switch only beside another switch: `auth_timeout: 0` turns nothing off.
+  // A number counts as a switch only if the old value was one too: `auth_timeout: 0` turns nothing off.
   if (typeof field.after?.[0] === 'number' && before === null) return null
   const { subject, protects } = meaning
-  // What nobody set is taken as safe, so that a key that is new and off is said as well.
+  // An unset field is assumed to be safe, so that a new field with an unsafe value is reported too.
   const weaker = protects ? after < (before ?? full) : after > (before ?? 0)
   if (!weaker) return null
   const off = protects ? after === 0 : true
@@ -82,7 +82,7 @@ function weakerProtection(field: ChangedField): Finding | null {
   })
 }
 
-/** Words by how much they ask for; libpq's `sslmode` has the finest steps. */
+/** Values from the weakest to the strictest. The steps follow libpq's `sslmode`, which has the most. */
 const strengths: readonly (readonly string[])[] = [
   ['false', 'off', 'no', 'none', 'never', 'disable', 'disabled', '0', 'noverify', 'permissive'],
   ['allow', 'optional', 'request', 'want'],
@@ -119,7 +119,7 @@ function olderProtocol(field: ChangedField): Finding | null {
   })
 }
 
-/** `TLSv1.2`, `tls1_2` and `1.2` are the same; a `1` alone is a switch. */
+/** `TLSv1.2`, `tls1_2` and `1.2` are equivalent. A bare `1` is a switch, not a version. */
 function versionOf(value: Scalar): number {
   const written = String(value).toLowerCase()
   if (written === '1') return -1
@@ -133,7 +133,7 @@ function plainScheme(field: ChangedField): Finding | null {
     values?.length === 1 ? schemeOf(values[0] ?? null) : null,
   )
   if (before == null || after == null || before !== `${after}s`) return null
-  // The address may hold a password, so only its scheme is said.
+  // The URL may contain a password, so only its scheme is shown.
   const spoken = { ...field, before: [`${before}://`], after: [`${after}://`] }
   return finding(spoken, {
     rule: 'security.tls-off',

@@ -1,7 +1,6 @@
 /**
- * Who and what is let in, as a lattice: a list of networks, names or rights is above another when it
- * takes in everything that the other does. A change that moves up is a widening; one that moves aside
- * (another network in the place of the old one) is no finding here.
+ * Reports a change that widens access. A list of networks, names or permissions is wider than another if it covers
+ * everything in the other and more. Replacing one network by an unrelated one is not reported.
  */
 import type { Finding, Severity } from '../subject.js'
 import { finding, hasAny, type ChangedField, type Scalar } from './changed-fields.js'
@@ -16,12 +15,12 @@ function widerMode(field: ChangedField): Finding | null {
   if (!hasAny(field.name, modeWords)) return null
   const rights = (values: readonly Scalar[] | undefined): number | null => {
     const mode = values?.length === 1 ? parseMode(values[0] ?? null) : null
-    // A umask names the rights that are taken away.
+    // A umask lists the permissions that are removed.
     return mode !== null && field.name.includes('umask') ? ~mode & 0o777 : mode
   }
   const after = rights(field.after)
   if (after === null) return null
-  // What a new file gives to its owner and group is its author's business.
+  // Without an old mode, assume 2775, so that only setuid and write access for all are reported.
   const before = rights(field.before) ?? 0o2775
   const gained = after & ~before & 0o6077
   if (gained === 0) return null
@@ -71,7 +70,7 @@ function widerNetwork(field: ChangedField): Finding | null {
   if (lists === null || !isAbove(lists, containsNetwork)) return null
   const { before, after } = lists
   const all = after.some(({ prefix }) => prefix === 0)
-  // A longer list of servers lets nobody in; a wider network does, whatever it is called.
+  // Adding servers to a list grants no access. Widening a network does, whatever the field is called.
   const wider = after.some((now) =>
     before.some((old) => now.prefix < old.prefix && containsNetwork(now, old)),
   )
@@ -107,7 +106,7 @@ function widerNames(field: ChangedField): Finding | null {
   })
   const group = /^\/sys\/groups\/([^/]+)$/.exec(field.path)?.[1]
   if (group === undefined || field.inside !== 'members') return found
-  // A long list is cut short, and the newcomer may be in the part that is left out.
+  // The default message truncates long lists, and could hide the new member.
   const added = after.filter((name) => !before.includes(name))
   return { ...found, message: `adds ${added.join(', ')} to the group ${group}` }
 }
@@ -117,7 +116,7 @@ interface Lists<T> {
   readonly after: readonly T[]
 }
 
-/** Null when one value does not belong to the order. What is denied is read the other way round. */
+/** Parses the old and new lists, or returns null if any item cannot be parsed. They are swapped for a deny list. */
 function readLists<T>(field: ChangedField, read: (value: Scalar) => T | null): Lists<T> | null {
   const all = (values: readonly Scalar[] | undefined): readonly T[] | null => {
     const known = (values ?? []).map(read).filter((value) => value !== null)
@@ -126,7 +125,7 @@ function readLists<T>(field: ChangedField, read: (value: Scalar) => T | null): L
   const [before, after] = [all(field.before), all(field.after)]
   if (before === null || after === null) return null
   if (isDenial(field)) return { before: after, after: before }
-  // Without its list, a program goes by its own default: nobody can tell here which that is.
+  // A deleted list falls back to the program's default, which is unknown here.
   return field.after === undefined ? null : { before, after }
 }
 
@@ -134,7 +133,7 @@ function isDenial({ name }: ChangedField): boolean {
   return hasAny(name, denyWords)
 }
 
-/** Takes in all that stood there, and something that did not. */
+/** Returns true if the new list covers all of the old one and something more. */
 function isAbove<T>({ before, after }: Lists<T>, covers: (outer: T, inner: T) => boolean): boolean {
   const keepsAll = before.every((old) => after.some((now) => covers(now, old)))
   return keepsAll && after.some((now) => !before.some((old) => covers(old, now)))
@@ -145,11 +144,11 @@ interface Network {
   readonly bits: 32 | 128
   readonly address: bigint
   readonly prefix: number
-  /** One address, written without a prefix. */
+  /** True if written as a single address, without a prefix length. */
   readonly bare: boolean
 }
 
-/** Null for anything else. `0.0.0.0` and `::` alone mean every address, as where a server listens. */
+/** Returns null if the text is not a network. A bare `0.0.0.0` or `::` means every address, as in a listen address. */
 function parseNetwork(text: string): Network | null {
   const [written = '', length, ...more] = text.split('/')
   if (more.length > 0) return null
@@ -196,7 +195,7 @@ function parseV6(text: string): bigint | null {
   return address
 }
 
-/** Roles and rights by what they allow. A name that is not here is equal to itself only. */
+/** Roles and permissions from the least to the most powerful. An unlisted name covers only itself. */
 const ranks: readonly (readonly string[])[] = [
   ['none', 'nobody', 'deny'],
   ['read', 'reader', 'readonly', 'view', 'viewer', 'guest', 'get', 'list'],
@@ -205,7 +204,7 @@ const ranks: readonly (readonly string[])[] = [
 ]
 const highest = ranks.length - 1
 
-/** `*.example.com` takes in `www.example.com`, `repo:write` takes in `repo:read`, `admin` any role. */
+/** `*.example.com` covers `www.example.com`, `repo:write` covers `repo:read`, and `admin` covers every role. */
 function takesIn(outer: string, inner: string): boolean {
   if (outer === inner || matchesStar(outer, inner)) return true
   const [a, b] = [splitRight(outer), splitRight(inner)]
@@ -213,7 +212,7 @@ function takesIn(outer: string, inner: string): boolean {
   return a.scope === b.scope && b.rank >= 0 && a.rank > b.rank
 }
 
-/** Whether nothing is left outside of it. */
+/** Returns true for a wildcard or a role of the highest rank. */
 function isEverybody(name: string): boolean {
   return name === '*' || splitRight(name).rank === highest
 }
@@ -235,17 +234,14 @@ function splitRight(name: string): { readonly scope: string; readonly rank: numb
   return { scope: name.slice(0, at + 1), rank: ranks.findIndex((words) => words.includes(right)) }
 }
 
-/**
- * Rights on files, nine bits and three above them: `0640`, `0o640`, 640 and `rw-r-----` are the same. Null for
- * what is no mode.
- */
+/** Parses a 12-bit file mode. `0640`, `0o640`, 640 and `rw-r-----` are equivalent. Returns null for anything else. */
 function parseMode(value: Scalar): number | null {
   if (typeof value === 'number') return parseOctal(String(value))
   if (typeof value !== 'string') return null
   return parseLetters(value) ?? parseOctal(value.replace(/^0o/i, ''))
 }
 
-/** A number in YAML 1.2 is decimal: who writes 640 there means the digits. */
+/** YAML 1.2 reads 640 as a decimal number, but its author means the octal digits. */
 function parseOctal(digits: string): number | null {
   return /^[0-7]{3,5}$/.test(digits) ? parseInt(digits, 8) & 0o7777 : null
 }

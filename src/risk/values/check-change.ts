@@ -14,9 +14,9 @@ import { checkOrders, isBroken, learnOrders, ordersByName } from './order.js'
 import { checkNames } from './names.js'
 import { settingsOf, shownValue, type Setting } from './setting.js'
 
-/** Are the values that a change writes such as their keys can have? Learned from what was accepted. */
+/** Checks that the values of a change are plausible for their keys, based on values that were accepted before. */
 export function checkValues(whole: Subject): readonly Finding[] {
-  // Documents below /sys/ have schemas of their own.
+  // Documents under /sys/ have their own schemas.
   const edits = whole.edits.filter(({ path }) => !path.startsWith('/sys/'))
   const subject = { ...whole, edits }
   const { history } = subject
@@ -32,7 +32,7 @@ export function checkValues(whole: Subject): readonly Finding[] {
   ].map((finding) => atPath(finding, edits))
 }
 
-/** Names of members give way to the path that holds them: a finding is about a path. */
+/** Moves a finding about a member to the path that contains it, and puts the member's name into the message. */
 function atPath(finding: Finding, edits: readonly Edit[]): Finding {
   const name = finding.path ?? ''
   const holder = edits.find(({ path }) => name.startsWith(`${path}.`))
@@ -44,7 +44,7 @@ function atPath(finding: Finding, edits: readonly Edit[]): Finding {
 const failed = (past: PastChange): boolean =>
   past.outcome === 'rolled-back' || past.outcome === 'blamed'
 
-/** The current values, and past ones that did no harm. Each value that was set counts once. */
+/** Returns the current values and the past values that did no harm. Each write counts once. */
 function acceptedValues({ edits, configuration, history }: Subject): readonly Setting[] {
   const accepted: Setting[] = []
   const take = (settings: readonly Setting[]): void => {
@@ -58,7 +58,7 @@ function acceptedValues({ edits, configuration, history }: Subject): readonly Se
   const rest = new Map(
     edits.flatMap(({ path, before }) => (changed.has(path) ? [] : [[path, before] as const])),
   )
-  // Keys of the same environment (`/prod/`) are enough to learn its habits from.
+  // Learn only from the same environment, such as `/prod/`.
   for (const top of new Set(
     edits.map(({ path }) => path.slice(0, path.indexOf('/', 1) + 1) || '/'),
   )) {
@@ -67,12 +67,12 @@ function acceptedValues({ edits, configuration, history }: Subject): readonly Se
       rest.delete(path)
     }
   }
-  // A large environment is not read to its end, and what a key had tells most of it.
+  // A large environment is not read completely, so add the old values of the edited keys, which matter most.
   for (const [path, value] of rest) take(settingsOf(path, value))
   return accepted
 }
 
-/** A cache: every analysis sees the same past. */
+/** Cached, because every analysis sees the same history. */
 const writtenBefore = new WeakMap<readonly Edit[], readonly Setting[]>()
 
 function writtenBy({ edits }: PastChange): readonly Setting[] {
@@ -84,7 +84,7 @@ function writtenBy({ edits }: PastChange): readonly Setting[] {
   return settings
 }
 
-/** `"30"` for 30: many programs do not read the one where they expect the other. */
+/** Reports a change of type, such as from 30 to `"30"`, which many programs do not accept. */
 function checkKind({ path, before, after }: Edit): readonly Finding[] {
   if (before == null || after == null || typeof before === typeof after) return []
   return [
@@ -120,8 +120,8 @@ function checkFailedBefore(
 }
 
 /**
- * Keys that used to change together with one that this change writes, and do not now (Rex, NSDI'20). Past
- * changes that wrote very much at once (imports, clean-ups) say nothing about what belongs together.
+ * Reports keys that usually changed together with an edited key but are missing here (Rex, NSDI 2020). Very large past
+ * changes, such as imports, are ignored because they do not show which keys belong together.
  */
 function checkCoChanges({ edits: now, history, configuration }: Subject): readonly Finding[] {
   const written = new Set(now.map(({ path }) => path))
@@ -166,7 +166,7 @@ function companions(changes: readonly PastChange[]): ReadonlyMap<string, number>
   return times
 }
 
-/** Checks a whole configuration beside others of the same system that are known to be good. */
+/** Checks a whole configuration against known good configurations of the same system. */
 export function checkSettings(
   settings: readonly Setting[],
   good: readonly (readonly Setting[])[],
@@ -195,7 +195,7 @@ function breaks(settings: readonly Setting[], [less, more]: readonly [string, st
 
 const schemasFolder = '/sys/schemas/'
 
-/** Names that a schema calls deprecated, where this change sets or alters one (docs/policies.md#schemas). */
+/** Reports names that the change sets or modifies and that a schema marks as deprecated (docs/policies.md#schemas). */
 export function findDeprecatedNames({
   edits,
   configuration,

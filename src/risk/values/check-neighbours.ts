@@ -7,7 +7,7 @@ import { checkNames } from './names.js'
 
 type Values = ReadonlyMap<string, Json>
 
-/** What a written key is to those that stand beside it, once the change is made. */
+/** Checks each written key against its sibling keys, as they will be after the change. */
 export function checkNeighbours(subject: Subject): readonly Finding[] {
   const past = new Map<string, (readonly Edit[])[]>(
     subject.edits.map(({ path }) => [parentOf(path), []]),
@@ -18,7 +18,7 @@ export function checkNeighbours(subject: Subject): readonly Finding[] {
   return [...past].flatMap(([parent, changes]) => checkBelow(subject, parent, changes))
 }
 
-/** A cache: every analysis sees the same past. */
+/** Cached, because every analysis sees the same history. */
 const parents = new WeakMap<readonly Edit[], ReadonlyMap<string, readonly Edit[]>>()
 
 function byParent(edits: readonly Edit[]): ReadonlyMap<string, readonly Edit[]> {
@@ -30,7 +30,7 @@ function byParent(edits: readonly Edit[]): ReadonlyMap<string, readonly Edit[]> 
   return groups
 }
 
-/** `past`: what earlier changes wrote there, the newest first. */
+/** `past` has the edits of earlier changes under `parent`, newest first. */
 function checkBelow(
   { edits, configuration }: Subject,
   parent: string,
@@ -55,12 +55,12 @@ function checkBelow(
   return [
     ...checkOrders(byName, orders).filter(({ path = '' }) => isWritten.has(path)),
     ...checkNames(added, before.keys()),
-    // A key that stays behind when its switch goes off is no fault; one that is set at that moment is.
+    // Keys that remain when their switch is turned off are fine. Only keys written by the same change are reported.
     ...checkIdle(written, new Set()),
   ]
 }
 
-/** The versions that stood here, the newest first: the history read backwards. */
+/** Reconstructs earlier versions of a folder by undoing its history, newest first. */
 function versionsOf(
   now: Values,
   past: readonly (readonly Edit[])[],
@@ -74,7 +74,7 @@ function versionsOf(
   return versions
 }
 
-/** Enough to learn from; what held longer ago may hold no more. */
+/** Enough versions to learn from. Older relations may no longer hold. */
 const versionsMax = 200
 
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1)
@@ -91,11 +91,11 @@ function setOrDelete(values: Map<string, Json>, path: string, value: Json | unde
   else values.set(path, value)
 }
 
-/** A key that is switched off, and those that count only while it is on: `tls.enabled` and `tls.port`. */
+/** A switch that is off, and the keys that have no effect while it is: `tls.enabled` and `tls.port`. */
 interface Idle {
   readonly by: Setting
   readonly names: readonly string[]
-  /** By their descriptions; otherwise their names make one think so. */
+  /** True if the keys' descriptions state the dependency, and false if it is inferred from their names. */
   readonly isDescribed: boolean
 }
 
@@ -116,7 +116,10 @@ const isOff = ({ text, note = '' }: Setting): boolean =>
 const isBelow = (name: string, stem: string): boolean =>
   name.startsWith(stem) && /^[._-]/.test(name.slice(stem.length))
 
-/** A key that is set should have an effect. `usual`: switches that are off beside such keys elsewhere. */
+/**
+ * Reports keys that have no effect because their switch is off. `usual` lists the switches for which good
+ * configurations do the same.
+ */
 export function checkIdle(
   settings: readonly Setting[],
   usual: ReadonlySet<string>,
@@ -125,7 +128,7 @@ export function checkIdle(
     .filter(({ by, isDescribed }) => isDescribed || !usual.has(by.name))
     .map(({ by, names, isDescribed }) => ({
       ruleId: 'values.idle',
-      // Files that list every key with its default are full of what only looks alike.
+      // Files that list every key with its default give many false matches by name.
       severity: isDescribed ? 'medium' : 'low',
       path: by.name,
       message: `is ${by.text}, so ${names.join(', ')} ${names.length === 1 ? 'has' : 'have'} no effect`,

@@ -6,7 +6,7 @@ import type { KnownValues } from './known-values.js'
 import { isSlipOf } from './names.js'
 import { amountOf, readSwitch, readValue } from './read-value.js'
 
-/** Is this a value that the key can have? What was accepted before always is. */
+/** Checks that a value is plausible for its key. A value that was accepted before always passes. */
 export function checkValue(known: KnownValues, setting: Setting): Finding | undefined {
   const accepted = known.accepted(setting.name)
   if (accepted.includes(setting.text)) return undefined
@@ -40,7 +40,7 @@ function findMisfit(
 
 const isWord = (text: string): boolean => /^[A-Za-z][\w-]*$/.test(text)
 
-/** `undefined` as a verdict of the description: it lists no values. */
+/** Returns undefined if the key's description lists no values. */
 function checkByDescription({ text, note = '' }: Setting): 'listed' | Misfit | undefined {
   const choices = isWord(text) ? describedChoices(note) : undefined
   if (choices === undefined) return undefined
@@ -53,7 +53,7 @@ function checkByDescription({ text, note = '' }: Setting): 'listed' | Misfit | u
       )
 }
 
-/** A word that is none of those that were accepted, where it is likely that there are no others. */
+/** Reports a word that was never accepted for this key, if the accepted words are likely to be the only valid ones. */
 function choiceMisfit(text: string, accepted: readonly string[]): Misfit | undefined {
   const choices = [...new Set(accepted)].sort(compareCodeUnits)
   if (choices.length === 0 || !choices.every(isWord)) return undefined
@@ -64,25 +64,25 @@ function choiceMisfit(text: string, accepted: readonly string[]): Misfit | undef
   if (!choices.some((word) => styleOf(word) === styleOf(text))) return fault(known)
   const times = new Map<string, number>()
   for (const word of accepted) times.set(word, (times.get(word) ?? 0) + 1)
-  // The chance that the next value is a new one: the share of those seen once (Good-Turing).
+  // The share of values seen only once estimates the probability that the next one is new (Good-Turing).
   const once = [...times.values()].filter((count) => count === 1).length
   return accepted.length >= 3 && once * 3 <= accepted.length ? fault(known) : undefined
 }
 
-/** One goes on with letters where the other ends. */
+/** Returns true if one word is the other with letters appended. */
 function isCutFrom(a: string, b: string): boolean {
   const [short, long] = a.length < b.length ? [a, b] : [b, a]
   return short.length >= 4 && long.startsWith(short) && /^[A-Za-z]+$/.test(long.slice(short.length))
 }
 
-/** How a system spells its words: no other style is read. */
+/** Returns the letter case of a word. A system usually accepts its words in only one style. */
 function styleOf(text: string): string {
   if (!isWord(text) || readSwitch(text) !== undefined) return 'other'
   if (text === text.toUpperCase()) return 'upper'
   return text === text.toLowerCase() ? 'lower' : 'mixed'
 }
 
-/** A number that is of the right kind, and far from what its key takes. */
+/** Reports a number of the right kind that is far outside the key's usual range. */
 function rangeMisfit(
   { text, note = '' }: Setting,
   accepted: readonly string[],
@@ -103,17 +103,17 @@ function rangeMisfit(
   return magnitudeMisfit(amount, known)
 }
 
-/** Small numbers below zero are codes ("no limit", "as the other key") where zero is not enough. */
+/** Negative numbers down to this one are often special codes, such as -1 for "no limit". */
 const codeMin = -9
 
 const int32Max = 2 ** 31 - 1
 
-/** Sizes are held in 64 bits. */
+/** The forms that usually have to fit into 32 bits. Sizes are usually 64-bit. */
 const narrow: ReadonlySet<Form> = new Set<Form>(['count', 'duration', 'extent'])
 
 /**
- * On the scale of ratios: how often the value is the median, against how far the middle half of the accepted
- * values spreads. A factor of 1000 is a unit mistaken for its neighbour, most of the time.
+ * Compares the value's ratio to the median with the interquartile ratio of the accepted values. A factor of 1000
+ * usually means a wrong unit.
  */
 function magnitudeMisfit(amount: number, known: readonly number[]): Misfit | undefined {
   const sorted = known.filter((value) => value > 0).sort((a, b) => a - b)
@@ -127,5 +127,5 @@ function magnitudeMisfit(amount: number, known: readonly number[]): Misfit | und
   return misfit('range', why, 'Check the unit and the number of digits.')
 }
 
-/** Tuning moves a value by less; a wrong unit (ms for s, KB for MB) by more. */
+/** Tuning changes a value by less than this factor, and a wrong unit (ms for s, KB for MB) by more. */
 const slipFactor = 500

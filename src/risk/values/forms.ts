@@ -1,21 +1,21 @@
 import { readSwitch, readValue, type Reading } from './read-value.js'
 
-/** What kind of value a key takes. */
+/** The kind of value that a key takes. */
 export type Form =
   | 'switch'
   | 'count'
   | 'number'
   | 'duration'
-  /** Bytes, or a share of what there is. */
+  /** A number of bytes, or a share of a total. */
   | 'size'
-  /** How many or how long, counted in whole ones. */
+  /** A count or a length in whole units. */
   | 'extent'
-  /** Some number, with or without a unit. */
+  /** Any number, with or without a unit. */
   | 'amount'
   | 'port'
-  /** A port, or the name that a container gives it. */
+  /** A port number, or the name of a container's port. */
   | 'named port'
-  /** What containers publish: `127.0.0.1:8000:80/tcp`, `3000-3005`. */
+  /** The published ports of a container: `127.0.0.1:8000:80/tcp`, `3000-3005`. */
   | 'port mappings'
   | 'host'
   | 'url'
@@ -27,7 +27,7 @@ export type Form =
   | 'log level'
   | 'tls version'
 
-/** Undefined: the value can be of this form. Empty values and references always can. */
+/** Returns undefined if the value fits the form. Empty values and references always fit. */
 export function misfitOf(form: Form, text: string): Misfit | undefined {
   const { kind } = readValue(text)
   return kind === 'empty' || kind === 'reference' ? undefined : misfitsByForm[form](text)
@@ -44,7 +44,7 @@ const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>
         ),
   count: (text) => quantity(text, ['int']),
   number: (text) => quantity(text, ['int', 'fraction', 'percentage']),
-  // Without a unit, times are counted in whole ones.
+  // A duration without a unit must be a whole number.
   duration: (text) =>
     cronLine.test(text) || /^\d+\.0$/.test(text)
       ? undefined
@@ -96,8 +96,7 @@ const logLevel =
 
 const tlsVersions = /^["'[(]*((all|[+-]?D?(TLS|SSL)(v?\d([._]\d)?)?)[\s,:"'\])]*)+$/i
 
-/** Lists are written with commas; each item must fit. */
-/** `monitoring_enabled: [logs, metrics]` names what is switched on. */
+/** Accepts a list of the features that are switched on, as in `monitoring_enabled: [logs, metrics]`. */
 function isListOfParts(text: string): boolean {
   const items = text.split(',').map((item) => item.trim())
   const isPart = (item: string) => /^[a-z][\w-]*$/i.test(item) && readSwitch(item) === undefined
@@ -112,7 +111,7 @@ function eachOf(text: string, check: (item: string) => Misfit | undefined): Misf
   return undefined
 }
 
-/** A fraction below 1 is a share of what there is. */
+/** A fraction below 1 is accepted as a share of a total. */
 function extent(text: string): Misfit | undefined {
   return /^0?\.\d+$/.test(text) ? undefined : quantity(text, ['int', 'percentage', 'measure'])
 }
@@ -134,7 +133,7 @@ function quantity(text: string, kinds: readonly Reading['kind'][]): Misfit | und
   }
 }
 
-/** How systems write that there is no bound, or that they choose it. */
+/** Common words for "no limit" and "chosen automatically". */
 const noQuantity = /^(off|never|auto|default|unlimited|infinity|inf|max)$/i
 
 const portMax = 65535
@@ -148,7 +147,7 @@ function portMisfit(text: string): Misfit | undefined {
     : undefined
 }
 
-/** `[address:][published:]port[/protocol]`, each side one port or a range of them. */
+/** Checks `[address:][published:]port[/protocol]`, where each port may also be a range. */
 function mappingMisfit(text: string): Misfit | undefined {
   const bare = text.replace(/\/(tcp|udp|sctp)$/i, '')
   const found = /^(?:(\[[\da-f:.]+\]|[\d.]+):(?=[\d-]*:))?(?:([\d-]*):)?([\d-]+)$/i.exec(bare)
@@ -157,25 +156,25 @@ function mappingMisfit(text: string): Misfit | undefined {
   const ports = `${published}-${inside}`.replace(/^-/, '').split('-')
   const misfits = [
     address.startsWith('[') || address === '' ? undefined : hostMisfit(address),
-    // A number below zero leaves an empty part.
+    // A negative number leaves an empty part after the split.
     ...ports.map((port) => portMisfit(port === '' ? bare : port)),
   ]
   return misfits.find((each) => each !== undefined)
 }
 
-/** When something is done, where others say how often: `0 3 * * *`, `@daily`. */
+/** A cron schedule, which may be given instead of an interval: `0 3 * * *`, `@daily`. */
 const cronLine =
   /^(@(yearly|annually|monthly|weekly|daily|midnight|hourly|reboot|every \S+)|([\d*?][\d*,/?-]*\s+){3,5}[\dA-Za-z*?#][\w*,/?#-]*(\s+[\dA-Za-z*?#][\w*,/?#-]*)?)$/
 
 /**
- * `scheme://user@host:port/more`, of which only the host must be there. A host whose last label is a number
- * is an IPv4 address, and must be one entirely (URL Standard, "ends in a number checker"). IPv6 is left alone.
+ * Checks `scheme://user@host:port/more`, where only the host is required. A host whose last label is a number must be a
+ * valid IPv4 address (URL Standard, "ends in a number checker"). IPv6 addresses are not checked.
  */
 function hostMisfit(text: string): Misfit | undefined {
   const place = text
     .replace(/^[a-z][a-z0-9+.-]*:\/\//i, '')
     .replace(/^[^/@]*@/, '')
-    // How to look it up: `dns+cache:11211`.
+    // Strip a discovery prefix, as in `dns+cache:11211`.
     .replace(/^[a-z]+\+(?=\w)/, '')
   const [authority = ''] = place.split('/')
   const [host = '', port = '', ...more] = authority.split(':')
@@ -194,10 +193,10 @@ function hostMisfit(text: string): Misfit | undefined {
 const isOctet = (label: string): boolean => /^\d{1,3}$/.test(label) && Number(label) <= 255
 
 function urlMisfit(text: string): Misfit | undefined {
-  // `jdbc:mysql://host` has a scheme inside of another.
+  // `jdbc:mysql://host` has nested schemes.
   const inner = text.replace(/^([a-z][a-z0-9+.-]*:)+(?=[a-z][a-z0-9+.-]*:\/\/)/i, '')
   if (/^[a-z][a-z0-9+.-]*:\/\/[^/?#]/i.test(inner)) return hostMisfit(inner)
-  // `file:/tmp/x`, `unix:///run/x` and a path on the same host name no host.
+  // `file:/tmp/x`, `unix:///run/x` and a bare path are valid without a host.
   return /^([a-z][a-z0-9+.-]*:)?\/(\/\/)?[^/\s]|^\/$/i.test(text)
     ? undefined
     : misfit('address', 'is not a URL', 'Write it with scheme and host: https://host:port/path.')
@@ -213,17 +212,20 @@ function pathMisfit(text: string): Misfit | undefined {
     : undefined
 }
 
-/** Whatever the key is called: it can only be a path, and is a broken one. Base64 has slashes too. */
+/**
+ * Reports a malformed value that can only be a path, whatever its key is called. The test is narrow because base64
+ * contains slashes too.
+ */
 export function brokenPath(text: string): Misfit | undefined {
   const looksLikePath = /^[\w.~\\/-]+$/.test(text) && /^[/~.]|\/{3}/.test(text)
   return looksLikePath ? pathMisfit(text) : undefined
 }
 
-/** Why a value does not fit, before it is said of which key. */
+/** Why a value does not fit its form. */
 export interface Misfit {
   /** The last part of the finding's rule id. */
   readonly rule: 'type' | 'unit' | 'range' | 'address' | 'path' | 'choice'
-  /** Goes on after the value: "is not a number". */
+  /** The rest of a sentence that starts with the value: "is not a number". */
   readonly why: string
   readonly advice: string
 }

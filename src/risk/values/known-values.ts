@@ -5,16 +5,16 @@ import { misfitOf, type Form } from './forms.js'
 import { wordsOf } from './names.js'
 import { readSwitch, readValue, type Reading } from './read-value.js'
 
-/** What was learned from values that were accepted before. The order of the examples does not matter. */
+/** Knowledge learned from previously accepted values. The order of the examples does not matter. */
 export interface KnownValues {
   names(): Iterable<string>
-  /** Every accepted value of a key, with repetitions. */
+  /** Returns every accepted value of a key, with repetitions. */
   accepted(name: string): readonly string[]
-  /** What the key holds, as far as its values, its name and keys that are named alike tell. */
+  /** Infers a key's form from its values, its name, and similarly named keys. */
   formOf(setting: Setting): Form | undefined
 }
 
-/** `isAsked`: of other names the accepted values are not kept; they tell only of keys that are named alike. */
+/** Values are kept only for the names that `isAsked` selects. Other examples only inform about similarly named keys. */
 export function learnValues(
   examples: readonly Setting[],
   isAsked: (name: string) => boolean = () => true,
@@ -22,7 +22,7 @@ export function learnValues(
   const asked = examples.filter(({ name }) => isAsked(name))
   const byName = groupedBy(asked, ({ name }) => name)
   let bySubject: ReadonlyMap<string, readonly Setting[]> | undefined
-  /** An import brings hundreds of keys that are named alike. */
+  /** Cached, because an import has hundreds of similarly named keys. */
   const forms = new Map<string, Form | undefined>()
   const accepted = (name: string): readonly string[] =>
     byName.get(name)?.map(({ text }) => text) ?? []
@@ -39,7 +39,7 @@ export function learnValues(
         const isRight = said !== undefined && own.every((value) => fits(said, value))
         return isRight ? said : formByValues(own)
       }
-      // A value with an inner structure is no slip of the pen, whatever the name makes one expect.
+      // A structured value is deliberate, whatever the key's name suggests.
       if (/[=\n]/.test(text) || beginsWithWord(text)) return undefined
       if (said === undefined && !sharesKindWithOthers(name)) return undefined
       const key = `${subjectOf(name)} ${said ?? ''}`
@@ -52,7 +52,7 @@ export function learnValues(
   }
 }
 
-/** What the values of keys with the same subject tell. `said`: what the name of the key says. */
+/** Infers a form from keys with the same subject. `said` is the form that the key's own name suggests. */
 function formByAlike(alike: readonly Setting[], said: Form | undefined): Form | undefined {
   if (said === undefined) {
     const names = new Set(alike.map(({ name }) => name))
@@ -62,19 +62,21 @@ function formByAlike(alike: readonly Setting[], said: Form | undefined): Form | 
   return against * 4 > alike.length ? undefined : said
 }
 
-/** And goes on behind it: `client 1m`, but no list of numbers or with commas. */
+/**
+ * Returns true for a word followed by more text, such as `client 1m`, but not for a list of numbers or one with commas.
+ */
 function beginsWithWord(text: string): boolean {
-  // One pattern for all of this takes time with the square of a long word.
+  // A single pattern for this would take quadratic time on a long word.
   const word = /^(\S+)\s+[^\s,]/.exec(text)?.[1] ?? ''
   return !word.endsWith(',') && /[^\d,]/.test(word.slice(0, -1))
 }
 
-/** The values of fewer other keys do not tell what a key holds. */
+/** Similarly named keys needed to infer a form. */
 const alikeMin = 3
 
 const fits = (form: Form, text: string): boolean => misfitOf(form, text) === undefined
 
-/** The narrowest form that all of the values have. */
+/** Returns the narrowest form that fits all the values. */
 function formByValues(texts: readonly string[]): Form | undefined {
   const kinds = new Set(texts.map((text) => readValue(text).kind))
   kinds.delete('empty')
@@ -96,8 +98,8 @@ const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
 ]
 
 /**
- * What a name says about its value, in any system: `.port` holds a port, `-timeout-ms` a time, whatever
- * comes before it. Undefined when the name says nothing, which is often.
+ * Infers a form from a name alone: `.port` holds a port and `-timeout-ms` a duration, in any system. Often the name
+ * gives no hint, and the result is undefined.
  */
 export function formByName(name: string): Form | undefined {
   const words = headOf(wordsOf(name))
@@ -109,26 +111,26 @@ export function formByName(name: string): Form | undefined {
   const subject = subjectOf(name)
   const form = bySubject.get(subject) ?? bySuffix.find(([suffix]) => suffix.test(subject))?.[1]
   if (form !== undefined && quantities.has(form)) return form
-  // `openFileLimit` holds no path.
+  // `openFileLimit` is a number, not a path.
   if (bounds.has(words.at(-1) ?? '')) return boundedForm(subject)
   if (words.some((word) => switching.has(word))) return 'switch'
   return form ?? (words.some((word) => bounds.has(word)) ? boundedForm(subject) : undefined)
 }
 
-/** The most or least of something; of things that can be counted (`max.files`) in whole ones. */
+/** Returns the form of a minimum or maximum. A bound on countable things, such as `max.files`, is a whole number. */
 function boundedForm(subject: string): Form | undefined {
   if (free.has(subject)) return undefined
   return /[^s]s$/.test(subject) ? 'extent' : 'amount'
 }
 
-/** The word that a name is about: `threads` in `pool.threads.max`. Names with the same one are alike. */
+/** Returns the main word of a name: `threads` for `pool.threads.max`. Names with the same subject count as similar. */
 const subjectOf = remembered((name): string => {
   const words = headOf(wordsOf(name))
   const isSubject = (word: string) => !bounds.has(word) && !grades.has(word) && !/^\d+$/.test(word)
   return words.findLast(isSubject) ?? words.at(-1) ?? ''
 })
 
-/** Without what only belongs to it: `connections.per.host` counts connections, and names no host. */
+/** Drops prepositional phrases: `connections.per.host` is a number of connections, not a host. */
 function headOf(words: readonly string[]): readonly string[] {
   const head = words.filter(
     (_, at) => !joining.has(words[at] ?? '') && !joining.has(words[at - 1] ?? ''),
@@ -148,27 +150,33 @@ const byPhrase: readonly (readonly [RegExp, Form])[] = [
 
 const list = (words: string): ReadonlySet<string> => new Set(words.split(' '))
 
-/** They tie the word behind them to the one before; `in.ms` and `of.threads` say what is counted. */
+/**
+ * Prepositions that start a phrase to drop. `in` and `of` are not listed, because `in.ms` and `of.threads` name the
+ * unit.
+ */
 const joining = list('per as for by with before after from')
 
-/** Words that say that the value is a number, and nothing about what it counts. */
+/** Words that mark the value as a number without saying what it counts. */
 const bounds = list('max maximum min minimum limit softlimit hardlimit num number')
 
-/** Words that tell a value from its neighbours. `gb` is a size after another word of size only: `en-GB`. */
+/**
+ * Qualifiers that are never the subject. `gb` is here because it means a size only after another size word, unlike in
+ * `en-GB`.
+ */
 const grades = list('low high lower upper soft hard initial default total time gb')
 
-/** Words that make a switch, wherever they stand, unless the name ends with a quantity. */
+/** Words that mark a switch anywhere in a name, unless the name ends with a quantity. */
 const switching = list(
   'enable enabled disable disabled enforce allow is use skip show verify validate',
 )
 
-/** What happens after a time, and can be switched: `lazy-expire no`. */
+/** Subjects that can be a duration or a switch, as in `lazy-expire no`. */
 const deeds = list('expire')
 
-/** Whether keys that are about the same thing take values of the same kind: ports do, names do not. */
+/** Returns true if keys with the same subject take the same kind of value. Ports do, and names do not. */
 const sharesKindWithOthers = (name: string): boolean => !free.has(subjectOf(name))
 
-/** These take any text, whatever bounds them: `minimum.version`. */
+/** Subjects that take any text, even with a bound as in `minimum.version`. */
 const free = list('version name type mode policy user group')
 
 const bySubject: ReadonlyMap<string, Form> = new Map(
@@ -195,7 +203,7 @@ const bySubject: ReadonlyMap<string, Form> = new Map(
   ).flatMap(([form, words]) => words.split(' ').map((word) => [word, form] as const)),
 )
 
-/** Names that were written together: `clientport`, `rootdir`, `pidfile`. */
+/** Suffixes of names that are written as one word: `clientport`, `rootdir`, `pidfile`. */
 const bySuffix: readonly (readonly [RegExp, Form])[] = [
   [/^(?!.*(sup|im|ex|re|trans|view|pass)port)\w*ports?$/, 'port'],
   [/(dir|file)$/, 'path'],

@@ -4,8 +4,8 @@ import { remembered } from '../remembered.js'
 import type { Finding } from '../subject.js'
 
 /**
- * New names that differ from a known one by a slip in one word. A word that other known names have is no
- * slip: `set.size` exists beside `sets.size` on purpose.
+ * Reports new names that differ from a known name by a typo in one word. A word that occurs in other known names is not
+ * a typo: `set.size` may exist beside `sets.size` on purpose.
  */
 export function checkNames(names: readonly string[], known: Iterable<string>): readonly Finding[] {
   if (names.length === 0) return []
@@ -14,7 +14,7 @@ export function checkNames(names: readonly string[], known: Iterable<string>): r
   const vocabulary = new Set<string>()
   for (const name of isKnown) for (const word of wordsOf(name)) vocabulary.add(word)
   const others = [...isKnown].filter((name) => !present.has(name)).sort(compareCodeUnits)
-  /** By the place of a word: the other names, by their words without that one. */
+  /** For each word position, the known names grouped by their remaining words. */
   const alike = new Map<number, ReadonlyMap<string, readonly string[]>>()
   return names.flatMap((name) => {
     const words = wordsOf(name)
@@ -39,7 +39,7 @@ export function checkNames(names: readonly string[], known: Iterable<string>): r
   })
 }
 
-/** The words of a key's name, in lower case: `server.clientPort-max` is server, client, port, max. */
+/** Splits a name into lower-case words: `server.clientPort-max` gives server, client, port, max. */
 export const wordsOf = remembered((name): readonly string[] =>
   name
     .replace(/([a-z0-9])([A-Z])|([A-Z])(?=[A-Z][a-z])/g, '$1$3 $2')
@@ -49,8 +49,8 @@ export const wordsOf = remembered((name): readonly string[] =>
 )
 
 /**
- * Whether one word is the other with one slip of the pen inside: a letter too many, too few, wrong, or two
- * swapped. Digits tell things apart on purpose, and so does the last letter (`zone-a`, `paths`).
+ * Returns true if the words differ by one inserted, deleted or replaced letter, or by two swapped letters. A difference
+ * in a digit or in the last letter is taken as deliberate (`zone-a`, `paths`).
  */
 export function isSlipOf(a: string, b: string): boolean {
   if (a === b || Math.min(a.length, b.length) < lengthMin) return false
@@ -66,5 +66,5 @@ export function isSlipOf(a: string, b: string): boolean {
   return swapped || Math.max(inA.length, inB.length) === 1
 }
 
-/** Short words differ by a letter all the time. */
+/** Shorter words often differ by one letter without being typos. */
 const lengthMin = 5

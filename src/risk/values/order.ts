@@ -3,7 +3,7 @@ import { wordsOf } from './names.js'
 import { amountOf, readValue } from './read-value.js'
 import type { Setting } from './setting.js'
 
-/** Names that are the same but for one of these words bound each other. */
+/** Two names that differ only in such a pair of words are a lower and an upper bound. */
 const opposites: readonly (readonly [less: string, more: string])[] = [
   ['min', 'max'],
   ['minimum', 'maximum'],
@@ -14,7 +14,7 @@ const opposites: readonly (readonly [less: string, more: string])[] = [
   ['initial', 'max'],
 ]
 
-/** A pair of keys of which the first may never be more than the second. */
+/** A pair of keys in which the first value must not exceed the second. */
 type Order = readonly [less: string, more: string]
 
 export function ordersByName(names: readonly string[]): readonly Order[] {
@@ -32,7 +32,7 @@ export function ordersByName(names: readonly string[]): readonly Order[] {
   })
 }
 
-/** `connections.per.ip` is a part of `connections`; what comes per hour is a rate, and may be more. */
+/** `connections.per.ip` is a part of `connections`. A rate, such as one per hour, is not and may be larger. */
 function isShare(words: readonly string[], at: number): boolean {
   return (
     words[at] === 'per' &&
@@ -40,13 +40,13 @@ function isShare(words: readonly string[], at: number): boolean {
   )
 }
 
-/** What holds for each (`perhost`) is no more than what holds for all of them. */
+/** Returns the words that mark an upper bound for this word. A per-item limit (`perhost`) is bounded by the total. */
 function counterpartsOf(word: string): readonly string[] {
   if (/^per\w{3}/.test(word)) return ['total']
   return opposites.filter(([less]) => less === word).map(([, more]) => more)
 }
 
-/** One finding for each side: either may be the one to correct. */
+/** Reports a violated order on both keys, because either may be the wrong one. */
 export function checkOrders(
   settings: ReadonlyMap<string, Setting>,
   orders: readonly Order[],
@@ -70,7 +70,7 @@ export function checkOrders(
   })
 }
 
-/** Codes below zero ("no limit") are no bounds. */
+/** A negative upper value is a code such as "no limit", and bounds nothing. */
 export function isBroken(less: Setting, more: Setting): boolean {
   const low = amountOf(readValue(less.text))
   const high = amountOf(readValue(more.text))
@@ -81,15 +81,15 @@ interface Pair {
   readonly names: Order
   held: number
   broken: number
-  /** The most that the one had, the least that the other had. */
+  /** The largest value of the first key, and the smallest value of the second. */
   most: number
   least: number
 }
 
 /**
- * Which of two keys was never more than its neighbour, over many versions of a configuration. Keys whose
- * values never came near each other say nothing: 5 threads and a timeout of 3000 are no bound. `isMeant`:
- * one of the two has to be such a key.
+ * Learns which keys never exceeded a sibling, over many versions of a configuration. Pairs whose ranges never
+ * overlapped are ignored: 5 threads and a timeout of 3000 are unrelated. At least one key of a pair must satisfy
+ * `isMeant`.
  */
 export function learnOrders(
   versions: readonly (readonly Setting[])[],
@@ -124,10 +124,10 @@ export function learnOrders(
   }
 }
 
-/** With one exception at most: by chance alone, hardly any pair gets there. */
+/** Versions in which an order must hold, with at most one exception. Hardly any pair achieves that by chance. */
 const heldMin = 20
 
-/** Numbers of keys that stand below the same parent. */
+/** Groups the numeric values by the parent of their keys. */
 function neighbours(version: readonly Setting[]): Iterable<readonly (readonly [string, number])[]> {
   const groups = new Map<string, (readonly [string, number])[]>()
   for (const { name, text } of version) {
@@ -141,5 +141,5 @@ function neighbours(version: readonly Setting[]): Iterable<readonly (readonly [s
   return groups.values()
 }
 
-/** Each is compared with each: 100 make 10,000 pairs a version. */
+/** All pairs in a group are compared, so 100 keys give 10,000 pairs per version. */
 const neighboursMax = 100

@@ -1,20 +1,20 @@
 /**
- * What a value looks like by itself, from the narrowest reading to the widest: a bool is no word, an
- * int no number with a fraction, an address no text.
+ * The classification of a value by its text alone. The narrowest kind wins: `true` is a bool and not a word, and `1` is
+ * an int and not a fraction.
  */
 import { definedFields } from '../../base/defined-fields.js'
 export type Reading =
-  /** Nothing, or a word for it. */
+  /** An empty string, or a word such as `none`. */
   | { readonly kind: 'empty' }
-  /** Made elsewhere: `${dir}/x`, `{{ port }}`, `$HOME`, `60 * 60`. What it will be is not known here. */
+  /** A value that is computed elsewhere, and unknown here: `${dir}/x`, `{{ port }}`, `$HOME`, `60 * 60`. */
   | { readonly kind: 'reference' }
   | { readonly kind: 'bool'; readonly pair: string }
   | { readonly kind: 'int'; readonly amount: number }
   | { readonly kind: 'fraction'; readonly amount: number }
   | { readonly kind: 'percentage' }
-  /** A number and a unit that is known. */
+  /** A number with a known unit. */
   | { readonly kind: 'measure'; readonly amount: number; readonly unit: Unit }
-  /** A number and letters that are no unit. */
+  /** A number followed by letters that are not a known unit. */
   | { readonly kind: 'odd-measure'; readonly unit: string }
   /** A time of day. */
   | { readonly kind: 'clock' }
@@ -31,12 +31,12 @@ export type Reading =
 const pairs = ['true/false', 'yes/no', 'on/off']
 const pairOf = new Map(pairs.flatMap((pair) => pair.split('/').map((word) => [word, pair])))
 
-/** How the values of a switch are written, `true/false` say; undefined when it is none. */
+/** Returns the pair of words that a boolean is written in, such as `true/false`, or undefined for any other text. */
 export function readSwitch(text: string): string | undefined {
   return pairOf.get(text.toLowerCase())
 }
 
-/** A placeholder, a call, a product of numbers. */
+/** Matches a placeholder, a function call or a product of numbers. */
 const elsewhere =
   /\$\{|\{\{|##\w|^@\w+@$|^<\w[^>]*>$|^\$\w|%\(|<%|^[\w.]+\(.*\)$|^\d+(\s*\*\s*\d+)+$/
 
@@ -69,7 +69,7 @@ export function readValue(text: string): Reading {
   return /^[A-Za-z_][\w-]*$/.test(text) ? { kind: 'word' } : { kind: 'text' }
 }
 
-/** The number of a value in one scale (milliseconds, bytes, or as it is); undefined when it has none. */
+/** Returns a value as a number in milliseconds, in bytes or without a unit. Undefined if it is not numeric. */
 export function amountOf(reading: Reading): number | undefined {
   switch (reading.kind) {
     case 'int':
@@ -83,13 +83,13 @@ export function amountOf(reading: Reading): number | undefined {
 }
 
 /**
- * Units of time and size as configuration files write them after a number. Time units are lower case
- * wherever they are read at all; sizes are written in any case. `m` is both a minute and a megabyte.
+ * A unit of time or size. Time units must be lower case, and size units may have any case. `m` is both a minute and a
+ * megabyte.
  */
 interface Unit {
-  /** In milliseconds, when it is a unit of time. */
+  /** The length in milliseconds, for a unit of time. */
   readonly ms?: number
-  /** When it is a unit of size. */
+  /** The size in bytes, for a unit of size. */
   readonly bytes?: number
 }
 
@@ -115,7 +115,7 @@ const timeUnits: ReadonlyMap<string, number> = new Map(
   ).flatMap(([ms, names]) => names.map((name) => [name, ms] as const)),
 )
 
-/** In milliseconds: several numbers with units of time (`1m30s`, `1h 30min`), or ISO 8601 (`PT30S`). */
+/** Parses a compound duration (`1m30s`, `1h 30min`) or an ISO 8601 duration (`PT30S`) into milliseconds. */
 function durationOf(text: string): number | undefined {
   const iso = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/.exec(text)
   if (iso !== null) {
@@ -132,7 +132,7 @@ function durationOf(text: string): number | undefined {
   return sum
 }
 
-/** Binary or decimal makes no difference for a slip of magnitude. */
+/** All size units are binary, because only the order of magnitude matters. */
 const sizeUnits: ReadonlyMap<string, number> = new Map(
   ['b', 'k', 'm', 'g', 't', 'p', 'e'].flatMap((letter, power) =>
     (letter === 'b'
@@ -142,7 +142,7 @@ const sizeUnits: ReadonlyMap<string, number> = new Map(
   ),
 )
 
-/** Undefined: no unit that a reader of configurations knows. */
+/** Returns undefined for an unknown unit. */
 function unitOf(written: string): Unit | undefined {
   const ms = timeUnits.get(written)
   const bytes = sizeUnits.get(written.toLowerCase())

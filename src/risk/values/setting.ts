@@ -4,11 +4,11 @@ import type { Json } from '../../signing/index.js'
 export interface Setting {
   readonly name: string
   readonly text: string
-  /** What the configuration itself says about the key: its description, the comment above it. */
+  /** The key's description in the configuration file, such as the comment above it. */
   readonly note?: string
 }
 
-/** The leaves of a value in the configuration; members of an object, and items that are objects, are named after a dot. */
+/** Flattens a value into settings. Object members, and the items of a list of objects, get dotted names. */
 export function settingsOf(path: string, value: Json | undefined): readonly Setting[] {
   if (value === undefined) return []
   if (value === null) return [{ name: path, text: '' }]
@@ -24,8 +24,8 @@ export function settingsOf(path: string, value: Json | undefined): readonly Sett
 }
 
 /**
- * By the description of a key (here and below; one that is not English says nothing), which begins with what
- * happens when it is true: "Controls whether", "If true".
+ * Returns true if a key's description starts like that of a switch: "Controls whether", "If true". This and the
+ * following functions understand only English descriptions.
  */
 export function describesSwitch(note: string): boolean {
   return switchStart.test(note)
@@ -34,14 +34,14 @@ export function describesSwitch(note: string): boolean {
 const switchStart =
   /^\W*((specif|determin|control|indicat|decid|defin|flag|switch|boolean)\w* (\w+ ){0,3})?whether\b|^\W*((if|when) )?(set )?(it |this )?(to )?(true|false)\b/i
 
-/** The part that lists what can be written: "Possible values are a and b." */
+/** Returns the part of a description that lists the valid values: "Possible values are a and b." */
 export function describedChoices(note: string): string | undefined {
   return /\b(?:accept\w*|valid|possible|allowed|supported|available) (?:values?|options?|choices?)\b([^]*)/i.exec(
     note,
   )?.[1]
 }
 
-/** The description mentions this number: "-1 for no limit". */
+/** Returns true if the description mentions this number: "-1 for no limit". */
 export function mentionsNumber(note: string, text: string): boolean {
   const at = note.indexOf(text)
   return (
@@ -49,7 +49,7 @@ export function mentionsNumber(note: string, text: string): boolean {
   )
 }
 
-/** A sentence says that the key counts only while another one is on: "Used only if a.b is true." */
+/** Returns true if the description says that the key applies only while `name` is on: "Used only if a.b is true." */
 export function dependsOn(note: string, name: string): boolean {
   return (
     note.includes(name) &&
@@ -65,7 +65,7 @@ const dependence =
 const mentionsName = (sentence: string, name: string): boolean =>
   sentence.split(/[^\w.-]+/).some((word) => word.replace(/[.-]+$/, '') === name)
 
-/** "-1 to disable": what a key says of a number that switches it off. */
+/** Returns true if the description says that this number turns the feature off: "-1 to disable". */
 export function describesOff(note: string, text: string): boolean {
   const at = note.indexOf(text)
   return (
@@ -75,12 +75,12 @@ export function describesOff(note: string, text: string): boolean {
 
 const secret = /pass(word|wd|phrase)?(?![a-z])|secret|token|credential|private|api.?key/i
 
-/** Whether the key, or its value, is a secret that must not be shown or compared. */
+/** Returns true if the key or its value suggests a secret, which must not be shown or compared. */
 export function isSecret({ name, text }: Pick<Setting, 'name' | 'text'>): boolean {
   return secret.test(name) || secret.test(text)
 }
 
-/** The value in a finding: short, and never a secret. */
+/** Formats a value for a finding: shortened, and without secrets. */
 export function shownValue(setting: Pick<Setting, 'name' | 'text'>): string {
   if (isSecret(setting)) return 'The value'
   // Credentials come before the host: `redis://:password@host`.

@@ -1,86 +1,85 @@
 /**
- * Port: the leaves of the cluster's audit log as this node keeps them, and the Merkle tree over them. The
- * state machine makes the leaves and knows the tree by its frontier alone; here lies everything else.
+ * The interface to this node's copy of the audit log: the leaves and the Merkle tree over them. The state machine
+ * creates the leaves and keeps only the tree's frontier.
  *
- * New leaves are first only written, so that a process that is killed finds them again, and become
- * durable behind: a power cut may take the newest. So the log of consensus, from which they can be made
- * again, is cut only up to leaves that are {@link AuditLogStore.durable}.
+ * New leaves are written immediately, so they survive a killed process, and are synced in the background, so a power
+ * cut may lose the newest. They can be recreated from the Raft log, which is therefore compacted only up to leaves that
+ * are {@link AuditLogStore.durable}.
  *
- * A node that took over a peer's state has a gap: it lacks the leaves before that state, and goes on
- * behind them. They are fetched from the others meanwhile.
+ * A node that installed a peer's snapshot has a gap: it lacks the leaves before the snapshot. It keeps appending while
+ * it fetches them from its peers.
  */
 import { frontierOf, type Frontier } from '../../audit/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 
 export interface AuditLeaf {
-  /** At most 65,535. */
+  /** At most 65,535 bytes. */
   readonly bytes: Uint8Array
-  /** Detached parts of the command that made the leaf; each is found by the digest of its bytes. */
+  /** The detached parts of the command that created the leaf. Each is looked up by its digest. */
   readonly parts: readonly Uint8Array[]
 }
 
-/** A tree as the replicated state knows it. */
+/** A tree in the form in which the replicated state stores it. */
 export interface TreePoint {
-  /** Leaves in it. */
+  /** The number of leaves. */
   readonly size: number
-  /** Roots of its perfect subtrees, the largest first: as many as `size` has ones in binary. */
+  /** The roots of the perfect subtrees, largest first. There is one for each set bit of `size`. */
   readonly frontier: readonly Uint8Array[]
 }
 
-/** Both ends included. */
+/** Both ends are inclusive. */
 export interface LeafRange {
   readonly first: number
   readonly last: number
 }
 
 export interface LeafGap {
-  /** Index of the first leaf that is missing. */
+  /** The index of the first missing leaf. */
   readonly from: number
-  /** The tree that the missing leaves complete; the leaves behind it are held. */
+  /** The tree that the missing leaves complete. The store holds the leaves after it. */
   readonly to: TreePoint
 }
 
-/** Before `continueAt` or `startAt` it has no tree, and nothing else but `setAside` may be called. */
+/** The store has no tree until `continueAt` or `startAt` is called. Before that, only `setAside` is allowed. */
 export interface AuditLogStore {
-  /** Leaves in the tree, those in a gap and those that are not yet durable included. */
+  /** The number of leaves in the tree, including those in a gap and those that are not durable yet. */
   readonly size: number
-  /** All leaves below are durable in tiles; it may be above `size` until the log is applied again. */
+  /** All leaves below this index are durable in tiles. It may exceed `size` until the Raft log has been replayed. */
   readonly flushedTo: number
   readonly gap: LeafGap | null
-  /** What leaves below say may be gone for good here; their hashes are not. */
+  /** The content of leaves below this index may have been removed. Their hashes are kept. */
   readonly entriesFrom: number
 
   /**
-   * Goes on behind the tree of the stored state. What is held beyond it is made again and must come out
-   * the same. `behind`: leaves of that tree are lost, nothing was changed, and an older state has to be
-   * taken. Throws TILES_DAMAGED when what is held does not give that frontier.
+   * Resumes after the tree of the stored state. Leaves stored beyond it are recreated and must match. Returns `behind`,
+   * without changing anything, if leaves of that tree are lost and an older state must be used. Throws TILES_DAMAGED if
+   * the stored leaves do not give that frontier.
    */
   continueAt(state: TreePoint): Promise<'ready' | 'behind'>
-  /** The same for the state of a snapshot: what is not held before it is a gap from now on. */
+  /** Like `continueAt`, for the state of a snapshot. Missing leaves before it become a gap. */
   startAt(snapshot: TreePoint): Promise<void>
 
   /**
-   * What is held is damaged: it is moved out of the way, and kept there until the next damage. After a
-   * `startAt` everything is a gap.
+   * Moves the damaged files aside, where they stay until the next damage. After the next `startAt`, the whole log is a
+   * gap.
    */
   setAside(): Promise<void>
 
-  /** At the end of the tree, one call at a time. Once it resolves a killed process finds them again. */
+  /** Appends leaves. Calls must not overlap. Once it resolves, the leaves survive a killed process. */
   append(leaves: readonly AuditLeaf[]): Promise<void>
-  /** Makes everything durable that is not. */
+  /** Makes all leaves durable. */
   flush(): Promise<void>
-  /** Resolves when no crash takes a leaf below `size` that is not in the gap. */
+  /** Resolves once every leaf below `size`, outside the gap, survives a power cut. */
   durable(size: number): Promise<void>
   /**
-   * The next leaves of the gap, which the caller has verified against its frontier; ignored when the
-   * gap does not begin at `from` (any more). Durable when it resolves. Throws TILES_DAMAGED when what
-   * was held before the gap does not lead to that frontier.
+   * Durably stores the next leaves of the gap, which the caller has verified against its frontier. Does nothing if the
+   * gap does not begin at `from`. Throws TILES_DAMAGED if the leaves before the gap do not lead to that frontier.
    */
   fill(from: number, leaves: readonly AuditLeaf[]): Promise<void>
   /**
-   * The same for a bundle that was removed: its hashes, and those of its leaves that receipts show. From then on
-   * the bundle may lack here.
+   * Like `fill`, for a bundle whose content was removed. It stores the leaf hashes, and the leaves in `kept` that
+   * receipts need.
    */
   fillHashes(
     from: number,
@@ -89,43 +88,44 @@ export interface AuditLogStore {
   ): Promise<void>
 
   /**
-   * Removes the entry bundles that lie wholly below `size` and are durable, but for those that `kept`
-   * touches. `entry` still gives the leaves that receipts show. What a crash has left of it goes with the next call.
+   * Removes the durable entry bundles that are entirely below `size` and do not overlap `kept`. `entry` still returns
+   * the leaves that receipts need. The next call finishes a removal that a crash interrupted.
    */
   removeEntries(size: number, kept: readonly LeafRange[]): Promise<void>
 
   /**
-   * Each of them is null for what this node does not hold, or what is no such tree or leaf. Throws
-   * TILES_DAMAGED. A root and a frontier are those of the tree that this node has made, or nothing.
+   * This and the following reads return null if the tree or leaf does not exist or is not stored here, and throw
+   * TILES_DAMAGED. A root or frontier that they return always belongs to the tree that this node built.
    */
   rootAt(size: number): Promise<Uint8Array | null>
-  /** Of the tree of so many leaves, as {@link TreePoint.frontier}. */
+  /** Returns the {@link TreePoint.frontier} of the tree with this many leaves. */
   frontierAt(size: number): Promise<readonly Uint8Array[] | null>
   entry(index: number): Promise<Uint8Array | null>
   inclusion(index: number, size: number): Promise<readonly Uint8Array[] | null>
   consistency(from: number, to: number): Promise<readonly Uint8Array[] | null>
   /**
-   * What stands at a path below the prefix of the log: tiles and bundles where C2SP tlog-tiles has them
-   * (`tile/...`), a detached part at `parts/<hex digest>`. With `publishedSize` no tile is wider than a
-   * tree of that size has it.
+   * Returns the file at a path under the log's prefix: a tile or bundle as in C2SP tlog-tiles (`tile/...`), or a
+   * detached part (`parts/<hex digest>`). With `publishedSize`, no tile is wider than in a tree of that size.
    */
   resource(path: string, publishedSize?: number): Promise<Uint8Array | null>
 
   /**
-   * Reads what is durable in tiles again, with a rest after each bundle. Returns what is damaged, null when
-   * nothing is: from there on everything is a gap, and can be filled like any other.
+   * Rereads all durable tiles, calling `rest` after each bundle. Returns the first damage, or null. Everything from the
+   * damage on becomes a gap, which is filled like any other.
    */
   verify(rest: () => Promise<void>): Promise<CountersignError | null>
 
-  /** Something that was read is damaged: `verify` finds out where. One listener. */
+  /** Sets the only listener for damage found by a read. `verify` then locates it. */
   onDamaged(listener: () => void): void
-  /** A write behind has failed: nothing is taken any more, and the node must end. One listener. */
+  /**
+   * Sets the only listener for a failed background write. The store then accepts nothing more, and the node must exit.
+   */
   onFailed(listener: (thrown: unknown) => void): void
-  /** Everything is durable first, unless a write has failed. */
+  /** Makes everything durable first, unless a write has failed. */
   close(): Promise<void>
 }
 
-/** Trees as the replicated state names them, and as the audit log works with them. */
+/** Converts a tree from its form in the replicated state to that of audit/. `pointOf` is the inverse. */
 export function frontierAt({ size, frontier }: TreePoint): Frontier {
   const whole = frontierOf(BigInt(size), frontier)
   invariant(whole !== null, 'The frontier in the state is one of its size.', { size })
