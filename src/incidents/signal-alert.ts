@@ -144,7 +144,7 @@ export class SourceWatch {
     this.#detector =
       threshold === undefined
         ? new Detector({ ...settingsFor(intervalMs), direction })
-        : // An alert lasts until the signal is well again, so none needs to be held back.
+        : // An alert lasts until the signal is healthy again, so no refractory period is needed.
           new ThresholdDetector({ threshold, direction, refractory: 0, missingIsBad: false })
   }
 

@@ -1,7 +1,7 @@
 /**
- * The checks on opening a Raft store: identity, guard, the whole log from the anchor on, its end
- * against hard state and guard. Whatever fails is damage; nothing is truncated, because a rotten
- * middle and a torn tail look alike once records are gone.
+ * The checks on opening a Raft store: its identity, the guard file, every entry after the anchor, and the log's end
+ * against the hard state and the guard. Any failure is damage. Nothing is truncated, because once records are gone,
+ * corruption in the middle cannot be told from a torn tail.
  */
 import { CountersignError } from '../base/errors.js'
 import type { Entry } from '../raft/index.js'
@@ -25,7 +25,7 @@ import {
 
 export interface LogCheck {
   readonly damages: readonly Damage[]
-  /** Null unless sound. */
+  /** Null if there is any damage. */
   readonly log: {
     readonly hardState: HardStateRecord
     readonly anchor: Anchor
@@ -35,7 +35,7 @@ export interface LogCheck {
   readonly sound: readonly (IndexRange & { readonly chain: string })[]
 }
 
-/** Throws GUARD_LOST when the guard cannot be that of this store. */
+/** Throws GUARD_LOST if the guard file cannot belong to this store. */
 export function checkLog(options: {
   readonly surveyed: SurveyedLog
   readonly file: string
@@ -65,7 +65,7 @@ export function checkLog(options: {
     endIsExact: trusted !== null,
     report,
   })
-  // Of a store that went back the commit index is old, and true all the same.
+  // If the store is older than its guard, its commit index is stale but still a valid lower bound.
   const committed = hardState?.commit ?? 0
   const commit = Math.min(end.index, Math.max(committed, anchor?.index ?? 0))
   const isSound = damages.length === 0 && trusted !== null && anchor !== null
@@ -113,10 +113,10 @@ function checkIdentity(bytes: Buffer | undefined, expected: Identity, report: Re
 }
 
 /**
- * The hard state, when it is the newest word on term, vote and log end; null when the guard is.
+ * Returns the hard state if it is the latest record of term, vote and log end, or null if the guard is later.
  *
- * The guard is at most one batch behind: batch n+1 starts only after guard n is durable. With the
- * newer generation in the store, its log may be shorter than the guard's: that batch truncated.
+ * The guard is at most one batch behind, because batch n+1 starts only after guard n is durable. If the store is one
+ * generation ahead, its log may be shorter than the guard's, because that batch may have truncated it.
  */
 function checkAgainstGuard(
   hardState: HardStateRecord | null,
@@ -201,13 +201,13 @@ interface CheckedEntries {
   readonly runs: readonly (IndexRange & { readonly chain: string })[]
 }
 
-/** Walks the entries as they are stored; after a hole the chain is taken up again where it is. */
+/** Checks the stored entries in order. After a hole, the chain check resumes from the next intact entry. */
 function checkEntries(options: {
   readonly stored: readonly StoredEntry[]
   readonly anchor: ChainPoint
   readonly end: ChainPoint
   readonly term: number
-  /** False when the hard state is lost: what lies beyond the guard's end was never acknowledged. */
+  /** False if the hard state is lost. Entries beyond the guard's end were never acknowledged, and are then ignored. */
   readonly endIsExact: boolean
   readonly report: Report
 }): CheckedEntries {
@@ -215,7 +215,7 @@ function checkEntries(options: {
   const sound = new Map<number, SoundEntry>()
   const runs: { from: number; to: number; chain: Buffer }[] = []
   let at: ChainPoint = anchor
-  /** Null after a hole: the chain value before the next entry is not known. */
+  /** Null after a hole, where the chain value before the next entry is unknown. */
   let chain: Buffer | null = anchor.chain
   for (const { index, value } of stored) {
     const key = `entry ${index}`
@@ -278,13 +278,13 @@ export interface SurveyedLog {
   readonly identity: Buffer | undefined
   readonly hardState: Buffer | undefined
   readonly anchor: Buffer | undefined
-  /** By index. */
+  /** Sorted by index. */
   readonly entries: readonly StoredEntry[]
-  /** What could not be read, and keys that do not belong here. */
+  /** Unreadable parts, and keys that do not belong in this store. */
   readonly damages: readonly Damage[]
 }
 
-/** A store that does not even open. */
+/** Returns the survey of a store that cannot be opened. */
 export function surveyOfNothing(damage: Damage): SurveyedLog {
   return {
     identity: undefined,
@@ -295,7 +295,7 @@ export function surveyOfNothing(damage: Damage): SurveyedLog {
   }
 }
 
-/** `lastIndex`: how far to ask for entries one by one where reading in order stops. */
+/** Reads the whole store. If iteration fails, the remaining entries up to `lastIndex` are read one by one. */
 export async function surveyLog(
   db: BinaryLevel,
   file: string,
@@ -327,7 +327,7 @@ export async function surveyLog(
   }
 }
 
-/** Whatever is not damage (no permission, too many files) goes on as it is. */
+/** Rethrows errors that are not damage, such as a missing permission or too many open files. */
 function unreadable(file: string, last: string, thrown: unknown): Damage {
   const failure = thrown instanceof CountersignError ? thrown : openFailure(file, thrown)
   if (failure.code !== 'STORE_DAMAGED') throw failure

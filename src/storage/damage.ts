@@ -1,15 +1,15 @@
-/** Damage as data: what is wrong with a data directory, and what of it can still be trusted. */
+/** Describes what is damaged in a data directory, and what in it can still be trusted. */
 import type { Entry, LogIndex, Term } from '../raft/index.js'
 import type { Anchor, ChainPoint, GuardRecord, Identity } from './record.js'
 import type { SnapshotInfo, SnapshotStore } from './snapshots/snapshot-store.js'
 
 export interface Damage {
   readonly file: string
-  /** Which record, as a person reads it: `entries 4 to 9`, `hard state`. */
+  /** A readable name of the record: `entries 4 to 9`, `hard state`. */
   readonly key: string
-  /** Goes on after file and key: `does not fit its digest`. */
+  /** The rest of a sentence that starts with the file and the key: `does not fit its digest`. */
   readonly problem: string
-  /** Entries that it concerns, both ends included; null when it concerns no entry. */
+  /** The affected entries, both ends inclusive. Null if no entry is affected. */
   readonly range: IndexRange | null
 }
 
@@ -18,28 +18,30 @@ export interface IndexRange {
   readonly to: number
 }
 
-/** An entry that fits its own digest. Whether it is in its place, its chain value tells. */
+/** An entry that matches its own digest. Only its chain value shows whether it belongs at its index. */
 export interface SoundEntry {
   readonly entry: Entry
   readonly digest: Buffer
   readonly chain: Buffer
 }
 
-/** What is left of a log, and what it has to come to again. */
+/** The intact parts of a damaged log, and the end that a repair has to reach. */
 export interface LogRemains {
-  /** Null when the anchor is lost. */
+  /** Null if the anchor is lost. */
   readonly anchor: Anchor | null
   readonly entries: ReadonlyMap<number, SoundEntry>
-  /** Where the log ended when this node last told anybody: from the guard, or a sound newer store. */
+  /**
+   * The last end of the log that this node may have acknowledged, from the guard or from a newer, intact hard state.
+   */
   readonly end: ChainPoint
-  /** At most what was committed here; the log is the cluster's up to there. */
+  /** A lower bound on this node's commit index. Entries up to it are the same on all nodes. */
   readonly commit: number
   /**
-   * The newest hard state is there, and nothing is wrong but one run of entries up to the end: what
-   * lies before it is this node's log. Of a log with other damage that is not known.
+   * True if the latest hard state is intact and the only damage is one run of entries at the end. Only then are the
+   * earlier entries known to be this node's log.
    */
   readonly isTailOnly: boolean
-  /** Never older than the guard's. */
+  /** At least the guard's term. */
   readonly term: number
   readonly votedFor: string | null
 }
@@ -47,24 +49,24 @@ export interface LogRemains {
 export interface DamageReport {
   readonly directory: string
   readonly identity: Identity
-  /** At least one. */
+  /** Never empty. */
   readonly damages: readonly Damage[]
   readonly guard: GuardRecord
   readonly remains: LogRemains
-  /** Runs of entries whose digests and chain values fit. */
+  /** The runs of entries whose digests and chain values match. */
   readonly sound: readonly (IndexRange & { readonly chain: string })[]
-  /** The sound ones; a repair receives into it. */
+  /** The intact snapshots. A repair stores a fetched snapshot here. */
   readonly snapshots: SnapshotStore
 }
 
-/** A sound entry, for a peer that repairs as well; null when this node cannot verify one. */
+/** Returns an intact entry for a peer that is repairing too, or null if this node cannot verify the entry. */
 export function soundEntry(report: DamageReport, index: LogIndex): Entry | null {
   const isSound = report.sound.some(({ from, to }) => from <= index && index <= to)
   return isSound ? (report.remains.entries.get(index)?.entry ?? null) : null
 }
 
 /**
- * What a damaged node may say of an entry. It never says `never`: what it lost may have been it.
+ * Says whether a damaged node holds an entry. The answer is never `never`, because the node may have lost that entry.
  */
 export function holdingWithDamage(
   report: DamageReport,
@@ -75,23 +77,19 @@ export function holdingWithDamage(
   return entry !== null && (term === null || entry.term === term) ? 'held' : 'unknown'
 }
 
-/** Port: what the other nodes can give to a repair (repair.ts). */
+/** The data that a repair (repair.ts) requests from the other nodes. */
 export interface RepairSources {
   /**
-   * Answers of the peers: each what one peer has of the range, in order, with gaps where it is
-   * damaged itself. They are asked for one by one until the chain closes.
+   * Yields each peer's entries in the range, in order, with gaps where that peer is damaged too. Peers are queried one
+   * at a time until the chain is complete.
    */
   entries(from: LogIndex, to: LogIndex): AsyncIterable<readonly Entry[]>
-  /**
-   * Fetches a snapshot at `minIndex` or above into the store (SnapshotStore.receive); null when no
-   * peer has one now.
-   */
+  /** Fetches a snapshot at or above `minIndex` into the store. Returns null if no peer has one at the moment. */
   snapshot(minIndex: LogIndex, into: SnapshotStore): Promise<SnapshotInfo | null>
   /**
-   * True when all other members, and so a majority, say that they never held an entry of this index
-   * and term (term null: of this index). One that does not answer may be the leader that counts what
-   * this node acknowledged. A node with damage of its own, or with that index compacted, must not
-   * say so.
+   * Returns true if every other member confirms that it never held an entry with this index and term (with any term, if
+   * `term` is null). A majority is not enough, because a silent member may be the leader that counted this node's
+   * acknowledgement. A node that is damaged or has compacted that index must not confirm.
    */
   neverHeld(index: LogIndex, term: Term | null): Promise<boolean>
 }

@@ -1,4 +1,6 @@
-/** Founding a node's data directory. A node never does it for itself: it would forget its votes. */
+/**
+ * Creates a node's data directory. A node never creates its own, because it would then forget its votes after a loss.
+ */
 import { mkdir, mkdtemp, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -25,15 +27,14 @@ import {
 import type { SnapshotRecord } from './snapshots/snapshot-file.js'
 
 /**
- * Makes the data directory of one node: identity, empty stores, guard, reserve. Refuses a
- * directory that holds anything. Everything is written beside, synced, and renamed into place, so
- * an interruption leaves nothing half made.
+ * Creates a data directory with identity, empty stores, guard and reserve. Refuses a directory that is not empty.
+ * Everything is written to a temporary folder, synced and renamed, so an interruption leaves no partial directory.
  */
 export async function initialiseDataDirectory(
   options: Identity & {
     readonly directory: string
     readonly reserveBytes?: number
-    /** What the node begins with, instead of genesis. */
+    /** The restored state from which the node starts, instead of genesis. */
     readonly epoch?: EpochStart
   },
 ): Promise<void> {
@@ -70,7 +71,7 @@ const startOfCluster = (clusterId: string): Anchor => ({
   snapshot: null,
 })
 
-/** The log begins behind `start`. */
+/** Writes the files of a data directory whose log begins after `start`. */
 async function fill(
   directory: string,
   identity: Identity,
@@ -114,19 +115,19 @@ async function fill(
 }
 
 /**
- * What the nodes of a restored cluster begin with: the same snapshot for all of them, behind which their log
- * goes on, and the first leaves of its audit log, which nobody else has.
+ * The initial data of every node of a restored cluster: the snapshot after which the Raft log continues, and the first
+ * leaves of the new audit log, which no node could fetch from elsewhere.
  */
 export interface EpochStart {
   readonly snapshot: SnapshotMeta
-  /** Hex. */
+  /** In hex. */
   readonly stateDigest: string
-  /** Of the whole state, in any order. */
+  /** All records of the state, in any order. */
   readonly records: readonly SnapshotRecord[]
   readonly leaves: readonly AuditLeaf[]
 }
 
-/** Into a directory that is being made. */
+/** Writes the snapshot and the audit log into a new data directory, and returns the anchor of its Raft log. */
 async function writeEpochStart(
   directory: string,
   clusterId: string,
@@ -137,7 +138,7 @@ async function writeEpochStart(
     clusterId,
     directory: join(directory, dataFiles.snapshots),
   })
-  // No entry leads here, so the chain of digests begins with the state itself.
+  // No entry precedes this snapshot, so the hash chain starts from the state's digest.
   const chain = Buffer.from(
     sha256(Buffer.from('countersign epoch'), Buffer.from(stateDigest, 'hex')),
   )
@@ -153,14 +154,14 @@ async function writeEpochStart(
 }
 
 async function* inOrder(records: readonly SnapshotRecord[]): AsyncGenerator<SnapshotRecord> {
-  // They are all here already; the store takes them as they come.
+  // The records are already in memory, but the store expects an async iterable.
   await Promise.resolve()
   yield* records.toSorted(([a], [b]) => compareCodeUnits(a, b))
 }
 
 /**
- * Marks a data directory whose cluster was restored without it: its node must not start again. `nodes`: where
- * the cluster goes on, for people.
+ * Marks a data directory whose cluster was restored on other nodes, so that its node cannot start again. `nodes` names
+ * those nodes for the error message.
  */
 export async function endDataDirectory(
   directory: string,
@@ -177,7 +178,7 @@ export async function endDataDirectory(
   }
 }
 
-/** The restore that ends a data directory. */
+/** The restore that replaced a data directory. */
 export interface Successor {
   readonly epoch: number
   readonly nodes: readonly string[]
@@ -186,7 +187,7 @@ export interface Successor {
 const markOf = ({ epoch, nodes }: Successor): string =>
   [`epoch ${epoch}`, ...nodes].map((line) => `${line}\n`).join('')
 
-/** Throws EPOCH_ENDED, unless `reader` has ended it. `names`: what is in the directory. */
+/** Throws EPOCH_ENDED if a restore other than `reader` has replaced this directory. `names` lists its files. */
 export async function refuseEnded(
   directory: string,
   names: readonly string[],
@@ -196,7 +197,7 @@ export async function refuseEnded(
   const file = join(directory, dataFiles.ended)
   const mark = await readFile(file, 'utf8').catch(() => '')
   if (reader !== undefined && mark === markOf(reader)) return
-  // An earlier build wrote no nodes.
+  // Earlier builds did not list the nodes.
   const [, ...nodes] = mark.trim().split('\n')
   const where = nodes.length === 0 ? 'without this node' : `on ${nodes.join(', ')}`
   throw new CountersignError(
@@ -212,16 +213,16 @@ export async function refuseEnded(
 }
 
 /**
- * Space kept for the day when the disk is full: LevelDB does not even open then. The file is given
- * up so that the store can be opened and looked at, and taken again before the node goes on.
+ * Disk space reserved for when the disk is full, because LevelDB then cannot even open. The file is deleted so that the
+ * store can be opened and checked, and is recreated before the node continues.
  *
- * Room for LevelDB's own recovery: a write-ahead log of 4 MiB, a table of 2 MiB, twice over.
+ * The size covers LevelDB's recovery twice over: a write-ahead log of 4 MiB and a table of 2 MiB.
  */
 export const reserveBytesDefault = 32 * 1024 * 1024
 
 const chunkBytes = 1024 * 1024
 
-/** Written out, not only sized: a file with holes reserves nothing. */
+/** Writes real zeros, because a sparse file reserves no space. */
 async function writeReserve(path: string, bytes: number): Promise<void> {
   const handle = await open(path, 'w', 0o600)
   try {
@@ -239,7 +240,7 @@ export async function giveUpReserve(path: string): Promise<void> {
   await rm(path, { force: true })
 }
 
-/** Makes the reserve whole again after it was given up; refuses with DISK_FULL when it cannot. */
+/** Recreates the reserve if it is missing or incomplete. Throws DISK_FULL if there is no room. */
 export async function restoreReserve(path: string, bytes: number): Promise<void> {
   try {
     const found = await stat(path).catch(() => null)
@@ -253,35 +254,33 @@ export async function restoreReserve(path: string, bytes: number): Promise<void>
 }
 
 /**
- * What a data directory remembers of time: how long the machine had been up when it was so late. It
- * lets the next process notice that the wall clock was set meanwhile. It says something within one
- * boot of one machine only, so no write is synced: after a power cut it means nothing anyway. A file
- * that is missing or cannot be read is as good as that.
+ * The machine's uptime at a known wall time. With it, the next process can detect that the wall clock was set in
+ * between. It is valid only within one boot, so it is never synced. A missing or unreadable file counts as no anchor.
  */
 export interface ClockAnchor {
   readonly uptimeMs: number
-  /** Since the epoch. */
+  /** Milliseconds since the Unix epoch. */
   readonly timeMs: number
 }
 
-/** Some machines count whole seconds of their uptime. */
+/** The tolerance, because some systems report uptime in whole seconds. */
 const sameMs = 2_000
 
-/** Both since the machine was started; only the uptime counts its sleep. */
+/** Both values count from boot, but only the uptime includes time spent in sleep. */
 const uptimes = () => ({
   uptimeMs: uptime() * 1000,
   awakeMs: Number(process.hrtime.bigint()) / 1_000_000,
 })
 
-/** Linux gives each boot an id; null elsewhere, and nothing is remembered. */
+/** Returns Linux's boot id. On other systems it returns null, and no anchor is stored. */
 export async function bootId({ uptimeMs, awakeMs } = uptimes()): Promise<string | null> {
-  // A container that counts an uptime of its own starts over with it within one boot of the machine.
+  // A container with its own uptime restarts it within one boot, which would invalidate the anchor.
   if (uptimeMs + sameMs < awakeMs) return null
   const text = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
   return text.trim() || null
 }
 
-/** Null: nothing is known of this boot. */
+/** Returns null if there is no valid anchor from this boot. */
 export async function readClockAnchor(
   directory: string,
   boot: string,
@@ -310,7 +309,7 @@ export async function writeClockAnchor(
   await rename(`${file}.next`, file)
 }
 
-/** The wall clock of now, for a node that is founded here. */
+/** Records the current wall time for a node that is being created. */
 async function writeFirstClockAnchor(directory: string): Promise<void> {
   const boot = await bootId()
   if (boot === null) return

@@ -1,10 +1,10 @@
-/** Port: files and LevelDB stores together, and the real ones. */
+/** The interface to files and LevelDB stores, and its implementation on the real disk. */
 import { Level } from 'level'
 import { systemFiles, type Files } from './files.js'
 
-/** On Node, Level is classic-level; its declarations leave out what only that one has. */
+/** On Node, `Level` is classic-level, whose additional methods are missing from the declarations. */
 export type BinaryLevel = Level<Buffer, Buffer> & {
-  /** Writes what is in memory into a table, and waits for it. */
+  /** Flushes the memtable to a table, and waits until that is done. */
   compactRange(from: Buffer, to: Buffer): Promise<void>
 }
 
@@ -12,7 +12,10 @@ export type BatchOperation =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
   | { readonly type: 'del'; readonly key: Buffer }
 
-/** LevelDB maps each open table into memory, where what was read of it counts as resident. These are its least: 64 MiB. */
+/**
+ * LevelDB maps open tables into memory, where the parts that were read count as resident. These are its smallest
+ * settings, which map at most 64 MiB.
+ */
 export const fewMappedTables = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 } as const
 
 export interface Disk {
@@ -39,15 +42,15 @@ export const systemDisk: Disk = {
 }
 
 /**
- * No LevelDB snapshot may be held while a store is written. Under one, a compaction keeps several values of a key and
- * may split them between two tables; version 1.20, which `level` brings, then moves only the newer one down, and `get`
- * finds the older (google/leveldb#320). Each iterator of `level` holds a snapshot until it is closed. LevelDB's own
- * iterator needs it only to be made: it notes the position and pins the tables. So it is released at once.
+ * Works around google/leveldb#320 in LevelDB 1.20, which `level` ships: no snapshot may be held while a store is
+ * written. Under a snapshot, a compaction keeps several versions of a key and may split them between two tables. It
+ * then moves only the newer one down, and `get` returns the older. Each `level` iterator holds a snapshot until it is
+ * closed, but LevelDB needs it only to create the iterator, which pins its tables. So we release it immediately.
  */
 function iterateWithoutSnapshots(db: BinaryLevel): void {
   const iterator = db.iterator.bind(db)
   db.iterator = ((options: object) => {
-    // An iterator counts itself as a user at each step, which a closed snapshot refuses.
+    // The iterator would take a reference at each step, which a closed snapshot refuses.
     const snapshot = Object.assign(db.snapshot(), { ref: () => undefined, unref: () => undefined })
     try {
       return iterator({ ...options, snapshot })
@@ -57,13 +60,13 @@ function iterateWithoutSnapshots(db: BinaryLevel): void {
   }) as never
 }
 
-/** Handing so many operations to LevelDB takes about 10 ms. */
+/** Passing this many operations to LevelDB takes about 10 ms. */
 export const operationsAtOnce = 4096
 
-/** Not by `turns`: a write of the log must not wait behind readers. */
+/** This bypasses `turns`, because a log write must not wait behind readers. */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/** A larger batch is still one atomic write, such as that which drops a long log for a snapshot. */
+/** Builds a large batch over several turns. It is still one atomic write, as when a snapshot replaces a long log. */
 function gatherLargeBatchesInTurns(db: BinaryLevel): void {
   const batch = db.batch.bind(db)
   db.batch = (async (operations: BatchOperation[], options: { readonly sync?: boolean } = {}) => {

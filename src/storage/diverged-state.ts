@@ -1,17 +1,17 @@
 /**
- * What a node has computed differently from the cluster, in its data directory:
+ * Handles a node whose state has diverged from the cluster's. The data directory then has:
  *
- *   diverged.json            the evidence; the data that it describes is still in place
- *   diverged/                set aside: state, snapshots, audit log, and last of all evidence.json
+ * - `diverged.json`: the evidence, while the data that it describes is still in place
+ * - `diverged/`: the state, snapshots and audit log that were set aside, and finally `evidence.json`
  *
- * Nothing is repaired inside a process that is known to be wrong: it exits, and the next start rebuilds. The Raft
- * log and the votes have checks of their own and stay, so the node keeps its id. It rebuilds everything else from
- * them, with a peer's snapshot where the log is compacted. Copies of them are set aside too, so that `diverged/` is a
- * complete data directory from which a cluster can be restored. This happens once. A node that diverges twice on the
- * same entries runs a different program and needs a person.
+ * A process that is known to be wrong repairs nothing. It exits, and the next start rebuilds. The Raft log and the
+ * votes have their own checksums and stay, so the node keeps its id. It rebuilds everything else from them, using a
+ * peer's snapshot if the log is compacted. They are also copied to `diverged/`, which is thus a complete data directory
+ * from which a cluster can be restored. This happens only once: a node that diverges twice on the same entries runs a
+ * different program, and needs an operator.
  *
- * Nothing at all is changed if the others may run on older disks. This node may then have the only copy of what they
- * lost, and a person decides.
+ * Nothing is changed if the other nodes may be running on older copies of their disks. This node may then have the only
+ * copy of what they lost, so an operator has to decide.
  */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
@@ -23,13 +23,13 @@ const fresh = 'diverged.json'
 const aside = 'diverged'
 const kept = 'evidence.json'
 
-/** Everything that is made out of entries. */
+/** These are derived from the log, and are moved aside. */
 const made = [dataFiles.state, dataFiles.auditLog, dataFiles.snapshots] as const
 
-/** Stays in use, and is copied. */
+/** These stay in use, and are copied. */
 const used = [dataFiles.raft, dataFiles.guard, dataFiles.identity, dataFiles.cosigned] as const
 
-/** Durable when it resolves, to the path of the file. Throws STORE_FAILED, DISK_FULL. */
+/** Durably writes the evidence and returns its path. Throws STORE_FAILED or DISK_FULL. */
 export async function keepEvidence(
   directory: string,
   evidence: object,
@@ -46,8 +46,8 @@ export async function keepEvidence(
 }
 
 /**
- * Before the stores are opened. Resolves to the folder when something was set aside, else to null. Throws
- * DIVERGED when the node has differed again or may have the only copy of something, STORE_FAILED.
+ * Call this before the stores are opened. Returns the folder if data was set aside, and otherwise null. Throws DIVERGED
+ * if the node has diverged a second time or may have the only copy of some data, and STORE_FAILED.
  */
 export async function setDivergedAside(
   directory: string,
@@ -64,7 +64,7 @@ export async function setDivergedAside(
     for (const name of used) {
       if (names.includes(name)) await copy(join(directory, name), join(folder, name), files)
     }
-    // An earlier start may have been ended in between: what is gone lies there already.
+    // If an earlier start was interrupted here, some of these have already been moved.
     for (const name of made) {
       if (names.includes(name)) await files.rename(join(directory, name), join(folder, name))
     }
@@ -80,7 +80,7 @@ export async function setDivergedAside(
 
 interface Evidence {
   readonly mayBeOnlyCopy?: unknown
-  /** Members that were known to run on older disks. */
+  /** The members that were known to run on older copies of their disks. */
   readonly setBack?: unknown
 }
 
@@ -93,7 +93,7 @@ async function readEvidence(path: string, files: Files): Promise<Evidence> {
   }
 }
 
-/** Of a file, or a folder of files. What an interrupted start has left there is replaced. */
+/** Copies a file or a folder, replacing anything that an interrupted start left at the destination. */
 async function copy(from: string, to: string, files: Files): Promise<void> {
   const names = await files.list(from).catch(() => null)
   await files.remove(to)

@@ -1,7 +1,8 @@
 /**
- * `state/DOUBTS`: one byte that tells a start how far to check the state store. It counts the starts that have left
- * the check of the tables to a scrub which never came to its end. Some damage ends the process inside LevelDB, which
- * looks like a kill: after a few of these a start checks everything itself, and so breaks the loop.
+ * `state/DOUBTS` is one byte that tells a starting node how thoroughly to check the state store. It counts the starts
+ * that deferred the check of the tables to a scrub which then never finished. Some damage crashes the process inside
+ * LevelDB, which looks like a kill. After a few such starts, the node checks the tables first and so ends the crash
+ * loop.
  */
 import { join } from 'node:path'
 import { readWhole, type Files, type OpenFile } from './files.js'
@@ -11,9 +12,9 @@ const uncheckedStartsMax = 3
 const damageFound = 255
 
 export interface Doubts {
-  /** The tables have to be checked before LevelDB reads them. */
+  /** True if the tables must be checked before LevelDB reads them. */
   readonly ofTables: boolean
-  /** Damage was read: every record has to be checked. */
+  /** True if damage was found, so that every record must be checked. */
   readonly ofRecords: boolean
 }
 
@@ -31,7 +32,7 @@ export class DoubtsFile {
     return doubtsOf((await readWhole(join(directory, name), Infinity, files))?.[0] ?? 0)
   }
 
-  /** Once the store is open, and so locked. */
+  /** Call this only once the store is open, and therefore locked. */
   static async open(directory: string, files: Files): Promise<DoubtsFile> {
     const path = join(directory, name)
     const bytes = await readWhole(path, Infinity, files)
@@ -47,7 +48,7 @@ export class DoubtsFile {
     if (this.#count < uncheckedStartsMax) this.#set(this.#count + 1)
   }
 
-  /** They were checked, or the process ends in order. */
+  /** Resets the count, after the tables were checked or at a clean shutdown. */
   tablesCleared(): void {
     if (this.#count !== damageFound) this.#set(0)
   }
@@ -65,7 +66,7 @@ export class DoubtsFile {
     await this.#file.close()
   }
 
-  /** A byte that is lost costs one more start: the damage is found again. So no failure here counts. */
+  /** Write errors are ignored. A lost byte costs only one more start, at which the damage is found again. */
   #set(count: number): void {
     if (count === this.#count) return
     this.#count = count

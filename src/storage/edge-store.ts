@@ -1,6 +1,6 @@
 /**
- * What an edge remembers, as records by key in LevelDB. All that belongs together is one synced write. Each
- * record has a checksum over its key and content: a view that rotted would be handed out as proven.
+ * The persistent store of an edge: records by key in LevelDB. Related records are written in one synced batch. Each
+ * record has a checksum over its key and content, because corrupt data would otherwise be served as verified.
  */
 import { CountersignError } from '../base/errors.js'
 import { crc32c } from './crc32c.js'
@@ -12,7 +12,7 @@ const format = 'countersign-edge/v1'
 
 export interface EdgeRecord {
   readonly key: string
-  /** Null: it is removed. */
+  /** Null deletes the record. */
   readonly content: Uint8Array | null
 }
 
@@ -26,8 +26,8 @@ export class EdgeStore {
   }
 
   /**
-   * Makes the folder of a new edge. Throws STORE_LOCKED while another process has it, IDENTITY_MISMATCH when
-   * it belongs to another cluster, VERSION_UNKNOWN, STORE_DAMAGED.
+   * Opens the store, and creates it if needed. Throws STORE_LOCKED if another process has it open, IDENTITY_MISMATCH if
+   * it belongs to another cluster, VERSION_UNKNOWN or STORE_DAMAGED.
    */
   static async open(
     directory: string,
@@ -52,7 +52,7 @@ export class EdgeStore {
     return stored === undefined ? null : this.#contentOf(key, stored)
   }
 
-  /** In the order of their keys. */
+  /** Yields the records with this prefix, sorted by key. */
   async *below(prefix: string): AsyncGenerator<readonly [key: string, content: Uint8Array]> {
     const range = { gte: Buffer.from(prefix), lt: Buffer.from(`${prefix}\uffff`) }
     for await (const [name, stored] of this.#db.iterator(range)) {
@@ -61,7 +61,7 @@ export class EdgeStore {
     }
   }
 
-  /** Durable when it resolves, all or nothing. Throws STORE_FAILED, DISK_FULL. */
+  /** Writes atomically and durably. Throws STORE_FAILED or DISK_FULL. */
   async write(records: readonly EdgeRecord[]): Promise<void> {
     const operations = records.map(({ key: name, content }) => {
       const key = Buffer.from(name)

@@ -1,9 +1,9 @@
-/** Storage failures as the codes that an operator can look up (docs/errors.md). */
+/** Converts storage failures to the error codes that an operator can look up (docs/errors.md). */
 import { CountersignError, type ErrorDetails } from '../base/errors.js'
 import { lockHolder } from './lock-holder.js'
 import { codesOf, isDiskFull, isHeldByAnother, systemAdvice, textOf } from './system-errors.js'
 
-/** Says which file and key fail which check. */
+/** Returns an error that names the file, the key and the failed check. */
 export function damaged(
   file: string,
   key: string,
@@ -18,7 +18,7 @@ export function damaged(
   )
 }
 
-/** Nothing else remembers the vote, so no repair can bring it back. */
+/** No other node knows this node's vote, so a lost guard cannot be repaired. */
 export function guardLost(
   file: string,
   problem: string,
@@ -34,8 +34,7 @@ export function guardLost(
 }
 
 /**
- * What LevelDB or the file system threw while `file` was opened or read. `remedy`: what to do about damage, in a store
- * that is not a node's.
+ * Converts an error from opening or reading `file`. `remedy` is the advice for damage in a store that is not a node's.
  */
 export function openFailure(file: string, thrown: unknown, remedy?: string): CountersignError {
   if (thrown instanceof CountersignError) return thrown
@@ -65,7 +64,7 @@ function lockFailure(file: string, thrown: unknown): CountersignError {
   })
 }
 
-/** A write or sync that failed; the store is dead from here on. */
+/** Converts an error from a write or sync. The store is unusable after such an error. */
 export function writeFailure(file: string, thrown: unknown): CountersignError {
   if (thrown instanceof CountersignError) return thrown
   if (isDiskFull(thrown)) return diskFull(file, thrown)
@@ -74,7 +73,7 @@ export function writeFailure(file: string, thrown: unknown): CountersignError {
   return new CountersignError('STORE_FAILED', message, { details: { file }, cause: thrown })
 }
 
-/** The result of an operation on this file or folder; throws as {@link writeFailure} says. */
+/** Awaits an operation on a file or folder, and converts its error with {@link writeFailure}. */
 export async function guarded<Result>(file: string, operation: Promise<Result>): Promise<Result> {
   try {
     return await operation

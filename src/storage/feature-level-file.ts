@@ -1,13 +1,15 @@
 /**
- * The feature level of a data directory, in a file of its own. An older build reads it before it opens a store, where
- * it would take unknown records for damage. The state has the level too, so a missing file is no fault.
+ * Records a data directory's feature level in a separate file. An older build reads it before it opens the stores,
+ * where it would mistake unknown records for damage. The state has the level too, so a missing file is harmless.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile, systemFiles } from './files.js'
 import { dataFiles } from './keys.js'
 
-/** 0 when the file is missing or damaged. The level stands in it twice, so that a flipped bit locks no node out. */
+/**
+ * Returns 0 if the file is missing or damaged. The level is stored twice, so that a flipped bit cannot lock a node out.
+ */
 export async function notedFeatureLevel(directory: string): Promise<number> {
   const text = await readFile(join(directory, dataFiles.featureLevel), 'utf8').catch(() => '')
   return Number(/^(\d+) \1\n$/.exec(text)?.[1] ?? 0)

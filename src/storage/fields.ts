@@ -1,12 +1,12 @@
 /**
- * Fixed-width fields, integers big-endian, and the seal that ends a record: SHA-256 over a label
- * and the content. The label keeps a record of one kind from passing for another.
+ * Encodes records as fixed-width fields with big-endian integers. A sealed record ends with the SHA-256 of a label and
+ * its content. The label prevents a record of one kind from passing for another.
  */
 import { invariant } from '../base/invariant.js'
 import { sha256 } from '../signing/index.js'
 
 export class FieldWriter {
-  /** Most records are smaller. */
+  /** The initial capacity fits most records. */
   #bytes = Buffer.allocUnsafe(192)
   #length = 0
 
@@ -35,14 +35,14 @@ export class FieldWriter {
     return this
   }
 
-  /** Lower-case hex of a fixed width, stored as bytes. */
+  /** Stores lower-case hex of a fixed length as bytes. */
   hex(value: string, length: number): this {
     const bytes = Buffer.from(value, 'hex')
     invariant(bytes.length === length, 'A stored digest has its full width.', { value, length })
     return this.bytes(bytes)
   }
 
-  /** One length byte, then UTF-8. Empty stands for null where a field may be absent. */
+  /** Stores a length byte followed by UTF-8. Optional fields use the empty string for null. */
   text(value: string): this {
     const bytes = Buffer.from(value, 'utf8')
     invariant(bytes.length <= 255, 'A stored name is at most 255 bytes.', { value })
@@ -53,7 +53,7 @@ export class FieldWriter {
     return this.#bytes.subarray(0, this.#length)
   }
 
-  /** Where the next so many bytes go. */
+  /** Reserves `length` bytes and returns their offset. */
   #claim(length: number): number {
     const at = this.#length
     this.#length += length
@@ -66,7 +66,7 @@ export class FieldWriter {
   }
 }
 
-/** Reads what {@link FieldWriter} wrote; anything that does not fit makes `ended` false. */
+/** Reads what {@link FieldWriter} wrote. Malformed input does not throw, but makes `ended` return false. */
 export class FieldReader {
   readonly #bytes: Buffer
   #offset = 0
@@ -94,7 +94,6 @@ export class FieldReader {
     return this.#take(length) ?? Buffer.alloc(0)
   }
 
-  /** All that is left. */
   rest(): Buffer {
     return this.bytes(this.#bytes.length - this.#offset)
   }
@@ -107,7 +106,7 @@ export class FieldReader {
     return this.bytes(this.u8()).toString('utf8')
   }
 
-  /** True when every field was there and nothing is left over. */
+  /** Returns true if every field was present and no bytes are left over. */
   ended(): boolean {
     return this.#fits && this.#offset === this.#bytes.length
   }
@@ -130,7 +129,7 @@ export function seal(label: string, content: Uint8Array): Buffer {
   return Buffer.concat([content, sha256(Buffer.from(label), content)])
 }
 
-/** The content under a seal; null when the seal does not fit. */
+/** Returns the content of a sealed record, or null if its digest does not match. */
 export function unseal(label: string, sealed: Uint8Array): Buffer | null {
   if (sealed.length < sealBytes) return null
   const content = Buffer.from(sealed.subarray(0, sealed.length - sealBytes))

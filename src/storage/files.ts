@@ -12,11 +12,11 @@ import { CountersignError } from '../base/errors.js'
 
 export interface OpenFile {
   write(bytes: Uint8Array, position: number): Promise<void>
-  /** For some thousand bytes: they only reach the page cache, so no thread is needed. */
+  /** Writes a few kilobytes synchronously. They only go to the page cache, so the thread pool is not worth using. */
   writeSmall(bytes: Uint8Array, position: number): void
-  /** Fewer bytes than asked for at the end of the file. */
+  /** Returns fewer bytes than requested at the end of the file. */
   read(position: number, length: number): Promise<Buffer>
-  /** The same for some thousand bytes that are needed at once. It blocks. */
+  /** Reads a few kilobytes synchronously. */
   readSmall(position: number, length: number): Buffer
   size(): Promise<number>
   sync(): Promise<void>
@@ -24,25 +24,25 @@ export interface OpenFile {
 }
 
 export interface Files {
-  /** `create` refuses a name that is taken. */
+  /** The mode `create` fails if the file exists. */
   open(path: string, mode: 'read' | 'update' | 'create'): Promise<OpenFile>
   rename(from: string, to: string): Promise<void>
-  /** A file or a whole folder; one that is missing is no failure. */
+  /** Removes a file or a whole folder. A missing one is not an error. */
   remove(path: string): Promise<void>
   makeDirectory(path: string): Promise<void>
-  /** Names in it, sorted; none when it is missing. */
+  /** Returns the sorted names in a folder, or none if the folder is missing. */
   list(path: string): Promise<readonly string[]>
   syncDirectory(path: string): Promise<void>
 }
 
 const flags = { read: 'r', update: 'r+', create: 'wx+' } as const
 
-/** Made for nobody else to read. */
+/** Creates files that only their owner can read. */
 export const systemFiles: Files = {
   open: async (path, mode) => new SystemFile(await open(path, flags[mode], 0o600)),
   rename,
   remove: async (path) => {
-    // Nearly always a file, and rm looks at it twice before it does the same.
+    // Try unlink first. The path is nearly always a file, and rm would stat it twice before unlinking it.
     await unlink(path).catch(async (thrown: unknown) => {
       if (!isMissing(thrown)) await rm(path, { recursive: true, force: true })
     })
@@ -71,7 +71,7 @@ export const systemFiles: Files = {
 const isMissing = (thrown: unknown): boolean =>
   thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT'
 
-/** Made for everybody to read, as a server of static files under another user must. */
+/** Creates world-readable files, for a static file server that runs as another user. */
 export const publicFiles: Files = {
   ...systemFiles,
   open: async (path, mode) => new SystemFile(await open(path, flags[mode], 0o644)),
@@ -124,7 +124,7 @@ class SystemFile implements OpenFile {
     return (await this.#handle.stat()).size
   }
 
-  /** A changed size is synced too: fdatasync leaves out only what reading does not need. */
+  /** fdatasync also syncs a changed size. It skips only metadata that reading does not need. */
   async sync(): Promise<void> {
     await this.#handle.datasync()
   }
@@ -135,12 +135,12 @@ class SystemFile implements OpenFile {
 }
 
 /**
- * Makes a small file whole: as it was, or as it is to be. Written beside (`<path>.next`), synced, and renamed into place. The name is durable once the folder is
- * synced, which is left to the caller: one sync may stand for many files.
+ * Atomically replaces a small file: writes `<path>.next`, syncs it and renames it. The caller must then sync the
+ * folder, which lets one sync cover many files.
  */
 export async function replaceFile(path: string, bytes: Uint8Array, files: Files): Promise<void> {
   const next = `${path}.next`
-  // What a killed process left.
+  // A killed process may have left this file.
   await files.remove(next)
   const file = await files.open(next, 'create')
   try {
@@ -152,7 +152,9 @@ export async function replaceFile(path: string, bytes: Uint8Array, files: Files)
   await files.rename(next, path)
 }
 
-/** Null when there is no such file. Throws RangeError above `bytesMax`, else what node:fs throws. */
+/**
+ * Returns null if the file does not exist. Throws RangeError if it exceeds `bytesMax`, and passes on errors of node:fs.
+ */
 export async function readWhole(
   path: string,
   bytesMax: number,
@@ -172,7 +174,7 @@ export async function readWhole(
   }
 }
 
-/** ENOTDIR: a part of the path is a file. */
+/** ENOTDIR means that a component of the path is a file. */
 function isNoSuchPath(thrown: unknown): boolean {
   return (
     thrown instanceof Error &&
@@ -182,11 +184,11 @@ function isNoSuchPath(thrown: unknown): boolean {
 }
 
 /**
- * Work on a store that is done one after the other. A write that fails leaves nobody knowing what the disk
- * has: nothing is taken any more.
+ * Serializes the work on a store. After a failed write the state of the disk is unknown, so all further writes are
+ * refused.
  */
 export class OneWriter {
-  /** It never rejects. */
+  /** The end of the queue. This promise never rejects. */
   #last: Promise<void> = Promise.resolve()
   #failure: Error | null = null
   #reportFailure: (thrown: unknown) => void = () => undefined
@@ -195,7 +197,7 @@ export class OneWriter {
     return this.#failure !== null
   }
 
-  /** One listener. */
+  /** Sets the only listener. */
   onFailed(listener: (thrown: unknown) => void): void {
     this.#reportFailure = listener
   }
@@ -226,7 +228,7 @@ export class OneWriter {
     })
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves once the work queued so far is done. */
   settled(): Promise<void> {
     return this.#last
   }

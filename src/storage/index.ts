@@ -45,13 +45,10 @@ export {
   type OpenOptions,
 } from './open-stores.js'
 
-// What a witness remembers.
 export { WitnessState } from './witness-state.js'
 
-// What an edge remembers.
 export { EdgeStore, type EdgeRecord } from './edge-store.js'
 
-// The log of others, and what is stored of it.
 export {
   LogMirror,
   readMirror,
@@ -61,7 +58,6 @@ export {
 export { checkTiles, tilesDamaged, type StoredTiles } from './audit-log/stored-tiles.js'
 export type { TileStore, TreeHead } from './audit-log/tile-store.js'
 
-// Damage, and its repair from the other nodes.
 export {
   holdingWithDamage,
   soundEntry,
@@ -72,10 +68,8 @@ export {
 } from './damage.js'
 export { repairStores, type RepairOutcome } from './repair.js'
 
-// What a node has made that differs from the cluster.
 export { keepEvidence, setDivergedAside } from './diverged-state.js'
 
-// A disk that loses what was not synced, for tests of whole processes.
 export { systemDisk, type Disk } from './disk.js'
 export { powerCutDisk, powerCutStateStore } from './power-cut-disk.js'
 

@@ -13,7 +13,7 @@
  * | `state/`   | `p` + position, 8 bytes big-endian     | listing: page-files.ts      |
  * | `state/`   | `s`                                    | settled point               |
  * | `state/`   | `r` + key, UTF-16 big-endian           | one record of the state     |
- * | `state/`   | `w` + index, 8 bytes big-endian        | the write up to there       |
+ * | `state/`   | `w` + index, 8 bytes big-endian        | one write's chain step      |
  * | `state/DOUBTS` | -                                  | doubts-file.ts              |
  * | `state/`   | number, 6 digits or more, `.pages`     | page-files.ts               |
  * | `snapshots/` | index, 16 digits, `.snapshot`        | snapshot-file.ts            |
@@ -22,11 +22,11 @@
  * | `guard`    | two slots of 512 bytes                 | guard record each           |
  * | `cosigned` | two slots of 512 bytes                 | signed-tree-file.ts         |
  * | `reserve`  | -                                      | zeros                       |
- * | `ended`    | -                                      | by which epoch              |
+ * | `ended`    | -                                      | the restore that ended it   |
  * | `clock.json` | -                                    | data-directory.ts           |
  * | `set-back.json` | -                                  | members on older disks      |
  * | `peer-disks.json` | peer-records.ts              | what the peers' disks held  |
- * | `diverged.json`, `diverged/` | diverged-state.ts    | evidence, and what was made |
+ * | `diverged.json`, `diverged/` | diverged-state.ts    | evidence and old data       |
  *
  * UTF-16 big-endian sorts by code units, as JavaScript compares strings; UTF-8 would not.
  */
@@ -63,16 +63,16 @@ export function entryKey(index: number): Buffer {
   return indexKey(entryPrefix, index)
 }
 
-/** Of the step that a write to the state store made; `index` is that of its applied point. */
+/** The key of the state store's write whose applied index is `index`. */
 export function stepKey(index: number): Buffer {
   return indexKey(stepPrefix, index)
 }
 
-/** Bounds of these from above `index` on. */
+/** The key range of the writes after `index`. */
 export const stepsAfter = (index: number) =>
   ({ gt: stepKey(index), lt: Buffer.of(stepPrefix + 1) }) as const
 
-/** Bounds of these up to `index`. */
+/** The key range of the writes up to and including `index`. */
 export const stepsUpTo = (index: number) => ({ gte: stepKey(0), lte: stepKey(index) }) as const
 
 function indexKey(prefix: number, index: number): Buffer {
@@ -82,17 +82,17 @@ function indexKey(prefix: number, index: number): Buffer {
   return key
 }
 
-/** The index of an entry's key; null for any other key. */
+/** Returns the index in an entry's key, or null for any other key. */
 export function entryIndexOf(key: Uint8Array): number | null {
   return indexIn(entryPrefix, key)
 }
 
-/** The key of the listing of the frame at this position of the page files. */
+/** The key of the listing for the frame at this position in the page files. */
 export function listingKey(position: number): Buffer {
   return indexKey(listingPrefix, position)
 }
 
-/** Null for any other key. */
+/** Returns the position in a listing's key, or null for any other key. */
 export function positionOfListing(key: Uint8Array): number | null {
   return indexIn(listingPrefix, key)
 }
@@ -109,7 +109,7 @@ function indexIn(prefix: number, key: Uint8Array): number | null {
   return Number.isSafeInteger(index) ? index : null
 }
 
-/** An odd last byte belongs to no key that was written. */
+/** An odd last byte is ignored. No valid key has one. */
 export function textOfRecordKey(bytes: Uint8Array): string {
   const whole = bytes.length - (bytes.length % 2)
   return Buffer.from(bytes.subarray(0, whole)).swap16().toString('utf16le')
@@ -126,11 +126,11 @@ export function derivedKey(key: string): Buffer {
   return Buffer.from(`d${key}`, 'latin1')
 }
 
-/** The derived key from which all others are found. */
+/** The derived key of the root record, through which all others are found. */
 export const headKey = '~head'
 const pageKey = /^~(map\/)?page\/([0-9a-f]{0,11})$/
 
-/** The number of a derived key in the page files. Null: it has none, and stays in LevelDB. */
+/** Returns the id of a derived key in the page files, or null for a key that is stored in LevelDB. */
 export function pageIdOf(key: string): number | null {
   if (key === headKey) return 1
   const match = pageKey.exec(key)
@@ -142,13 +142,13 @@ export function recordKeyText(key: Uint8Array): string {
   return textOfRecordKey(key.subarray(1))
 }
 
-/** Bounds of all records of the state: from `gte` on, below `lt`. */
+/** The key range of all state records. */
 export const recordKeyRange = {
   gte: Buffer.of(recordPrefix),
   lt: Buffer.of(recordPrefix + 1),
 } as const
 
-/** A key as a person can read it in a report. */
+/** Returns a readable name of a key, for damage reports. */
 export function describeRaftKey(key: Uint8Array): string {
   const index = entryIndexOf(key)
   if (index !== null) return `entry ${index}`

@@ -1,6 +1,6 @@
 /**
- * The tiles of an audit log with the head that says how many leaves of them count.
- * What they hold beyond it is as if it were not there.
+ * The tiles of an audit log, together with the head record that says how many of their leaves are committed. Leaves
+ * beyond the head are ignored.
  */
 import { join } from 'node:path'
 import {
@@ -22,11 +22,13 @@ import type { LeafRange } from './audit-log-store.js'
 
 const width = BigInt(tileWidthMax)
 
-/** `base`: the tree that the leaves behind them stand on. When it is larger there is a gap between the two. */
+/**
+ * In all methods, `base` is the tree on which the pending leaves build. If it is larger than the tiles, there is a gap.
+ */
 export class CoveredTiles {
   readonly #directory: string
   readonly #files: Files
-  /** Null before the log has its place. */
+  /** Null until `open` is called. */
   #store: TileStore | null = null
   #head: TreeHead = { size: 0n, root: emptyRoot() }
   #entriesFrom = 0n
@@ -41,7 +43,7 @@ export class CoveredTiles {
     return this.#store !== null
   }
 
-  /** What the head covers. */
+  /** The tree that the head record covers. */
   get head(): TreeHead {
     return this.#head
   }
@@ -54,17 +56,17 @@ export class CoveredTiles {
     return this.#written.frontier
   }
 
-  /** Bundles that end there or below may have been removed. */
+  /** Bundles that end at or below this index may have been removed. */
   get entriesFrom(): bigint {
     return this.#entriesFrom
   }
 
-  /** As the disk has them: for what is loaded, checked or put in order there. */
+  /** A reader without a cache, for loading, checking and repairing what is on the disk. */
   get stored(): StoredTiles {
     return this.#storedWith(new KnownHashes())
   }
 
-  /** With hashes that were read before: for proofs. */
+  /** A reader that shares a cache of hashes, for proofs. */
   get known(): StoredTiles {
     return this.#storedWith(this.#hashes)
   }
@@ -77,7 +79,7 @@ export class CoveredTiles {
     return this.stored.read(size, (read) => readFrontier(size, read))
   }
 
-  /** `gap`: what stands behind one, if the head tells of it. Throws TILES_DAMAGED. */
+  /** Returns the tree after the gap, if the head records a gap. Throws TILES_DAMAGED. */
   async open(): Promise<{ readonly gap: Frontier | null }> {
     const head = await guarded(this.#directory, readAuditLogHead(this.#directory, this.#files))
     this.#store = await TileStore.open(this.#directory, head, this.#files)
@@ -91,28 +93,28 @@ export class CoveredTiles {
     this.#store = null
   }
 
-  /** Durable and covered when it resolves. */
+  /** Once it resolves, the entries are durable and covered by the head. */
   async append(entries: readonly Uint8Array[], base: Frontier): Promise<void> {
     await this.#written.append(entries)
     await this.#cover(base)
   }
 
-  /** The same for leaves of which only the hashes are to be had. */
+  /** Like `append`, for leaves of which only the hashes are available. */
   async appendHashes(hashes: readonly Uint8Array[], base: Frontier): Promise<void> {
     await this.#written.appendHashes(hashes)
-    // To the end of the bundle that the last of them is in.
+    // Entries are now required only from the next bundle boundary on.
     const { size } = this.#written.head
     const end = size + ((width - (size % width)) % width)
     if (end > this.#entriesFrom) this.#entriesFrom = end
     await this.#cover(base)
   }
 
-  /** The log goes on with `base`, whatever is missing before it. */
+  /** Records that the log continues at `base`, with a gap before it. */
   leaveGapBefore(base: Frontier): Promise<void> {
     return this.#writeHead(this.#written.head, base)
   }
 
-  /** Bundles that end at this leaf or below may be removed from now on. */
+  /** Allows the removal of the bundles that end at or below this leaf. */
   async needNoEntriesBelow(leaf: number, base: Frontier): Promise<void> {
     const from = BigInt(leaf - (leaf % tileWidthMax))
     if (from <= this.#entriesFrom) return
@@ -120,7 +122,7 @@ export class CoveredTiles {
     await this.#writeHead(this.#written.head, base)
   }
 
-  /** What is held from this leaf on is not used any more. */
+  /** Discards the tiles from this leaf on, which turns them into a gap. */
   async giveUp(from: bigint, base: Frontier): Promise<void> {
     const head = await headBefore(from, base, this.stored)
     await this.#writeHead(head, base)
@@ -152,24 +154,23 @@ export class CoveredTiles {
 }
 
 /**
- * The record that the audit log of a node rests on: size and root of the tree that is durable in tiles,
- * the tree that the missing leaves complete, if there is a gap, and where the entries begin that must be
- * there. A line with the format and the
- * SHA-256 of the rest, then JSON; replaced at once.
+ * The head record of a node's audit log. It has the size and root of the tree that is durable in tiles, the tree after
+ * the gap if there is one, and the index from which entries must exist. The file is replaced atomically. Its first line
+ * has the format and the SHA-256 of the rest, which is JSON.
  */
 const headName = 'head'
 const header = 'countersign-audit-log/v1'
-/** Two sizes and 65 hashes need less. */
+/** Enough for two sizes and 65 hashes. */
 const bytesMax = 8192
 
 interface AuditLogHead extends TreeHead {
-  /** What stands behind the gap; null without one. */
+  /** The tree that the missing leaves complete. Null if there is no gap. */
   readonly gap: Frontier | null
-  /** Bundles that end there or below may have been removed. */
+  /** Bundles that end at or below this index may have been removed. */
   readonly entriesFrom: bigint
 }
 
-/** Of the empty tree when there is none yet. Throws TILES_DAMAGED when it is damaged. */
+/** Returns the head of the empty tree if there is no file. Throws TILES_DAMAGED. */
 async function readAuditLogHead(directory: string, files: Files): Promise<AuditLogHead> {
   const path = join(directory, headName)
   const bytes = await readWhole(path, bytesMax, files).catch((thrown: unknown) => {
@@ -199,7 +200,7 @@ async function writeAuditLogHead(
   await files.syncDirectory(directory)
 }
 
-/** When the leaves of `tree` are sound only up to `from`, the beginning of a bundle: the rest is a gap. */
+/** Returns the head to keep if the leaves of `tree` are intact only up to `from`, which is the start of a bundle. */
 async function headBefore(from: bigint, tree: Frontier, stored: StoredTiles): Promise<TreeHead> {
   const lastBundle = tree.size - (tree.size % BigInt(tileWidthMax))
   const size = from < lastBundle ? from : lastBundle
@@ -210,7 +211,7 @@ interface Written {
   readonly size: string
   readonly root: string
   readonly gap: { readonly size: string; readonly hashes: readonly string[] } | null
-  /** Absent: 0. */
+  /** Omitted if it is 0. */
   readonly entriesFrom?: string
 }
 
@@ -218,7 +219,7 @@ function decode(bytes: Buffer): AuditLogHead | null {
   const end = bytes.indexOf('\n')
   const json = bytes.subarray(end + 1)
   if (end < 0 || bytes.toString('latin1', 0, end) !== `${header} ${sha256Hex(json)}`) return null
-  // With the digest it is what was written here.
+  // The digest matches, so the JSON needs no further validation.
   const { size, root, gap, entriesFrom = '0' } = JSON.parse(json.toString()) as Written
   const hash = (hex: string): Uint8Array => fromHex(hex) ?? new Uint8Array()
   const behind = gap && frontierOf(BigInt(gap.size), gap.hashes.map(hash))
@@ -226,15 +227,15 @@ function decode(bytes: Buffer): AuditLogHead | null {
 }
 
 /**
- * Removes entry bundles that nobody has to keep, one by one, in turn with whatever else is written. Each
- * life begins at the first one: what a crash has left goes then.
+ * Removes expired entry bundles one at a time, serialized with the other writes. Every process starts at the first
+ * bundle, and so finishes a removal that a crash interrupted.
  */
 export class BundleRemoval {
   readonly #directory: string
   readonly #files: Files
   readonly #writer: OneWriter
   readonly #keepLeaves: (bundle: number) => Promise<void>
-  /** Bundles below are removed, or stay. */
+  /** Bundles below this index have been removed or deliberately kept. */
   #next = 0
 
   constructor(
@@ -249,7 +250,7 @@ export class BundleRemoval {
     this.#writer = writer
   }
 
-  /** All that end there or below, but for those that `kept` touches. */
+  /** Removes the bundles that end at or below `leaf`, except those that overlap `kept`. */
   async upTo(leaf: number, kept: readonly LeafRange[]): Promise<void> {
     for (; (this.#next + 1) * tileWidthMax <= leaf; this.#next += 1) {
       if (kept.some((range) => touches(range, this.#next))) continue

@@ -1,23 +1,22 @@
 /**
- * Detached parts of the commands in the audit log, found by their digest: a LevelDB store of its own, in
- * which they survive the leaf that named them or are deleted before it. It is made with the first part.
- * Leaves that outlive their bundle lie in it too, under their leaf hash.
+ * Stores the detached parts of the audit log's commands by digest. They have their own LevelDB store, so that a part
+ * can be deleted before or after its leaf. The store is created with the first part. It also holds the leaves that
+ * outlive their bundle, keyed by leaf hash.
  */
 import { detachedDigest, fromHex } from '../../signing/index.js'
 import type { BinaryLevel, Disk } from '../disk.js'
 import { openFailure, writeFailure } from '../failure.js'
 import { tilesDamaged } from './stored-tiles.js'
 
-/** Hex. */
+/** Returns a digest in hex. */
 export type DigestOf = (bytes: Uint8Array) => string
 
-/** Port: the detached parts of the commands in the audit log, found by the digest of their bytes. */
+/** A store of detached parts, keyed by their digests. */
 export interface PartStore {
-  /** Opens what an earlier life has left, if there is any. Throws TILES_DAMAGED, STORE_FAILED. */
+  /** Opens the store if it exists. Throws TILES_DAMAGED or STORE_FAILED. */
   open(): Promise<void>
-  /** Durable when it resolves. */
   put(parts: readonly Uint8Array[], digestOf?: DigestOf): Promise<void>
-  /** Null when it is not held. Throws TILES_DAMAGED when it is not what it was. */
+  /** Returns null if the part is not stored. Throws TILES_DAMAGED if it does not match its digest. */
   get(digest: string, digestOf?: DigestOf): Promise<Uint8Array | null>
   close(): Promise<void>
 }
@@ -32,7 +31,6 @@ export class DetachedParts implements PartStore {
     this.#disk = disk
   }
 
-  /** Opens what an earlier life has left, if there is any. Throws TILES_DAMAGED, STORE_FAILED. */
   async open(): Promise<void> {
     if ((await this.#disk.files.list(this.#file)).length === 0) return
     try {
@@ -63,11 +61,10 @@ export class DetachedParts implements PartStore {
     }
   }
 
-  /** Null when it is not held. Throws TILES_DAMAGED when it is not what it was. */
   async get(digest: string, digestOf: DigestOf = detachedDigest): Promise<Uint8Array | null> {
     if (this.#db === null) return null
     const db = await this.#db
-    // The declared type leaves out what a missing key gives.
+    // The declared type omits the undefined that a missing key gives.
     const bytes = (await db.get(keyOf(digest))) as Buffer | undefined
     if (bytes === undefined) return null
     if (digestOf(bytes) !== digest) {
@@ -88,7 +85,7 @@ export class DetachedParts implements PartStore {
   }
 }
 
-/** A write hashes and copies its parts in one turn of the event loop. */
+/** Bounds one write, which hashes and copies its parts in a single turn of the event loop. */
 const portionBytes = 2 * 1024 * 1024
 
 function* inPortions(parts: readonly Uint8Array[]): Generator<readonly Uint8Array[]> {

@@ -1,4 +1,4 @@
-/** The leaves that receipts show. They stay when their bundle is removed, so that every change stays provable. */
+/** Keeps the leaves that receipts need after their bundle is removed, so that every change stays provable. */
 import {
   hashBytes,
   hashIn,
@@ -13,12 +13,12 @@ import type { PartStore } from './detached-parts.js'
 
 const digestOf = (leaf: Uint8Array): string => toHex(leafHash(leaf))
 
-/** Takes those of `leaves` that receipts show; durable when it resolves. */
+/** Durably stores those of `leaves` that receipts need. */
 export function keepLeaves(store: PartStore, leaves: readonly Uint8Array[]): Promise<void> {
   return store.put(leaves.filter(isInReceipts), digestOf)
 }
 
-/** Null for a leaf that was not kept. Throws TILES_DAMAGED. */
+/** Returns null for a leaf that was not kept. Throws TILES_DAMAGED. */
 export async function keptLeaf(
   store: PartStore,
   log: Pick<AuditLogStore, 'resource' | 'size'>,

@@ -1,7 +1,6 @@
 /**
- * The tree of a node's audit log at one moment: tiles on the disk, behind them leaves that are still
- * pending, and between the two perhaps a gap. What a gap hides is null, and so are entries that were
- * removed.
+ * A view of a node's audit tree at one moment: the tiles on disk, possibly a gap, and then the pending leaves. Reads
+ * return null for anything in the gap and for removed entries.
  */
 import { join } from 'node:path'
 import {
@@ -39,7 +38,7 @@ const width = BigInt(tileWidthMax)
 
 export class LeafTree {
   readonly #stored: StoredTiles
-  /** The tree that the pending leaves stand on. */
+  /** The tree on which the pending leaves build. */
   readonly #base: Frontier
   readonly #pending: readonly PendingLeaf[]
   readonly #size: bigint
@@ -78,14 +77,14 @@ export class LeafTree {
     return this.#read((read) => proveConsistency(from, to, read))
   }
 
-  /** A tile or a bundle by its path, no wider than a tree of `size` leaves has it. */
+  /** Returns the tile or bundle at a path, if a tree of `size` leaves has it at that width. */
   async resource(path: string, size: bigint): Promise<Uint8Array | null> {
     const named = parsePath(path)
     if (named === null) return null
     const { level, index, width: wanted } = named.tile
     const limit = size < this.#size ? size : this.#size
     if ((tileAt(level, index, limit)?.width ?? 0) < wanted) return null
-    // Below 2^53 leaves: no shift is large.
+    // The tile exists in a tree of fewer than 2^53 leaves, so the shift is small.
     const end = (index * width + BigInt(wanted)) << BigInt(tileHeight * level)
     if (!this.#holds(end)) return null
     return named.kind === 'entries' ? this.#bundle(named) : this.#tile(named, end)
@@ -114,7 +113,7 @@ export class LeafTree {
     return encodeBundle(entries)
   }
 
-  /** With hashes of the stored tree and of the pending leaves, joined where a subtree has both. */
+  /** Runs `work` with a reader for the hashes of both the stored tree and the pending leaves. */
   #read<Result>(work: (read: HashReader) => Result): Promise<Result> {
     return this.#stored.read(this.#stored.size, (readStored) => work(this.#joined(readStored)))
   }
@@ -123,7 +122,7 @@ export class LeafTree {
     const readAny: HashReader = (level, index) => {
       if ((index + 1n) << BigInt(level) <= this.#stored.size) return readStored(level, index)
       if (level === 0) return this.#pendingAt(index).hash
-      // A left child is the smallest subtree of the tree that ends with it: its leaves are not hashed again.
+      // A left child is the last frontier hash of the tree that ends with it, so its leaves need no rehashing.
       const last = ((index + 1n) << BigInt(level)) - 1n
       if (index % 2n === 0n) return this.#pendingAt(last).after.hashes.at(-1) as Uint8Array
       return nodeHash(readAny(level - 1, 2n * index), readAny(level - 1, 2n * index + 1n))
@@ -135,17 +134,17 @@ export class LeafTree {
     return this.#pending[Number(index - this.#base.size)] as PendingLeaf
   }
 
-  /** All leaves below. */
+  /** Returns true if all leaves below `end` are available. */
   #holds(end: bigint): boolean {
     return end <= (this.#hasGap ? this.#stored.size : this.#size)
   }
 }
 
-/** The leaves of the audit log that are not in tiles yet, in memory, with their detached parts. */
+/** The leaves that are not in tiles yet, held in memory with their detached parts. */
 export class LeafTail {
-  /** The tree that they stand on. */
+  /** The tree on which these leaves build. */
   #base: Frontier = emptyFrontier
-  /** Only ever appended to: a reader of the tree may have it in hand, as long as it was then. */
+  /** This array is only appended to or replaced, because a LeafTree may still be reading its earlier items. */
   #leaves: PendingLeaf[] = []
   readonly #parts = new Map<string, Uint8Array>()
 
@@ -157,12 +156,12 @@ export class LeafTail {
     return this.#leaves
   }
 
-  /** The tree with all of them. */
+  /** The tree that includes all pending leaves. */
   get end(): Frontier {
     return this.#leaves.at(-1)?.after ?? this.#base
   }
 
-  /** The tree of this size, if it ends with one of them. */
+  /** Returns the tree of this size, if its last leaf is pending. */
   treeAt(size: number): Frontier | undefined {
     return this.#leaves[size - Number(this.#base.size) - 1]?.after
   }
@@ -171,7 +170,7 @@ export class LeafTail {
     return this.#parts.get(digest)
   }
 
-  /** Forgets what was there. */
+  /** Replaces the whole tail. */
   place(base: Frontier, leaves: readonly PendingLeaf[]): void {
     this.#base = base
     this.#leaves = [...leaves]
@@ -184,12 +183,12 @@ export class LeafTail {
     this.#keepParts(leaves)
   }
 
-  /** The first ones are in tiles now. */
+  /** Drops the first leaves, once they are in tiles. */
   dropFirst(count: number): void {
     const gone = this.#leaves.slice(0, count)
     this.#base = gone.at(-1)?.after ?? this.#base
     this.#leaves = this.#leaves.slice(count)
-    // Not by their digests: there may be many megabytes to hash.
+    // Compare parts by identity, because hashing them again could mean many megabytes.
     const parts = new Set(partsOf(gone))
     for (const [digest, part] of this.#parts) if (parts.has(part)) this.#parts.delete(digest)
   }
@@ -200,8 +199,8 @@ export class LeafTail {
 }
 
 /**
- * The leaves that an earlier life has left between the trees `first` and `target`; null when some are
- * missing. `requireSame` throws when what was held gives another tree.
+ * Recovers the leaves between the trees `first` and `target` from the pending files. Returns null if some are missing.
+ * `requireSame` throws if the stored leaves give a different tree.
  */
 export function leavesBetween(
   { first, target }: { readonly first: Frontier; readonly target: Frontier },
@@ -222,13 +221,13 @@ export function leavesBetween(
   return leaves.slice(before)
 }
 
-/** Some tenths of a second under full load. */
+/** The number of recent trees to cache, which covers a few tenths of a second under full load. */
 const rememberedMax = 1024
 
 /**
- * Older trees of an audit log, as a node needs them to compare its roots with those of others. The newest are
- * asked for a moment after they were written, and are remembered. One that comes from the disk must be proven to
- * begin the tree that this node knows: else a tile that has rotted would pass for another history.
+ * Provides earlier trees of the audit log, which a node needs to compare its roots with its peers'. The newest are
+ * cached, because they are requested right after they are written. A tree read from disk must pass a consistency proof
+ * against the known tree. Otherwise a corrupt tile would look like a diverged history.
  */
 export class ProvenTrees {
   readonly #directory: string
@@ -238,7 +237,7 @@ export class ProvenTrees {
     this.#directory = directory
   }
 
-  /** These leaves are about to be found on the disk only. */
+  /** Caches the trees of leaves that are about to leave memory. */
   remember(leaves: readonly PendingLeaf[]): void {
     const trees = leaves.slice(-rememberedMax).map(({ after }) => after)
     this.#newest = [...this.#newest, ...trees].slice(-rememberedMax)
@@ -248,7 +247,7 @@ export class ProvenTrees {
     this.#newest = []
   }
 
-  /** `known`: up to there the disk is read. Throws TILES_DAMAGED. */
+  /** `known` is the trusted tree against which a tree from disk is verified. Throws TILES_DAMAGED. */
   async frontierAt(size: bigint, tree: LeafTree, known: TreeHead): Promise<Frontier | null> {
     const remembered = this.#newest.find((each) => each.size === size)
     if (remembered !== undefined) return remembered

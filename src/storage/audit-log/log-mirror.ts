@@ -1,10 +1,10 @@
 /**
- * A mirror of one log in a folder: tiles and bundles (tile-store.ts), and `checkpoint`, the signed note
- * that covers them. That note is the record of the size: it is replaced after everything that it covers
- * is durable. So the folder is at every moment a log that a server of static files can serve.
+ * A mirror of a log in a folder: tiles and bundles (tile-store.ts), and the signed `checkpoint` that covers them. The
+ * checkpoint defines the size, and is replaced only after everything that it covers is durable. So a static file server
+ * can serve the folder at any moment.
  *
- * `pending` is a checkpoint that was accepted and is not mirrored yet. What a log has signed is held
- * against it also when its entries could not be fetched then, and after a crash.
+ * `pending` is a checkpoint that was accepted but is not mirrored yet. Storing it holds the log to what it has signed,
+ * even if the entries could not be fetched or the process crashed.
  */
 import { join } from 'node:path'
 import {
@@ -23,24 +23,24 @@ import { TileStore } from './tile-store.js'
 const recordName = 'checkpoint'
 const pendingName = 'pending'
 const evidenceFolder = 'alarms'
-/** Detached parts of a cluster's commands, each named by its digest: where the cluster serves them. */
+/** The folder of detached parts, each named by its digest, in the layout in which a cluster serves them. */
 const partsFolder = 'parts'
-/** Those of a command together. */
+/** The limit on all parts of a command together, and therefore on each part. */
 const partBytesMax = 1024 * 1024
-/** An empty LevelDB store, for its lock alone, as witness-state.ts has it. */
+/** An empty LevelDB store that is used only for its lock, as in witness-state.ts. */
 const lockName = 'lock'
 
-/** A checkpoint with its signatures; they were judged when it was taken. */
+/** A checkpoint with its signatures, which were verified when it was accepted. */
 export interface SignedCheckpoint {
   readonly note: Note
-  /** The text of `note`. */
+  /** The parsed text of `note`. */
   readonly checkpoint: ParsedCheckpoint
 }
 
-/** The one writer of a mirror. */
+/** The only writer of a mirror. */
 export class LogMirror {
   readonly directory: string
-  /** The first leaf that the mirror holds, at the start of a tile. Of earlier ones it has the hashes. */
+  /** The first leaf whose content is mirrored, at the start of a tile. Earlier leaves have only their hashes. */
   readonly entriesFrom: bigint
   readonly #files: Files
   readonly #lock: BinaryLevel
@@ -64,8 +64,8 @@ export class LogMirror {
   }
 
   /**
-   * Makes the folder if need be: without a checkpoint it is the mirror of nothing yet. Throws
-   * TILES_DAMAGED for a note that is none, STORE_LOCKED while another process has the mirror.
+   * Opens a mirror, and creates an empty one if needed. Throws TILES_DAMAGED for an invalid checkpoint, and
+   * STORE_LOCKED if another process has the mirror open.
    */
   static async open(
     directory: string,
@@ -84,50 +84,47 @@ export class LogMirror {
     }
   }
 
-  /** What the folder is a mirror of; null before the first. */
+  /** The checkpoint that is mirrored. Null while the mirror is empty. */
   get held(): SignedCheckpoint | null {
     return this.#held
   }
 
-  /** Accepted, and larger than what is held; null when there is none. */
+  /** The accepted checkpoint, if it is larger than the mirrored one. */
   get pending(): SignedCheckpoint | null {
     const size = this.#pending?.checkpoint.size ?? 0n
     return size > (this.#held?.checkpoint.size ?? 0n) ? this.#pending : null
   }
 
-  /** The tree that is held. */
+  /** A reader for the mirrored tree. */
   get tiles(): StoredTiles {
     return new StoredTiles(this.directory, this.#held?.checkpoint.size ?? 0n, this.#files, {
       entriesFrom: () => this.entriesFrom,
     })
   }
 
-  /** To append to what is held. Throws TILES_DAMAGED when the tiles do not fit the checkpoint. */
+  /** Opens the tiles for appending. Throws TILES_DAMAGED if they do not match the checkpoint. */
   async openStore(): Promise<TileStore> {
     return TileStore.open(this.directory, this.#held?.checkpoint ?? emptyTree, this.#files)
   }
 
-  /**
-   * A full bundle beyond what is held, left by a run that was interrupted; nobody has checked it. Null
-   * when there is none.
-   */
+  /** Returns an unverified full bundle that an interrupted run left beyond the mirrored tree, or null. */
   async strayBundle(index: bigint): Promise<readonly Uint8Array[] | null> {
     return strayBundle(this.directory, index, this.#files)
   }
 
-  /** Durable when it resolves. */
+  /** Durably records a checkpoint as pending. */
   async expect(signed: SignedCheckpoint): Promise<void> {
     await this.#replace(pendingName, signed)
     this.#pending = signed
   }
 
-  /** The entries in `store` and the checkpoint that covers them, in the order that a crash allows. */
+  /** Makes the entries in `store` durable, and then the checkpoint that covers them. */
   async commit(store: TileStore, signed: SignedCheckpoint): Promise<void> {
     await store.commit(() => this.#replace(recordName, signed))
     this.#held = signed
   }
 
-  /** Keeps detached parts by their digests; durable when it resolves. */
+  /** Durably stores detached parts by their digests. */
   async keepParts(parts: ReadonlyMap<string, Uint8Array>): Promise<void> {
     if (parts.size === 0) return
     const folder = join(this.directory, partsFolder)
@@ -143,7 +140,7 @@ export class LogMirror {
     }
   }
 
-  /** Keeps a file in the folder of alarms, and returns its path. The same name is written over. */
+  /** Writes a file to the folder of alarms, replacing any of the same name, and returns its path. */
   async keepEvidence(name: string, text: string): Promise<string> {
     const folder = join(this.directory, evidenceFolder)
     const path = join(folder, name)
@@ -175,7 +172,7 @@ export class LogMirror {
 
 const emptyTree: Pick<Checkpoint, 'size' | 'root'> = { size: 0n, root: emptyRoot() }
 
-/** For readers, which need no lock: null when the folder holds no checkpoint. */
+/** Opens a mirror for reading, which needs no lock. Returns null if the folder has no checkpoint. */
 export async function readMirror(
   directory: string,
   files: Files = publicFiles,
@@ -191,7 +188,7 @@ export async function readMirror(
   }
 }
 
-/** A detached part out of a mirror; null when it is not there. */
+/** Reads a detached part from a mirror. Returns null if it is missing. */
 export async function readMirroredPart(
   directory: string,
   digest: string,

@@ -1,11 +1,10 @@
 /**
- * Leaves of the audit log on their way into tiles: appended to files without a sync, so that a process
- * that is killed finds them again. A power cut may take any of it; what is left is judged by checksums,
- * and counts as far as it is unbroken.
+ * A write-ahead log for audit leaves that are not in tiles yet. Appends are not synced, so they survive a killed
+ * process but not necessarily a power cut. Recovery uses the records up to the first bad checksum.
  *
- * A file begins with the frontier of the tree that stands before its first leaf, and is named after the
- * size of that tree. When its leaves are in tiles the whole file is removed: the next one has been begun
- * before. Files overlap when leaves had to be made again; what they share is the same.
+ * Each file starts with the frontier of the tree before its first leaf, and is named after that tree's size. A file is
+ * removed once its leaves are in tiles, by which time appends go to the next one. Files may overlap if leaves were
+ * recreated after a restart, and the overlapping leaves are identical.
  */
 import { join } from 'node:path'
 import {
@@ -21,19 +20,19 @@ import { guarded, writeFailure } from '../failure.js'
 import type { Files, OpenFile } from '../files.js'
 import type { AuditLeaf } from './audit-log-store.js'
 
-/** Length and CRC-32C of what follows. */
+/** A record starts with the length and the CRC-32C of its payload. */
 const recordHeadBytes = 8
 const nameDigits = 16
-/** So much is in the page cache sooner than a thread could be asked to write it. */
+/** Up to this size, a synchronous write to the page cache is faster than a handoff to the thread pool. */
 const smallBytesMax = 64 * 1024
 
-/** A leaf, its hash and the tree that it completes. */
+/** A leaf with its hash, and the tree that ends with it. */
 export interface PendingLeaf extends AuditLeaf {
   readonly hash: Uint8Array
   readonly after: Frontier
 }
 
-/** Leaves that stand side by side. */
+/** Consecutive leaves, and the tree before them. */
 export interface PendingRun {
   readonly before: Frontier
   readonly leaves: readonly PendingLeaf[]
@@ -49,7 +48,7 @@ export const partsOf = (leaves: readonly AuditLeaf[]): readonly Uint8Array[] =>
 interface LeafFile {
   readonly start: number
   end: number
-  /** Null once it is not appended to any more. */
+  /** Null once the file is closed for appending. */
   file: OpenFile | null
   position: number
   synced: boolean
@@ -67,7 +66,7 @@ export class PendingLeaves {
     this.#files = files
   }
 
-  /** What an earlier life has left, in order, as far as it is whole. */
+  /** Reads the intact records that earlier processes left, in order. */
   async read(): Promise<readonly PendingRun[]> {
     await this.close()
     this.#all = []
@@ -88,7 +87,7 @@ export class PendingLeaves {
     return runs
   }
 
-  /** `before` is the tree that they stand on; needed when they begin a file. */
+  /** `before` is the tree before these leaves. It is written if they start a new file. */
   async append(leaves: readonly AuditLeaf[], before: Frontier): Promise<void> {
     const last = this.#all.at(-1)
     const current = last?.file == null ? await this.#begin(before) : last
@@ -110,18 +109,18 @@ export class PendingLeaves {
     }
   }
 
-  /** What is appended from now on stands in a file of its own. */
+  /** Makes the next append start a new file. */
   async rotate(): Promise<void> {
     const last = this.#all.at(-1)
     if (last?.file != null && last.end > last.start) await this.#seal(last)
   }
 
-  /** No leaf below `size` is needed any more. */
+  /** Removes the closed files whose leaves are all below `size`. */
   async removeBelow(size: number): Promise<void> {
     await this.#remove(({ file, end }) => file === null && end <= size)
   }
 
-  /** Forgets what begins at `size` or above. */
+  /** Closes all files, and removes those that start at or above `size`. */
   async removeFrom(size: number): Promise<void> {
     for (const each of this.#all) await this.#seal(each)
     await this.#remove(({ start }) => start >= size)
@@ -181,7 +180,7 @@ export class PendingLeaves {
     const { file, writing } = each
     if (file === null) return
     each.file = null
-    // A failure is reported to the caller that appended.
+    // A failed write is reported to the caller of `append`.
     await writing.catch(() => undefined)
     await guarded(this.#directory, file.close())
   }
@@ -200,7 +199,7 @@ export class PendingLeaves {
 
 const isName = (name: string): boolean => /^[0-9]{16}$/.test(name)
 
-/** Null when the second does not go on where the first one ends, or inside it. */
+/** Returns null unless the second run starts inside the first or directly after it, on the same tree. */
 function joinedRun(first: PendingRun, second: PendingRun): PendingRun | null {
   const shared = Number(second.before.size - first.before.size)
   if (shared > first.leaves.length) return null
@@ -217,14 +216,14 @@ function record(payload: Uint8Array): Buffer {
   return Buffer.concat([head, payload])
 }
 
-/** The payloads up to the first that is not whole. */
+/** Yields the payloads up to the first damaged or incomplete record. */
 function* recordsIn(bytes: Buffer): Generator<Buffer> {
   let at = 0
   while (at + recordHeadBytes <= bytes.length) {
     const end = at + recordHeadBytes + bytes.readUInt32BE(at)
     const payload = bytes.subarray(at + recordHeadBytes, end)
     if (end > bytes.length || crc32c(payload) !== bytes.readUInt32BE(at + 4)) return
-    // A stretch of zeros has a fitting checksum, and is no record.
+    // A run of zeros has a valid checksum, but is not a record.
     if (payload.length === 0) return
     yield payload
     at = end
@@ -253,7 +252,7 @@ export function pendingLeaf({ bytes, parts }: AuditLeaf, before: Frontier): Pend
   return { bytes, parts, hash, after: appendLeaf(before, hash) }
 }
 
-/** The size in eight bytes, then the hashes. */
+/** Encodes the size in eight bytes, followed by the hashes. */
 function encodeFrontier({ size, hashes }: Frontier): Buffer {
   const head = Buffer.alloc(8)
   head.writeBigUInt64BE(size)
@@ -269,7 +268,7 @@ function decodeFrontier(payload: Buffer): Frontier | null {
   return frontierOf(payload.readBigUInt64BE(), hashes)
 }
 
-/** A record for each: the leaf and then each of its parts, all after their length in four bytes. */
+/** Encodes one record per leaf. Its payload is the leaf and then its parts, each with a four-byte length prefix. */
 function recordsOf(leaves: readonly AuditLeaf[]): Buffer {
   let length = 0
   for (const { bytes, parts } of leaves) {

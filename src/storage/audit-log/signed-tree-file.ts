@@ -1,13 +1,13 @@
 /**
- * The tree that this node's cosigner key has signed last, on disk before the signature leaves: so no
- * smaller tree is ever signed, and no second root at one size. Two slots are written in turn, and a torn
- * write leaves the slot before it.
+ * Stores the last tree that this node's cosigner key signed. It is written before the signature is sent, so the node
+ * never signs a smaller tree, or two roots of one size. Two slots are written alternately, so a torn write leaves the
+ * previous record intact.
  *
- * Beside it stands whether the state may be made up, for the same reason: it must outlive the process.
+ * The record also says whether the state rests on a single peer's claim, because that too must survive a restart.
  *
- * A node may lack the file: it was founded by an earlier build, or has signed nothing. One that is
- * damaged is taken for none. What then still stands is what the replicated state has certified; and what
- * this node signs it makes out of committed entries, which do not change.
+ * The file is absent if the node has signed nothing or was created by an earlier build, and a damaged file counts as
+ * absent. The certified tree in the replicated state then still applies, and the node signs only trees made from
+ * committed entries, which do not change.
  */
 import { basename, dirname, join } from 'node:path'
 import { invariant } from '../../base/invariant.js'
@@ -18,27 +18,27 @@ import { OneWriter, readWhole, type Files, type OpenFile } from '../files.js'
 import { dataFiles } from '../keys.js'
 
 export interface SignedTree {
-  /** Leaves. */
+  /** The number of leaves. */
   readonly size: number
   readonly root: Uint8Array
 }
 
-/** A state that was taken over on the word of a single node. */
+/** Records that the node installed a state which only one peer, `on`, has confirmed. */
 export interface Reliance {
   readonly on: string
-  /** Leaves in the tree of that state. */
+  /** The size of that state's audit tree. */
   readonly size: number
 }
 
-/** Port: what this node has cosigned last of an audit log, and whether it may cosign at all. */
+/** Stores the last tree that this node has cosigned, and whether it may cosign at all. */
 export interface SignedTreeStore {
-  /** Null when nothing of this log was signed, as far as is known. */
+  /** Returns null if no signed tree of this log is recorded. */
   last(origin: string): SignedTree | null
-  /** A larger tree than the last one; one call at a time. Durable when it resolves. */
+  /** Durably records a tree, which must be larger than the last one. Calls must not overlap. */
   replace(origin: string, tree: SignedTree): Promise<void>
-  /** While there is one nothing may be signed: the state may be made up. */
+  /** While this is set, the state may be forged and the node must not sign. */
   readonly reliance: Reliance | null
-  /** Durable when it resolves. */
+  /** Durably sets or clears `reliance`. */
   rely(on: Reliance | null): Promise<void>
   close(): Promise<void>
 }
@@ -55,13 +55,13 @@ interface SlotRecord extends SignedTree {
   readonly reliance: Reliance | null
 }
 
-/** Of no log. */
+/** The initial record. Its `log` matches no origin. */
 const nothingSigned = { generation: 0, log: Buffer.alloc(32), size: 0, root: Buffer.alloc(32) }
 
 export class SignedTreeFile implements SignedTreeStore {
   readonly #path: string
   readonly #files: Files
-  /** Null before the first write of this life. */
+  /** Null until this process first writes. */
   #file: OpenFile | null = null
   #newest: SlotRecord | null
   readonly #writer = new OneWriter()
@@ -72,7 +72,7 @@ export class SignedTreeFile implements SignedTreeStore {
     this.#newest = newest
   }
 
-  /** Makes nothing on the disk. Throws STORE_FAILED. */
+  /** Reads the file without creating it. Throws STORE_FAILED. */
   static async open(path: string, files: Files): Promise<SignedTreeFile> {
     try {
       const bytes = await readWhole(path, 2 * slotBytes, files)
@@ -147,7 +147,7 @@ function newestOf(bytes: Buffer): SlotRecord | null {
 
 function encode({ generation, log, size, root, reliance }: SlotRecord): Buffer {
   const content = new FieldWriter().u8(format).u64(generation).bytes(log).u64(size).bytes(root)
-  // An earlier build has zeros there: none.
+  // Earlier builds wrote zeros here, which decode as no reliance.
   const filled = content
     .text(reliance?.on ?? '')
     .u64(reliance?.size ?? 0)
@@ -174,7 +174,7 @@ function logOf(origin: string): Buffer {
   return Buffer.from(sha256(new TextEncoder().encode(origin)))
 }
 
-/** Of a node's data directory, whatever is wrong with the rest of it. Throws STORE_FAILED. */
+/** Opens the file in a node's data directory, even if the other stores are damaged. Throws STORE_FAILED. */
 export function openSignedTrees(directory: string, files: Files): Promise<SignedTreeStore> {
   return SignedTreeFile.open(join(directory, dataFiles.cosigned), files)
 }

@@ -1,12 +1,12 @@
 /**
- * The audit log of a node in a folder: durable leaves in tiles, with a head that says how many there are
- *, newer ones in files beside (pending-leaves.ts), and the detached parts.
+ * A node's audit log in a folder: durable leaves in tiles with a head record (covered-tiles.ts), newer leaves in
+ * pending files (pending-leaves.ts), and the detached parts.
  *
- * Tiles are written behind, by one writer, in the order of {@link TileStore.commit}: parts, entries and
- * tiles, head; only then are the pending files removed. So a leaf is in one of them at any moment, and
- * what a crash leaves in both is the same.
+ * One background writer flushes leaves in the order of {@link TileStore.commit}: parts, then entries and tiles, then
+ * the head. Only then are the pending files removed. So every leaf is always in at least one place, and a leaf that a
+ * crash leaves in both is identical.
  *
- * Nothing is made on the disk before there is a leaf.
+ * Nothing is created on disk before the first leaf.
  */
 import { dirname, join } from 'node:path'
 import { appendLeaf, leafHash, rootOf, tileWidthMax, type Frontier } from '../../audit/index.js'
@@ -32,13 +32,13 @@ import {
 } from './audit-log-store.js'
 
 /**
- * Sixteen full bundles. A flush syncs a dozen files however many leaves it has, and on a busy cluster those
- * of every single bundle took more time than the leaves themselves.
+ * The number of pending leaves that triggers a flush: sixteen bundles. A flush syncs a dozen files whatever its size,
+ * so on a busy cluster flushing every bundle would cost more than the leaves themselves.
  */
 const flushedAtOnce = 4096
 /**
- * No leaf has come for so long, or up to twice as long: what waits is written. The steps of one change share a
- * flush, and its syncs are not in the way of theirs.
+ * Pending leaves are flushed after one to two such periods without an append. So the steps of one change share a flush,
+ * whose syncs do not delay theirs.
  */
 const idleMs = 1500
 
@@ -48,7 +48,7 @@ interface StoredAuditLogOptions {
   readonly directory: string
   readonly files: Files
   readonly parts: PartStore
-  /** Calls back once after `ms`; returns the cancel. */
+  /** Runs the callback once after `ms`, and returns a function that cancels it. */
   readonly after: (ms: number, callback: () => void) => () => void
 }
 
@@ -57,9 +57,9 @@ export class StoredAuditLog implements AuditLogStore {
   readonly #options: StoredAuditLogOptions
   readonly #pendingFiles: PendingLeaves
   readonly #tiles: CoveredTiles
-  /** It stands on a tree below that of the tiles while leaves above it are made again. */
+  /** While leaves are being recreated after a restart, the tail's base is smaller than the tree in the tiles. */
   readonly #tail = new LeafTail()
-  /** What is done with tiles. */
+  /** Serializes all work on the tiles. */
   readonly #writer = new OneWriter()
   readonly #removal: BundleRemoval
   readonly #trees: ProvenTrees
@@ -160,7 +160,8 @@ export class StoredAuditLog implements AuditLogStore {
   ): Promise<void> {
     await this.#fill(from, async (most) => {
       const { parts } = this.#options
-      // The beginning of the bundle goes with its end.
+      // The rest of this bundle arrives as hashes, so its stored entries will be dropped. Save those that receipts
+      // need.
       if (from % tileWidthMax > 0) await this.#keepLeavesOf(Math.floor(from / tileWidthMax))
       await parts.put(partsOf(kept))
       await keepLeaves(
@@ -221,13 +222,13 @@ export class StoredAuditLog implements AuditLogStore {
   }
 
   async verify(rest: () => Promise<void>): Promise<CountersignError | null> {
-    // Between two writes: what is being written has another root than what the head covers.
+    // Take the tree between two writes, because during a write the tiles are ahead of the head.
     const tree = await this.#writer.inTurn(() =>
       Promise.resolve({ stored: this.#tiles.stored, root: this.#tiles.head.root }),
     )
     const found = await findDamage(tree.stored, tree.root, rest)
     if (found !== null) await this.#writer.write(() => this.#giveUp(found.from))
-    // Some may have come out of what was damaged.
+    // Cached hashes may have come from damaged tiles.
     this.#tiles.forgetKnown()
     return found?.damage ?? null
   }
@@ -255,7 +256,7 @@ export class StoredAuditLog implements AuditLogStore {
     return this.#tiles.size < this.#tail.base.size
   }
 
-  /** `write` puts the next leaves into tiles, at most so many. */
+  /** `write` stores up to the given number of the gap's next leaves. */
   async #fill(from: number, write: (most: number) => Promise<void>): Promise<void> {
     await this.#writer.write(async () => {
       if (from !== this.gap?.from) return
@@ -266,7 +267,7 @@ export class StoredAuditLog implements AuditLogStore {
     })
   }
 
-  /** What is on the disk, up to the tree of this state. */
+  /** Loads the log from disk, up to the tree `target`. */
   async #load(target: Frontier): Promise<'ready' | 'behind'> {
     const { files, parts } = this.#options
     const directory = this.#directory
@@ -279,13 +280,14 @@ export class StoredAuditLog implements AuditLogStore {
       this.#requireSame(await this.#tiles.frontierAt(target.size), target)
       return this.#place(target, [])
     }
-    // A run behind a gap begins where the gap ends; any other was torn from what was before it.
+    // Pending leaves must continue the tiles or start at the end of a recorded gap. Any other run has lost its
+    // predecessors.
     const first = gap === null || size >= gap.size ? frontier : gap
     const leaves = leavesBetween({ first, target }, runs, this.#requireSame)
     return leaves === null ? 'behind' : this.#place(first, leaves)
   }
 
-  /** What was held beyond is made again, in files of its own. */
+  /** Sets the tail. Pending files beyond it are removed, because their leaves will be recreated. */
   async #place(base: Frontier, pending: readonly PendingLeaf[]): Promise<'ready'> {
     this.#tail.place(base, pending)
     this.#trees.forget()
@@ -294,7 +296,7 @@ export class StoredAuditLog implements AuditLogStore {
     return 'ready'
   }
 
-  /** Leaves that are in tiles already were made again after a restart: they must be the same. */
+  /** Drops the leaves that a replay has recreated and that are already in tiles, after checking that they match. */
   async #withoutKnown(leaves: readonly AuditLeaf[]): Promise<readonly AuditLeaf[]> {
     const known = Number(this.#tiles.size - this.#tail.end.size)
     const again = leaves
@@ -336,7 +338,7 @@ export class StoredAuditLog implements AuditLogStore {
       .catch(() => undefined)
   }
 
-  /** What is pending now. */
+  /** Moves the currently pending leaves into tiles. */
   async #flushPending(): Promise<void> {
     this.#endIdle()
     if (this.#hasGap || this.#tail.leaves.length === 0) return
@@ -349,23 +351,26 @@ export class StoredAuditLog implements AuditLogStore {
     if (this.#tail.leaves.length > 0) this.#flushSoon()
   }
 
-  /** What is held in tiles from this leaf on is not used any more. */
+  /** Turns the tiles from this leaf on into a gap. */
   async #giveUp(from: bigint): Promise<void> {
     await this.#flushPending()
     await this.#tiles.giveUp(from, this.#tail.base)
   }
 
-  /** The next leaves of the tiles; durable when it resolves. */
+  /** Durably appends leaves to the tiles. */
   async #write(leaves: readonly AuditLeaf[]): Promise<void> {
     await this.#options.parts.put(partsOf(leaves))
     const entries = leaves.map(({ bytes }) => bytes)
-    // A bundle whose beginning came as hashes is never written.
+    // A bundle that started with bare hashes is never written, so save the leaves in it that receipts need.
     const withoutBundle = entries.slice(0, Math.max(0, this.entriesFrom - this.flushedTo))
     await keepLeaves(this.#options.parts, withoutBundle)
     await this.#tiles.append(entries, this.#tail.base)
   }
 
-  /** Before a bundle goes. A damaged one has nothing to give: other nodes serve its receipts. */
+  /**
+   * Saves the leaves that receipts need before their bundle is removed. A damaged bundle is skipped, since other nodes
+   * can serve its receipts.
+   */
   async #keepLeavesOf(bundle: number): Promise<void> {
     if (bundle * tileWidthMax >= this.flushedTo) return
     const entries = await this.#tiles.stored.keptBundle(BigInt(bundle)).catch((thrown: unknown) => {
@@ -375,7 +380,7 @@ export class StoredAuditLog implements AuditLogStore {
     await keepLeaves(this.#options.parts, entries ?? [])
   }
 
-  /** The name of the folder is durable before anything in it has to be. */
+  /** Creates the folder and makes its name durable, before any file in it needs to be. */
   async #make(): Promise<void> {
     if (this.#isMade) return
     const { files } = this.#options
@@ -404,7 +409,10 @@ export class StoredAuditLog implements AuditLogStore {
   }
 }
 
-/** The audit log of a node on its disk. Nothing is read before it is given its place, and nothing is made before there is a leaf. */
+/**
+ * Returns a node's audit log. It reads nothing before `continueAt` or `startAt`, and creates nothing before the first
+ * leaf.
+ */
 export function openAuditLog(directory: string, disk: Disk = systemDisk): AuditLogStore {
   const parts = new DetachedParts(join(directory, 'parts'), disk)
   return new StoredAuditLog({ directory, files: disk.files, parts, after })

@@ -1,10 +1,8 @@
 /**
- * Tiles and entry bundles of one log in a folder, read. They lie where C2SP tlog-tiles puts them below the
- * prefix of a log (`tile/<L>/<N>`, `tile/entries/<N>`), so a server of static files serves the folder as
- * it is.
+ * Reads the tiles and entry bundles of a log from a folder. The layout is that of C2SP tlog-tiles (`tile/<L>/<N>`,
+ * `tile/entries/<N>`), so a static file server can serve the folder as it is.
  *
- * A reader has a size, and asks only for what a tree of that size must have: what lies beyond it is
- * never looked at.
+ * A reader has a fixed tree size, and ignores all data beyond it.
  */
 import { join } from 'node:path'
 import {
@@ -35,19 +33,19 @@ import { invariant } from '../../base/invariant.js'
 import { writeFailure } from '../failure.js'
 import { readWhole, type Files } from '../files.js'
 
-/** In place of a hash, for work that is only asked which ones it needs. */
+/** A placeholder for the dry run in `read`, which only collects the hashes that are needed. */
 const noHash = new Uint8Array(hashBytes)
 
 interface StoredTilesOptions {
-  /** Bundles that end there or below may have been removed, also while others are read. */
+  /** Bundles that end at or below this index may have been removed. The index may rise during a read. */
   readonly entriesFrom?: () => bigint
-  /** Hashes that earlier readers of the same log have found: their tiles are not read again. */
+  /** A cache shared with other readers of the same log. */
   readonly known?: KnownHashes
 }
 
 export class StoredTiles {
   readonly directory: string
-  /** Leaves of the tree that the folder is known to have. */
+  /** The number of leaves that the folder is known to have. */
   readonly size: bigint
   readonly #files: Files
   readonly #entriesFrom: () => bigint
@@ -62,8 +60,8 @@ export class StoredTiles {
   }
 
   /**
-   * At least the bytes of the tile: it is read as the whole tree has it, and from the full one when
-   * the partial one was removed. Throws TILES_DAMAGED when it is missing or has another length.
+   * Returns the tile at the width that it has in the whole tree, or the full tile if the partial one was removed. So
+   * the result may be longer than requested. Throws TILES_DAMAGED if the file is missing or has the wrong length.
    */
   async tile({ level, index }: Tile): Promise<Uint8Array> {
     const found = await this.#widest('hashes', level, index)
@@ -74,8 +72,8 @@ export class StoredTiles {
   }
 
   /**
-   * The entries of a bundle, 1 to 256. Throws TILES_DAMAGED when it is missing or no bundle, or when an
-   * entry does not give the leaf hash in the tile.
+   * Returns the 1 to 256 entries of a bundle. Throws TILES_DAMAGED if it is missing or malformed, or if an entry does
+   * not match its leaf hash.
    */
   async bundle(index: bigint): Promise<readonly Uint8Array[]> {
     const entries = await this.keptBundle(index)
@@ -83,7 +81,7 @@ export class StoredTiles {
     return entries
   }
 
-  /** The same, or null when it was removed because nobody has to keep it any more. */
+  /** Like `bundle`, but returns null if the bundle has expired and was removed. */
   async keptBundle(index: bigint): Promise<readonly Uint8Array[] | null> {
     const found = await this.#keptFile(index)
     if (found === null) return null
@@ -99,14 +97,14 @@ export class StoredTiles {
     throw tilesDamaged(file, `has an entry ${at} that does not match its leaf hash`, at)
   }
 
-  /** Throws RangeError outside the tree. */
+  /** Throws RangeError for an index outside the tree. */
   async entry(index: bigint): Promise<Uint8Array> {
     const entry = await this.keptEntry(index)
     if (entry === null) throw this.#missing('entries', 0, index / BigInt(tileWidthMax))
     return entry
   }
 
-  /** The same, or null when its bundle was removed because nobody has to keep it any more. */
+  /** Like `entry`, but returns null if its bundle has expired and was removed. */
   async keptEntry(index: bigint): Promise<Uint8Array | null> {
     const place = tileOfEntry(index, this.size)
     if (place === null) throw new RangeError('no entry of this tree')
@@ -116,13 +114,13 @@ export class StoredTiles {
     ])
     const entry = found && entryIn(found.bytes, place.at)
     if (entry !== null && isSameHash(leafHash(entry), hash)) return entry
-    // Removed, or damaged: the whole bundle says how.
+    // The entry is removed or damaged. Reading the whole bundle tells which.
     return (await this.keptBundle(place.tile.index))?.[place.at] ?? null
   }
 
   /**
-   * What `work` makes out of hashes of the tree of `size` leaves, which may be smaller. It is run
-   * twice: first to see which hashes it reads, whatever they are, then with them.
+   * Runs `work` on the hashes of the tree of `size` leaves, which may be smaller than the stored tree. `work` runs
+   * twice: a dry run finds out which hashes it reads, and the second run gets them.
    */
   async read<Result>(size: bigint, work: (read: HashReader) => Result): Promise<Result> {
     if (size > this.size) throw new RangeError('the stored tree is smaller')
@@ -136,7 +134,7 @@ export class StoredTiles {
     return work(() => hashes[at++] as Uint8Array)
   }
 
-  /** In the same order. Throws RangeError for a subtree that a tree of `size` leaves does not have. */
+  /** Returns the hashes of these subtrees in order. Throws RangeError for one that a tree of `size` leaves lacks. */
   #hashesOf(subtrees: readonly Subtree[], size: bigint): Promise<readonly Uint8Array[]> {
     const tiles = new Map<string, Promise<Uint8Array>>()
     return Promise.all(
@@ -154,7 +152,7 @@ export class StoredTiles {
     )
   }
 
-  /** Null when it was removed because nobody has to keep it any more. */
+  /** Returns null if the bundle has expired and was removed. */
   async #keptFile(index: bigint) {
     const found = await this.#widest('entries', 0, index)
     if (found !== null || (index + 1n) * BigInt(tileWidthMax) <= this.#entriesFrom()) return found
@@ -179,7 +177,7 @@ export class StoredTiles {
   }
 }
 
-/** The full bundle of that index, whether the tree is known to have it or not; null if there is none. */
+/** Reads the full bundle with this index, even beyond the known tree. Returns null if there is no valid one. */
 export async function strayBundle(
   directory: string,
   index: bigint,
@@ -191,7 +189,7 @@ export async function strayBundle(
   return entries?.kind === 'ok' ? entries.value : null
 }
 
-/** Says which file is wrong and how; with `index` also which entry. */
+/** Returns an error that names the file and the problem, and the entry if `index` is given. */
 export function tilesDamaged(file: string, problem: string, index?: bigint): CountersignError {
   const entry = index === undefined ? {} : { index: String(index) }
   return new CountersignError('TILES_DAMAGED', `${file} ${problem}.`, {
@@ -208,12 +206,12 @@ async function readFileOf(file: string, files: Files): Promise<Buffer | null> {
   }
 }
 
-/** 2 MB. In a tree of a million leaves, all that stand above its tiles of leaf hashes. */
+/** About 2 MB. In a tree of a million leaves, that is every hash above the tiles of leaf hashes. */
 const hashesMax = 8192
 
 /**
- * Hashes of perfect subtrees of a log that were read out of its tiles: a log only grows, so they never
- * change. Nearly every proof needs those at the top again; what was not asked for longest goes first.
+ * An LRU cache of the hashes of perfect subtrees, which never change in an append-only log. Almost every proof needs
+ * the same ones near the root.
  */
 export class KnownHashes {
   readonly #hashes = new Map<string, Uint8Array>()
@@ -242,13 +240,12 @@ function keyOf({ level, index }: Subtree): string {
 }
 
 /**
- * Checks a folder of tiles and bundles completely: each entry against its leaf hash, each full tile
- * against the hash above it, and the tiles at the right edge against the root. By that the root is
- * computed from all leaves, and what is wrong has a name: a tile is checked only below tiles that are
- * sound, and a bundle only below a sound tile. A bundle that was removed by decision is no damage.
+ * Verifies a folder of tiles completely: each entry against its leaf hash, each full tile against its parent hash, and
+ * the tiles at the right edge against the root. It works from the top down, so the first mismatch identifies the
+ * damaged file. An expired bundle that was removed is not damage.
  *
- * Throws TILES_DAMAGED for the first thing that is wrong, from the left. `onChecked`: entries so far, after
- * each bundle; what it returns is awaited.
+ * Throws TILES_DAMAGED for the leftmost problem. `onChecked` is called and awaited after each bundle, with the number
+ * of entries checked so far.
  */
 export async function checkTiles(
   tiles: StoredTiles,
@@ -273,7 +270,7 @@ export async function checkTiles(
   }
 }
 
-/** The first damage, and the leaf before which everything is sound; null when there is none. */
+/** Returns the first damage and the index below which all leaves are intact, or null if nothing is damaged. */
 export async function findDamage(
   tiles: StoredTiles,
   root: Uint8Array,
@@ -293,7 +290,7 @@ export async function findDamage(
   }
 }
 
-/** The tiles from the top down to one of level 0, each checked below the one before it. */
+/** The path of tiles from the top down to level 0. Each is verified against its parent. */
 class SoundTiles {
   readonly #tiles: StoredTiles
   readonly #levels: number
@@ -307,7 +304,7 @@ class SoundTiles {
   async descendTo(index: bigint): Promise<void> {
     for (let level = this.#levels - 1; level >= 0; level--) {
       const tile = tileAt(level, index >> BigInt(tileHeight * level), this.#tiles.size)
-      // Above the end of a full tile there is nothing yet: the root has verified what is below.
+      // Skip a level whose tile is already verified, or does not exist because the tile below is partial.
       if (tile === null || this.#path.get(level)?.tile.index === tile.index) continue
       const bytes = await this.#tiles.tile(tile)
       this.#checkBelow(tile, bytes)
@@ -315,7 +312,7 @@ class SoundTiles {
     }
   }
 
-  /** A partial tile stands at the right edge, where the root has been compared. */
+  /** A partial tile is at the right edge, which was already verified against the root. */
   #checkBelow(tile: Tile, bytes: Uint8Array): void {
     if (tile.width < tileWidthMax) return
     const above = this.#path.get(tile.level + 1)

@@ -1,11 +1,10 @@
 /**
- * Tiles and entry bundles of one log in a folder, appended to. The folder itself does not say how large
- * the tree is: a record elsewhere does (a checkpoint, a state), and {@link TileStore.commit} is the one
- * place that keeps the order: everything that the record covers is durable before the record is written.
+ * Appends to the tiles and entry bundles of a log in a folder. The tree's size is recorded elsewhere, in a checkpoint
+ * or a head record. {@link TileStore.commit} makes everything that a record covers durable before the record is
+ * written.
  *
- * So after a crash the files may be ahead of the record, never behind it. What is ahead is ignored, and
- * written over when the tree grows. No file that a record covers is ever written again: a tile that
- * becomes wider gets another name.
+ * So after a crash the files may be ahead of the record, but never behind it. Files that are ahead are ignored, and
+ * overwritten as the tree grows. A covered file is never rewritten, because a wider tile gets a new name.
  */
 import { dirname, join, relative } from 'node:path'
 import {
@@ -28,24 +27,24 @@ import { guarded } from '../failure.js'
 import { publicFiles, replaceFile, type Files } from '../files.js'
 import { StoredTiles, tilesDamaged } from './stored-tiles.js'
 
-/** What the record says. */
+/** The contents of the record. */
 export interface TreeHead {
   readonly size: bigint
   readonly root: Uint8Array
-  /** Bundles that end there or below may have been removed; 0 when left out. */
+  /** Bundles that end at or below this index may have been removed. The default is 0. */
   readonly entriesFrom?: bigint
 }
 
 export class TileStore {
   readonly #directory: string
   readonly #files: Files
-  /** Size that the record covers. */
+  /** The tree size that the record covers. */
   #covered: bigint
   #frontier: Frontier
   readonly #edge: TileEdge
-  /** Entries of the bundle that is not full; null when some of them are known by their hashes only. */
+  /** The entries of the partial bundle. Null if only the hashes of some of them are known. */
   #entries: Uint8Array[] | null
-  /** Folders in which names were made since the last commit. */
+  /** Folders in which files were created since the last commit. */
   readonly #touched = new Set<string>()
 
   private constructor(
@@ -64,8 +63,8 @@ export class TileStore {
   }
 
   /**
-   * Opens the tree that a record covers. Throws TILES_DAMAGED when the files are behind it or do not
-   * give its root. Only one writer at a time: that is for the caller to see to.
+   * Opens the tree that a record covers. Throws TILES_DAMAGED if files are missing or do not give its root. The caller
+   * must ensure that there is only one writer.
    */
   static async open(
     directory: string,
@@ -85,24 +84,24 @@ export class TileStore {
     return new TileStore(directory, files, frontier, edge, await lastEntries(tiles))
   }
 
-  /** With all that was appended. */
+  /** The head of the tree, including uncommitted appends. */
   get head(): TreeHead {
     return { size: this.#frontier.size, root: rootOf(this.#frontier) }
   }
 
-  /** The same, as that to which leaves are appended. */
+  /** The frontier of the tree, including uncommitted appends. */
   get frontier(): Frontier {
     return this.#frontier
   }
 
-  /** The entries behind the last full bundle, at most 255. */
+  /** The entries after the last full bundle, at most 255. */
   get lastEntries(): readonly Uint8Array[] {
     return this.#entries ?? []
   }
 
   /**
-   * Puts entries of at most 65,535 bytes at the end. What becomes full is written; nothing is covered
-   * before {@link commit}. After a failure the store is to be opened again.
+   * Appends entries of at most 65,535 bytes each. Full tiles are written, but nothing is covered before {@link commit}.
+   * After a failure the store must be reopened.
    */
   async append(entries: readonly Uint8Array[]): Promise<void> {
     for (const entry of entries) {
@@ -111,7 +110,7 @@ export class TileStore {
     }
   }
 
-  /** Entries that nobody keeps: the bundles with them are not written. */
+  /** Appends leaves by their hashes alone. The bundles that contain them are not written. */
   async appendHashes(hashes: readonly Uint8Array[]): Promise<void> {
     for (const hash of hashes) {
       this.#entries = null
@@ -120,9 +119,9 @@ export class TileStore {
   }
 
   /**
-   * Makes all that was appended durable, then has the record written that covers it. A partial tile
-   * or bundle is written for the size of each record, since a client with that checkpoint asks for it;
-   * once the full one is covered the partial ones are removed (C2SP tlog-tiles allows both).
+   * Makes all appends durable, then calls `writeRecord`. Partial tiles and bundles are written for every recorded size,
+   * because clients with that checkpoint request them. They are removed once the full ones are covered, which C2SP
+   * tlog-tiles allows.
    */
   async commit(writeRecord: () => Promise<void>): Promise<void> {
     const { size } = this.#frontier
@@ -141,8 +140,7 @@ export class TileStore {
   }
 
   /**
-   * Removes the files that were written and that no record covers: those of entries that turned out to
-   * be wrong. The store is of no use afterwards.
+   * Removes the uncommitted files, after the appended entries turned out to be wrong. The store is unusable afterwards.
    */
   async abandon(): Promise<void> {
     for (const tile of tilesToWrite(this.#covered, this.#frontier.size)) {
@@ -161,7 +159,7 @@ export class TileStore {
     this.#entries = []
   }
 
-  /** Tiles, and with a tile of level 0 the bundle of its entries. */
+  /** Writes tiles, and the entry bundle for each tile of level 0. */
   async #write(tiles: readonly TileContent[]): Promise<void> {
     const contents = tiles.map(({ tile, bytes }) => ({
       path: this.#pathOf({ kind: 'hashes', tile }),
@@ -171,7 +169,7 @@ export class TileStore {
       if (tile.level > 0) continue
       const path = this.#pathOf({ kind: 'entries', tile })
       if (this.#entries !== null) contents.push({ path, bytes: encodeBundle(this.#entries) })
-      // What an earlier life has left there may be damaged.
+      // Remove any bundle that an earlier process left here, because it may be damaged.
       else await guarded(this.#directory, this.#files.remove(path))
     }
     for (const { path } of contents) {
@@ -184,7 +182,7 @@ export class TileStore {
     )
   }
 
-  /** The folders of new names, and those above them, which may be new as well. */
+  /** Syncs the folders with new files, and their ancestors, which may be new too. */
   async #syncFolders(): Promise<void> {
     const folders = new Set<string>()
     for (const touched of this.#touched) {
@@ -197,7 +195,7 @@ export class TileStore {
     this.#touched.clear()
   }
 
-  /** They stand in a folder beside the full one. */
+  /** The partial versions of a tile are in a `.p` folder beside the full one. */
   async #removePartial(level: number, index: bigint): Promise<void> {
     for (const kind of kindsAt(level)) {
       const full = this.#pathOf({ kind, tile: { level, index, width: tileWidthMax } })
@@ -214,7 +212,7 @@ function kindsAt(level: number): readonly NamedTile['kind'][] {
   return level === 0 ? ['hashes', 'entries'] : ['hashes']
 }
 
-/** Of the bundle that is not full: they are written again, in a wider one. */
+/** Reads the entries of the partial bundle, which will be written again as part of a wider one. */
 async function lastEntries(tiles: StoredTiles): Promise<readonly Uint8Array[] | null> {
   const last = edgeTilesOf(tiles.size)[0] ?? null
   return last === null ? [] : tiles.keptBundle(last.index)
