@@ -90,7 +90,7 @@ function apartMs(sorted: readonly ClockReading[]): number | null {
 }
 
 /** One measurement of a peer's wall clock, taken from a received message. */
-export interface ClockWord {
+export interface ClockSample {
   /** The sender's wall clock when it sent the message. */
   readonly theirWallMs: number
   /** The receiver's clocks when the message arrived. */
@@ -118,7 +118,7 @@ const jumpMs = 1_000
 export class ClockRecord {
   #kept: (ClockReading & { readonly own: OwnClocks }) | null = null
 
-  heard({ theirWallMs, own, tripMs }: ClockWord): void {
+  heard({ theirWallMs, own, tripMs }: ClockSample): void {
     const errorMs = tripMs / 2 + roundingMs
     const fresh = { aheadMs: theirWallMs + tripMs / 2 - own.wallMs, errorMs, own }
     const kept = this.reading(own)

@@ -2,16 +2,16 @@
 import { shortId } from '../base/short-id.js'
 import { blame, type SuspectVerdict } from './blame/blame.js'
 import type { Call, Series } from './blame/incident.js'
-import type { Sickness, SignalAlert, SignalState } from './signal-alert.js'
+import type { HealthProblem, SignalAlert, SignalState } from './signal-alert.js'
 import type { Direction } from './statistics.js'
 
-export interface BlameContext extends Surroundings {
+export interface BlameContext extends SignalContext {
   readonly signal: {
     readonly name: string
     readonly direction: Direction
     readonly intervalMs: number
   }
-  readonly changes: readonly Suspected[]
+  readonly changes: readonly CandidateChange[]
   readonly calls: readonly Call[]
   readonly series: readonly Series[]
 }
@@ -40,7 +40,7 @@ const freshMs = 10_000
 export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit {
   const { signal } = context
   const { suspects, vetoes, began, explainsAll } = evaluateSuspects(alert, context.changes, context)
-  const nobody = (why: string, suspected: string | null = null): Culprit => ({
+  const noCulprit = (why: string, suspected: string | null = null): Culprit => ({
     changeId: null,
     why,
     suspected,
@@ -51,17 +51,19 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   const freshSince = began - freshIntervals * signal.intervalMs - freshMs
   const fresh = suspects.filter(({ at }) => at >= freshSince)
   const [only, another] = fresh.length > 0 ? fresh : suspects
-  if (only === undefined) return nobody('no change that can be rolled back explains it')
+  if (only === undefined) return noCulprit('no change that can be rolled back explains it')
   if (another !== undefined) {
     const latest = suspects.findLast(({ triggers }) => triggers.includes(signal.name))
-    return nobody(`any of ${suspects.length} changes may be the cause`, latest?.changeId ?? null)
+    return noCulprit(`any of ${suspects.length} changes may be the cause`, latest?.changeId ?? null)
   }
   const { changeId, triggers } = only
   if (fresh.length === 0 && !explainsAll(only)) {
-    return nobody(`${shortId(changeId)} is not recent and does not explain all bad signals`)
+    return noCulprit(`${shortId(changeId)} is not recent and does not explain all bad signals`)
   }
   if (!triggers.includes(signal.name))
-    return nobody(`${shortId(changeId)} is the likely cause, but this signal cannot roll it back`)
+    return noCulprit(
+      `${shortId(changeId)} is the likely cause, but this signal cannot roll it back`,
+    )
   const ranking = rank(alert, context, vetoes)
   const scoreOf = (id: string): number => ranking.find((one) => one.id === id)?.score ?? 0
   const others = suspects.filter((one) => one !== only).map((one) => scoreOf(one.changeId))
@@ -103,7 +105,7 @@ function rank(
 }
 
 /** A change that took effect before the alert. */
-export interface Suspected {
+export interface CandidateChange {
   readonly changeId: string
   readonly at: number
   /** The services that read what the change wrote. Empty if none is described. */
@@ -112,7 +114,7 @@ export interface Suspected {
   readonly triggers: readonly string[]
 }
 
-interface Surroundings {
+interface SignalContext {
   /** The signal that raised the alert, and its service. The service is empty if none is described. */
   readonly signal: { readonly name: string }
   readonly service: string
@@ -124,15 +126,15 @@ interface Surroundings {
 
 interface Evaluation {
   /** The changes that are not ruled out, in input order. */
-  readonly suspects: readonly Suspected[]
+  readonly suspects: readonly CandidateChange[]
   /** The reason why each other change is ruled out, by change id. */
   readonly vetoes: ReadonlyMap<string, string>
   /** The earliest onset among the bad signals that may share a cause. */
   readonly began: number
-  readonly explainsAll: (change: Suspected) => boolean
+  readonly explainsAll: (change: CandidateChange) => boolean
 }
 
-interface Sick extends Sickness, Pick<SignalState, 'name' | 'service'> {}
+interface BadSignal extends HealthProblem, Pick<SignalState, 'name' | 'service'> {}
 
 /** A signal that went bad more than this long before the alert's signal belongs to another incident. */
 const togetherMs = 5 * 60_000
@@ -144,111 +146,113 @@ const togetherMs = 5 * 60_000
  */
 function evaluateSuspects(
   alert: SignalAlert,
-  changes: readonly Suspected[],
-  around: Surroundings,
+  changes: readonly CandidateChange[],
+  context: SignalContext,
 ): Evaluation {
-  const sick = sickTogether(alert, around)
+  const bad = badTogether(alert, context)
   const vetoes = new Map<string, string>()
-  const pass = (change: Suspected, veto: string | undefined): boolean => {
+  const pass = (change: CandidateChange, veto: string | undefined): boolean => {
     if (veto !== undefined) vetoes.set(change.changeId, veto)
     return veto === undefined
   }
   const possible = changes.filter((change) =>
-    pass(change, vetoOf(change, sick, around) ?? vetoByTime(change, sick, around)),
+    pass(change, vetoOf(change, bad, context) ?? vetoByTime(change, bad, context)),
   )
   const suspects = possible.filter((change) =>
-    pass(change, isDescribed(change, around) ? undefined : outdone(change, possible, sick)),
+    pass(change, isDescribed(change, context) ? undefined : vetoByBetterFit(change, possible, bad)),
   )
   return {
     suspects,
     vetoes,
-    began: Math.min(...sick.map(({ since }) => since)),
-    explainsAll: (change) => sick.every((one) => explains(change, one, around)),
+    began: Math.min(...bad.map(({ since }) => since)),
+    explainsAll: (change) => bad.every((one) => explains(change, one, context)),
   }
 }
 
 /** Returns the bad signals of this incident, with the alert's signal first. */
-function sickTogether(
+function badTogether(
   { since, confirmed }: SignalAlert,
-  { signal: { name }, service, signals }: Surroundings,
-): readonly Sick[] {
-  const others = signals.flatMap(({ sickness, ...one }) =>
-    sickness !== null && one.name !== name && sickness.since >= since - togetherMs
-      ? [{ ...one, ...sickness }]
+  { signal: { name }, service, signals }: SignalContext,
+): readonly BadSignal[] {
+  const others = signals.flatMap(({ problem, ...one }) =>
+    problem !== null && one.name !== name && problem.since >= since - togetherMs
+      ? [{ ...one, ...problem }]
       : [],
   )
   return [{ name, service, since, confirmed }, ...others]
 }
 
-const isDescribed = ({ services }: Suspected, { service }: Pick<Sick, 'service'>): boolean =>
-  service !== '' && services.length > 0
+const isDescribed = (
+  { services }: CandidateChange,
+  { service }: Pick<BadSignal, 'service'>,
+): boolean => service !== '' && services.length > 0
 
-function explains(change: Suspected, sick: Sick, { dependsOn }: Surroundings): boolean {
+function explains(change: CandidateChange, bad: BadSignal, { dependsOn }: SignalContext): boolean {
   const { services, triggers } = change
-  return isDescribed(change, sick)
-    ? services.some((one) => dependsOn(sick.service, one))
-    : triggers.includes(sick.name)
+  return isDescribed(change, bad)
+    ? services.some((one) => dependsOn(bad.service, one))
+    : triggers.includes(bad.name)
 }
 
 function vetoOf(
-  change: Suspected,
-  sick: readonly Sick[],
-  around: Surroundings,
+  change: CandidateChange,
+  bad: readonly BadSignal[],
+  context: SignalContext,
 ): string | undefined {
   const { services, triggers } = change
-  const { signals, dependsOn } = around
-  if (!isDescribed(change, around)) {
-    return sick.some(({ name }) => triggers.includes(name))
+  const { signals, dependsOn } = context
+  if (!isDescribed(change, context)) {
+    return bad.some(({ name }) => triggers.includes(name))
       ? undefined
       : 'all signals that watch it are healthy'
   }
   // A service cannot degrade the services that it calls.
-  const deeper = sick.find(
+  const deeper = bad.find(
     ({ service: of }) =>
       of !== '' &&
       services.some((one) => dependsOn(one, of)) &&
       !services.some((one) => dependsOn(of, one)),
   )
   if (deeper !== undefined) return `${deeper.service}, which it depends on, is unhealthy too`
-  const unexplained = sick.find(
-    (one) => one.confirmed !== null && isDescribed(change, one) && !explains(change, one, around),
+  const unexplained = bad.find(
+    (one) => one.confirmed !== null && isDescribed(change, one) && !explains(change, one, context),
   )
   if (unexplained !== undefined) {
     return `${unexplained.service} is unhealthy and does not depend on ${services.join(' or ')}`
   }
   const own = signals.filter(({ service: of }) => services.includes(of))
-  const areSick = own.some(({ name }) => sick.some((one) => one.name === name))
-  return own.length === 0 || areSick
+  const areBad = own.some(({ name }) => bad.some((one) => one.name === name))
+  return own.length === 0 || areBad
     ? undefined
     : `${services.join(' and ')} ${services.length === 1 ? 'is' : 'are'} healthy`
 }
 
 /** Rules out a change that took effect after the second bad sample of any signal. A single bad sample may be chance. */
 function vetoByTime(
-  change: Suspected,
-  sick: readonly Sick[],
-  around: Surroundings,
+  change: CandidateChange,
+  bad: readonly BadSignal[],
+  context: SignalContext,
 ): string | undefined {
-  const isKnown = isDescribed(change, around)
-  const [, second = Infinity] = sick
-    .filter((one) => !isKnown || explains(change, one, around))
+  const isKnown = isDescribed(change, context)
+  const [, second = Infinity] = bad
+    .filter((one) => !isKnown || explains(change, one, context))
     .flatMap(({ since, confirmed }) => [since, confirmed ?? Infinity])
     .sort((a, b) => a - b)
   return change.at > second ? 'the symptom began before it' : undefined
 }
 
 /** Rules out a change that has a healthy signal, if another change is watched by all of its bad signals and by more. */
-function outdone(
-  change: Suspected,
-  others: readonly Suspected[],
-  sick: readonly Sick[],
+function vetoByBetterFit(
+  change: CandidateChange,
+  others: readonly CandidateChange[],
+  bad: readonly BadSignal[],
 ): string | undefined {
-  const sickOf = ({ triggers }: Suspected): readonly Sick[] =>
-    sick.filter(({ name }) => triggers.includes(name))
-  const own = sickOf(change)
+  const badOf = ({ triggers }: CandidateChange): readonly BadSignal[] =>
+    bad.filter(({ name }) => triggers.includes(name))
+  const own = badOf(change)
   if (own.length === change.triggers.length) return undefined
   const worse = others.find((other) => {
-    const all = sickOf(other)
+    const all = badOf(other)
     return all.length > own.length && own.every((one) => all.includes(one))
   })
   return worse && `${shortId(worse.changeId)} explains more of the bad signals`
@@ -263,14 +267,14 @@ interface BlameRecord {
 }
 
 /** The facts that decide what a node may do automatically. */
-interface Occasion {
+interface ActionContext {
   /** False if the change is only one of several suspects. */
   readonly isBlamed: boolean
   /**
    * True if the alert comes from a signed rule (a threshold, or silence of a critical signal), not from anomaly
    * detection.
    */
-  readonly isRuleOfPeople: boolean
+  readonly isSignedRule: boolean
   readonly record: BlameRecord
   /** True if the change cannot be rolled back because one of its paths was written since. */
   readonly isConflict: boolean
@@ -282,9 +286,9 @@ interface Occasion {
  * Chooses among the automatic actions that people have approved in advance. Null means to notify only. Anomaly
  * detection may roll back only once it has a good record in this cluster (docs/rollback.md).
  */
-export function chooseAction(occasion: Occasion): 'rollback' | 'freeze' | null {
-  const { isBlamed, isRuleOfPeople, record, isConflict, mayFreeze } = occasion
-  const isTrusted = isRuleOfPeople || provenShare(record) >= shareMin
+export function chooseAction(context: ActionContext): 'rollback' | 'freeze' | null {
+  const { isBlamed, isSignedRule, record, isConflict, mayFreeze } = context
+  const isTrusted = isSignedRule || provenShare(record) >= shareMin
   if (isBlamed && isTrusted && !isConflict) return 'rollback'
   return mayFreeze ? 'freeze' : null
 }

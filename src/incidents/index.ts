@@ -10,24 +10,24 @@ export {
 } from './detection/detector.js'
 export {
   alertOf,
-  sicknessOf,
+  healthProblemOf,
   silenceOf,
   SourceWatch,
   unitsAlertOf,
   type ComparedSource,
-  type Sickness,
+  type HealthProblem,
   type SignalAlert,
   type SignalState,
 } from './signal-alert.js'
 export { compareSides, type Comparison } from './compare-sides.js'
-export { UnitComparison, type Round, type UnitsFound } from './unit-comparison.js'
+export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
 
 export {
   chooseAction,
   findCulprit,
   type BlameContext,
   type Culprit,
-  type Suspected,
+  type CandidateChange,
 } from './find-culprit.js'
 export { blame, type SuspectVerdict } from './blame/blame.js'
 export {
@@ -40,7 +40,7 @@ export {
   type Stage,
   type Suspect,
 } from './blame/incident.js'
-export { localise, type Place } from './blame/localise.js'
+export { localise, type Origin } from './blame/localise.js'
 export { readEvidence, sparkline, type Evidence, type EvidenceSource } from './evidence.js'
 
 export {
@@ -63,6 +63,6 @@ export {
   type CheckedClock,
   type ClockReading,
   type ClockVerdict,
-  type ClockWord,
+  type ClockSample,
   type OwnClocks,
 } from './clocks.js'

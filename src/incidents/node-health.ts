@@ -52,7 +52,7 @@ interface Measure {
   /** A value below this is healthy regardless of the other nodes' values. */
   readonly least: number
   readonly of: (member: Member) => number | null
-  readonly say: (value: number, usual: number) => string
+  readonly describe: (value: number, usual: number) => string
 }
 
 interface Member {
@@ -70,34 +70,34 @@ const measures: readonly Measure[] = [
   {
     symptom: 'silent',
     least: 5_000,
-    of: (member) => reach(member, ({ silentMs }) => silentMs),
-    say: (value) => `it has had no contact with a majority for ${seconds(value)}`,
+    of: (member) => majorityValue(member, ({ silentMs }) => silentMs),
+    describe: (value) => `it has had no contact with a majority for ${seconds(value)}`,
   },
   {
     symptom: 'flapping',
     least: 3,
-    of: (member) => reach(member, ({ breaks }) => breaks),
-    say: (value) => `its connections broke ${value} times within a minute`,
+    of: (member) => majorityValue(member, ({ breaks }) => breaks),
+    describe: (value) => `its connections broke ${value} times within a minute`,
   },
   {
     symptom: 'slow-link',
     least: 250,
-    of: (member) => reach(member, ({ roundTripMs }) => roundTripMs),
-    say: (value, usual) =>
+    of: (member) => majorityValue(member, ({ roundTripMs }) => roundTripMs),
+    describe: (value, usual) =>
       `its round trip to a majority takes ${milliseconds(value)} (other nodes: ${milliseconds(usual)})`,
   },
   {
     symptom: 'slow-disk',
     least: 150,
     of: ({ vitals }) => vitals?.diskMs ?? null,
-    say: (value, usual) =>
+    describe: (value, usual) =>
       `a disk write takes ${milliseconds(value)} (other nodes: ${milliseconds(usual)})`,
   },
   {
     symptom: 'paused',
     least: 1_000,
     of: ({ vitals }) => vitals?.pausedMs ?? null,
-    say: (value, usual) =>
+    describe: (value, usual) =>
       `it was paused for ${seconds(value)} of the last 10 s (other nodes: ${seconds(usual)})`,
   },
 ]
@@ -141,7 +141,7 @@ function findingOf(measure: Measure, member: Member, others: readonly Member[]):
   return {
     symptom: measure.symptom,
     excess: value / Math.max(measure.least, timesUsual * usual),
-    why: measure.say(value, usual),
+    why: measure.describe(value, usual),
   }
 }
 
@@ -169,7 +169,7 @@ function linkOf(latest: ReadonlyMap<string, Vitals>, a: string, b: string): Link
 }
 
 /** Returns the worst value among the best links that make up a majority, or null if too few links are known. */
-function reach(
+function majorityValue(
   { links, needs }: Member,
   valueOf: (link: LinkVitals) => number | null,
 ): number | null {
@@ -181,19 +181,19 @@ const milliseconds = (ms: number): string => `${Math.round(ms)} ms`
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 /** The state of one symptom of a node across examinations. */
-interface Course {
-  readonly isSick: boolean
-  /** The number of consecutive examinations that contradict `isSick`. */
+interface SymptomState {
+  readonly isActive: boolean
+  /** The number of consecutive examinations that contradict `isActive`. */
   readonly against: number
-  /** The latest finding that agreed with `isSick`. It explains the symptom until the symptom is cleared. */
+  /** The latest finding that agreed with `isActive`. It explains the symptom until the symptom is cleared. */
   readonly finding: Finding
 }
 
 /** Consecutive examinations, one a second, that set and clear a symptom. */
-const sickAfter = 3
-const wellAfter = 10
+const setAfter = 3
+const clearAfter = 10
 /** A symptom clears only below this share of the limit. Between this and 1 it keeps its state. */
-const clearlyWell = 0.7
+const clearBelow = 0.7
 
 /**
  * A node's health with hysteresis. A symptom must last a while before it counts, and be clearly gone for longer before
@@ -201,7 +201,7 @@ const clearlyWell = 0.7
  */
 export class HealthRecord {
   readonly #node: string
-  readonly #courses = new Map<NodeSymptom, Course>()
+  readonly #states = new Map<NodeSymptom, SymptomState>()
   #health: NodeHealth
 
   constructor(node: string, nowMs: number) {
@@ -216,37 +216,37 @@ export class HealthRecord {
   /** Records the findings of an examination. Call it about once a second. */
   examined(findings: readonly Finding[], nowMs: number): void {
     const found = new Map(findings.map((finding) => [finding.symptom, finding]))
-    for (const symptom of this.#courses.keys()) {
+    for (const symptom of this.#states.keys()) {
       if (!found.has(symptom)) found.set(symptom, { symptom, excess: 0, why: '' })
     }
     for (const finding of found.values()) {
-      this.#courses.set(finding.symptom, next(this.#courses.get(finding.symptom), finding))
+      this.#states.set(finding.symptom, next(this.#states.get(finding.symptom), finding))
     }
-    const sick = [...this.#courses.values()]
-      .filter(({ isSick }) => isSick)
+    const active = [...this.#states.values()]
+      .filter(({ isActive }) => isActive)
       .map(({ finding }) => finding)
       .sort((a, b) => (a.symptom < b.symptom ? -1 : 1))
-    const symptoms = sick.map(({ symptom }) => symptom)
+    const symptoms = active.map(({ symptom }) => symptom)
     const before = this.#health
     const isSame = symptoms.join() === before.symptoms.join()
     this.#health = {
       node: this.#node,
-      score: Math.max(0, ...sick.map(scoreOf)),
+      score: Math.max(0, ...active.map(scoreOf)),
       symptoms,
       since: isSame ? before.since : nowMs,
-      why: sick.length === 0 ? 'nothing is wrong' : sick.map(({ why }) => why).join('; '),
+      why: active.length === 0 ? 'nothing is wrong' : active.map(({ why }) => why).join('; '),
     }
   }
 }
 
-function next(course: Course | undefined, finding: Finding): Course {
-  const { isSick, against, finding: before } = course ?? { isSick: false, against: 0, finding }
-  const speaksAgainst = isSick ? finding.excess < clearlyWell : finding.excess >= 1
-  if (!speaksAgainst) return { isSick, against: 0, finding }
-  const turns = against + 1 >= (isSick ? wellAfter : sickAfter)
+function next(state: SymptomState | undefined, finding: Finding): SymptomState {
+  const { isActive, against, finding: before } = state ?? { isActive: false, against: 0, finding }
+  const contradicts = isActive ? finding.excess < clearBelow : finding.excess >= 1
+  if (!contradicts) return { isActive, against: 0, finding }
+  const turns = against + 1 >= (isActive ? clearAfter : setAfter)
   return turns
-    ? { isSick: !isSick, against: 0, finding }
-    : { isSick, against: against + 1, finding: before }
+    ? { isActive: !isActive, against: 0, finding }
+    : { isActive, against: against + 1, finding: before }
 }
 
 /** The score is 0.5 at the limit and approaches 1 above it. An active symptom never scores below 0.5. */
@@ -280,11 +280,11 @@ export function chooseSuccessor(
     readonly isolated: readonly string[]
   },
 ): string | null {
-  const isUnheard = own.symptoms.every((symptom) => symptom === 'silent')
-  if (isUnheard && !isolated.includes(own.node)) return null
-  const well = new Set(all.filter(({ score }) => score === 0).map(({ node }) => node))
+  const isOnlySilent = own.symptoms.every((symptom) => symptom === 'silent')
+  if (isOnlySilent && !isolated.includes(own.node)) return null
+  const healthy = new Set(all.filter(({ score }) => score === 0).map(({ node }) => node))
   const able = followers
-    .filter(({ id, matchIndex }) => well.has(id) && matchIndex >= commitIndex)
+    .filter(({ id, matchIndex }) => healthy.has(id) && matchIndex >= commitIndex)
     .filter(({ id }) => !isolated.includes(id))
     .sort((a, b) => b.matchIndex - a.matchIndex || (a.id < b.id ? -1 : 1))
   return able[0]?.id ?? null

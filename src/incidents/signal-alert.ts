@@ -8,7 +8,7 @@ import {
 } from './detection/detector.js'
 import { explain } from './detection/verdict.js'
 import type { Direction, Sample } from './statistics.js'
-import type { UnitsFound } from './unit-comparison.js'
+import type { UnitsVerdict } from './unit-comparison.js'
 
 /** A sample is overdue after this many intervals, which allows for jitter. */
 const overdueIntervals = 1.5
@@ -80,10 +80,10 @@ export function silenceOf(
  * Returns an early symptom, which may not be an alert yet. For a critical signal an overdue sample counts too, because
  * a service that has just died reports nothing while its callers are already failing.
  */
-export function sicknessOf(
+export function healthProblemOf(
   sources: readonly WatchedSource[],
   { intervalMs, nowMs, critical }: Pace & { readonly critical: boolean },
-): Sickness | null {
+): HealthProblem | null {
   const [first, ...others] = sources.flatMap(({ isHeard, symptom }) =>
     isHeard && symptom !== null ? [symptom] : [],
   )
@@ -96,7 +96,7 @@ export function sicknessOf(
 }
 
 /** The start of a signal's bad period. */
-export interface Sickness {
+export interface HealthProblem {
   /** The time of the first bad sample. */
   readonly since: number
   /** The time of the second bad sample. Null while there is only one, which may be transient. */
@@ -109,7 +109,7 @@ export interface SignalState {
   /** The service that the signal measures. Empty if none is described. */
   readonly service: string
   /** Null while the signal is healthy. */
-  readonly sickness: Sickness | null
+  readonly problem: HealthProblem | null
 }
 
 /** A signal as its document describes it. */
@@ -175,7 +175,7 @@ export class SourceWatch {
 /** One source's comparison of the units with and without a change. */
 export interface ComparedSource {
   readonly id: string
-  readonly found: UnitsFound
+  readonly found: UnitsVerdict
 }
 
 /**
@@ -203,7 +203,7 @@ export function unitsAlertOf(
   }
 }
 
-function sentenceOf({ verdict, units, shift, usual }: UnitsFound, unit: string): string {
+function sentenceOf({ verdict, units, shift, usual }: UnitsVerdict, unit: string): string {
   if (verdict === 'silent') {
     return `the units with the change stopped reporting, while ${units.without} others still report`
   }

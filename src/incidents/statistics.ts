@@ -168,7 +168,7 @@ function normalTail(z: number): number {
 }
 
 /** Returns the index at which a value is, or would be inserted, in an ascending list. */
-export function placeOf(value: number, rising: readonly number[]): number {
+export function sortedIndex(value: number, rising: readonly number[]): number {
   let [low, high] = [0, rising.length]
   while (low < high) {
     const middle = (low + high) >> 1

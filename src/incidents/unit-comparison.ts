@@ -28,7 +28,7 @@ interface Split {
   readonly before: readonly Round[]
 }
 
-export interface UnitsFound {
+export interface UnitsVerdict {
   /** `silent` means that the units with the change have stopped reporting while the others still report. */
   readonly verdict: 'worse' | 'silent' | 'no difference' | 'no data'
   /** The number of units that reported recently. */
@@ -48,9 +48,9 @@ export interface UnitsFound {
 /** The false alarm rate of a whole stage, however long it lasts and however often it is tested. */
 const chanceMax = 0.01
 /** Intervals needed for a first verdict. Fewer give false alarms; more delay the rollback. */
-const roundsMin = 3
+const verdictIntervalsMin = 3
 /** Intervals from before the change that the baseline needs. */
-const pastMin = 20
+const baselineIntervalsMin = 20
 /** Only this many recent intervals are compared, so that hours of good data do not hide a late fault. */
 const roundsCompared = 12
 /** The minimum shift, as a share of the baseline. A smaller one does not justify a rollback, even if significant. */
@@ -61,7 +61,7 @@ const spreadsMin = 3
 const silentMin = 3
 const keptMax = 120
 
-const nothingToSay = { verdict: 'no data', shift: 0, p: 1, worseSince: null } as const
+const noData = { verdict: 'no data', shift: 0, p: 1, worseSince: null } as const
 
 interface Gap {
   readonly at: number
@@ -84,7 +84,7 @@ export class UnitComparison {
   #rounds = 0
   /** The times of the rounds in which only the units without the change reported. */
   #silent: readonly number[] = []
-  #found: UnitsFound
+  #found: UnitsVerdict
 
   constructor({ direction, has, before }: Split) {
     this.#direction = direction
@@ -95,21 +95,21 @@ export class UnitComparison {
     const latest = before.slice(-silentMin).flatMap(({ values }) => [...values.keys()])
     this.#known = new Set(latest.filter((unit) => has(unit)))
     this.#found = {
-      ...nothingToSay,
+      ...noData,
       units: this.#count(new Set(latest)),
       rounds: 0,
       usual: this.#usualOthers?.median ?? 0,
     }
   }
 
-  get found(): UnitsFound {
+  get found(): UnitsVerdict {
     return this.#found
   }
 
   next(round: Round): void {
-    const heard = new Set(round.values.keys())
-    const units = this.#count(heard)
-    for (const unit of heard) if (this.#has(unit)) this.#known.add(unit)
+    const reporting = new Set(round.values.keys())
+    const units = this.#count(reporting)
+    for (const unit of reporting) if (this.#has(unit)) this.#known.add(unit)
     if (units.with > 0) this.#silent = []
     else if (units.without > 0) this.#silent = [...this.#silent, round.at].slice(0, silentMin)
     const gap = this.#gapOf(round)
@@ -117,7 +117,7 @@ export class UnitComparison {
       this.#since = [...this.#since, gap].slice(-keptMax)
       this.#rounds += 1
     }
-    const compared = { ...this.#found, ...(gap === undefined ? nothingToSay : this.#compare()) }
+    const compared = { ...this.#found, ...(gap === undefined ? noData : this.#compare()) }
     const isSilent = this.#known.size > 0 && this.#silent.length >= silentMin
     const silence = { verdict: 'silent', worseSince: this.#silent[0] ?? null } as const
     this.#found = { ...compared, ...(isSilent && silence), units, rounds: this.#rounds }
@@ -150,10 +150,10 @@ export class UnitComparison {
    * Tests after every round with alpha spending: the k-th test may use 1/(k(k+1)) of the false alarm rate, and these
    * shares add up to 1. A real difference is significant after a few samples despite the stricter level.
    */
-  #compare(): Omit<UnitsFound, 'units' | 'rounds' | 'usual'> {
-    const look = this.#rounds - roundsMin + 1
-    if (this.#before.length < pastMin || this.#usualGap === undefined || look < 1) {
-      return nothingToSay
+  #compare(): Omit<UnitsVerdict, 'units' | 'rounds' | 'usual'> {
+    const look = this.#rounds - verdictIntervalsMin + 1
+    if (this.#before.length < baselineIntervalsMin || this.#usualGap === undefined || look < 1) {
+      return noData
     }
     const latest = this.#since.slice(-roundsCompared)
     const before = this.#before.map(({ gap }) => gap)
@@ -191,7 +191,7 @@ export class UnitComparison {
     return { at, gap: medianOf(sides.with) - others, meanGap, others }
   }
 
-  #count(units: ReadonlySet<string>): UnitsFound['units'] {
+  #count(units: ReadonlySet<string>): UnitsVerdict['units'] {
     const has = [...units].map((unit) => this.#has(unit))
     return {
       with: has.filter((one) => one === true).length,

@@ -26,7 +26,7 @@ export function findConflicts(
   return [
     ...staleEdits(subject),
     ...waitsForItself(subject, dependencies),
-    ...meetingPaths(subject, others).map((meeting) => meetingFinding(subject, meeting)),
+    ...overlappingPaths(subject, others).map((overlap) => overlapFinding(subject, overlap)),
     ...breaksTogether(subject, others, dependencies, invariants),
     ...bakesBeside(subject, invariants),
   ]
@@ -61,7 +61,7 @@ function waitsForItself(change: OpenChange, dependencies: Dependencies): readonl
   ]
 }
 
-function meetingFinding(change: OpenChange, { other, same, nested }: Meeting): Finding {
+function overlapFinding(change: OpenChange, { other, same, nested }: Overlap): Finding {
   const [path] = same.length > 0 ? same : nested
   const place = path === undefined ? {} : { path }
   if (same.length === 0) {
@@ -138,7 +138,7 @@ interface Writer {
   readonly edits: readonly { readonly path: string }[]
 }
 
-interface Meeting<Other extends Writer = OpenChange> {
+interface Overlap<Other extends Writer = OpenChange> {
   readonly other: Other
   /** The paths that both changes write. */
   readonly same: readonly string[]
@@ -147,17 +147,17 @@ interface Meeting<Other extends Writer = OpenChange> {
 }
 
 /** Finds the changes whose paths overlap with this one's, in one pass over their paths. */
-function meetingPaths<Other extends Writer>(
+function overlappingPaths<Other extends Writer>(
   change: Writer,
   others: Iterable<Other>,
-): readonly Meeting<Other>[] {
+): readonly Overlap<Other>[] {
   const own = new Set(change.edits.map(({ path }) => path))
   /** Maps each ancestor of this change's paths to the first such path under it. */
   const above = new Map<string, string>()
   for (const path of own) {
     for (const parent of parentsOf(path)) if (!above.has(parent)) above.set(parent, path)
   }
-  const meetings: Meeting<Other>[] = []
+  const overlaps: Overlap<Other>[] = []
   for (const other of others) {
     const same = new Set<string>()
     const nested = new Set<string>()
@@ -167,9 +167,9 @@ function meetingPaths<Other extends Writer>(
       if (below !== undefined) nested.add(below)
       for (const parent of parentsOf(path)) if (own.has(parent)) nested.add(parent)
     }
-    if (same.size + nested.size > 0) meetings.push({ other, same: [...same], nested: [...nested] })
+    if (same.size + nested.size > 0) overlaps.push({ other, same: [...same], nested: [...nested] })
   }
-  return meetings
+  return overlaps
 }
 
 function* parentsOf(path: string): Iterable<string> {
@@ -192,15 +192,15 @@ function bakesBeside(
     change,
     edits: change.paths.map((path) => ({ path })),
   }))
-  const meetings = new Map(
-    meetingPaths(subject, written).map(({ other, same, nested }) => [
+  const overlaps = new Map(
+    overlappingPaths(subject, written).map(({ other, same, nested }) => [
       other.change,
       { same, nested },
     ]),
   )
   const own = new Set(subject.edits.map(({ path }) => path))
   return baking.flatMap((change): readonly Finding[] => {
-    const { same: [same] = [], nested: [nested] = [] } = meetings.get(change) ?? {}
+    const { same: [same] = [], nested: [nested] = [] } = overlaps.get(change) ?? {}
     if (same !== undefined) {
       return [
         bakeFinding(

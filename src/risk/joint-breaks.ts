@@ -26,11 +26,11 @@ const statesMax = 2000
 export function jointBreak(
   invariant: Invariant,
   change: OpenChange,
-  { configuration, others, dependencies }: Surroundings,
+  { configuration, others, dependencies }: OpenChanges,
 ): ReadonlySet<OpenChange> | null {
   const own = new Set(change.edits.map(({ path }) => path))
   const alone = dependencies.closureOf(change)
-  if (alone === null || !areApart(alone)) return null
+  if (alone === null || !areDisjoint(alone)) return null
   if (!invariant.holds(afterChanges(configuration, alone))) return null
 
   let smallest: ReadonlySet<OpenChange> | null = null
@@ -42,7 +42,7 @@ export function jointBreak(
       for (const one of dependencies.closureOf(writer) ?? []) active.add(one)
     }
     // This also skips writers that depend on this change, because the change is then listed twice.
-    if (!areApart([...active, change])) continue
+    if (!areDisjoint([...active, change])) continue
     if (smallest !== null && smallest.size <= active.size) continue
     if (!invariant.holds(afterChanges(configuration, active))) continue
     if (!invariant.holds(afterChanges(configuration, [...active, change]))) smallest = active
@@ -50,7 +50,7 @@ export function jointBreak(
   return smallest
 }
 
-interface Surroundings {
+interface OpenChanges {
   readonly configuration: ConfigurationView
   /** The other open changes, by the paths that they write. */
   readonly others: ReadonlyMap<string, readonly OpenChange[]>
@@ -58,7 +58,7 @@ interface Surroundings {
 }
 
 /** Returns true if no path is written twice, so that no change makes another stale. */
-function areApart(changes: Iterable<OpenChange>): boolean {
+function areDisjoint(changes: Iterable<OpenChange>): boolean {
   const written = new Set<string>()
   for (const { edits } of changes) {
     for (const { path } of edits) {
@@ -111,19 +111,19 @@ export class Dependencies {
   /** Returns the first cycle that the change depends on, in dependency order. */
   cycleFrom(change: OpenChange): readonly OpenChange[] | null {
     const done = new Set<string>()
-    const way: { readonly change: OpenChange; next: number }[] = [{ change, next: 0 }]
-    while (way.length > 0) {
-      const here = way.at(-1) as (typeof way)[number]
+    const stack: { readonly change: OpenChange; next: number }[] = [{ change, next: 0 }]
+    while (stack.length > 0) {
+      const here = stack.at(-1) as (typeof stack)[number]
       const id = here.change.dependsOn[here.next++]
       if (id === undefined) {
         done.add(here.change.changeId)
-        way.pop()
+        stack.pop()
         continue
       }
-      const at = way.findIndex((step) => step.change.changeId === id)
-      if (at >= 0) return way.slice(at).map((step) => step.change)
+      const at = stack.findIndex((step) => step.change.changeId === id)
+      if (at >= 0) return stack.slice(at).map((step) => step.change)
       const dependency = this.#open.get(id)
-      if (dependency !== undefined && !done.has(id)) way.push({ change: dependency, next: 0 })
+      if (dependency !== undefined && !done.has(id)) stack.push({ change: dependency, next: 0 })
     }
     return null
   }

@@ -5,7 +5,7 @@ import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
 /** A model's prediction for a change. */
-interface Outlook {
+interface Forecast {
   /** The probability of a bad outcome, in parts per million. */
   readonly chancePpm: number
   /** The number of past outcomes that the model learned from. */
@@ -23,7 +23,7 @@ interface Reason {
 
 export interface Analyses {
   readonly find: readonly ((subject: Subject) => readonly Finding[])[]
-  readonly predict?: (subject: Subject) => Outlook
+  readonly predict?: (subject: Subject) => Forecast
 }
 
 export interface RiskReport {
@@ -64,10 +64,10 @@ export function assess(
 ): RiskReport {
   const own = rate(subject, analyses)
   const planned = planSubjects(subject).map((each) => rate(each, analysesOfPlan))
-  const found = [...own.found, ...planFindings(planned.map((each) => each.found))].sort(byGravity)
+  const found = [...own.found, ...planFindings(planned.map((each) => each.found))].sort(bySeverity)
   const findings = found.slice(0, findingsMax)
   const { scorePpm, reasons } = planned.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
-  const { outlook } = own
+  const { forecast } = own
   const stays = found.flatMap(({ ruleId, path }) =>
     ruleId.startsWith('way-back.') && path !== undefined ? [path] : [],
   )
@@ -79,7 +79,7 @@ export function assess(
     omitted: found.length - findings.length,
     reasons,
     wayBack: { restores: written - new Set(stays).size, stays: [...new Set(stays)] },
-    models: outlook === undefined ? [] : [{ name: 'changes', digest: outlook.modelDigest }],
+    models: forecast === undefined ? [] : [{ name: 'changes', digest: forecast.modelDigest }],
     analyser,
   }
 }
@@ -88,21 +88,21 @@ interface Rating {
   /** The most severe finding comes first. */
   readonly found: readonly Finding[]
   readonly scorePpm: number
-  readonly outlook: Outlook | undefined
+  readonly forecast: Forecast | undefined
   readonly reasons: readonly Reason[]
 }
 
 function rate(subject: Subject, analyses: Analyses): Rating {
-  const found = analyses.find.flatMap((find) => find(subject)).sort(byGravity)
-  const outlook = analyses.predict?.(subject)
-  const learned = outlook !== undefined && outlook.labels >= labelsMin ? [outlook.chancePpm] : []
-  const scorePpm = together([...gravestOfEachRule(found), ...learned])
+  const found = analyses.find.flatMap((find) => find(subject)).sort(bySeverity)
+  const forecast = analyses.predict?.(subject)
+  const learned = forecast !== undefined && forecast.labels >= labelsMin ? [forecast.chancePpm] : []
+  const scorePpm = together([...worstOfEachRule(found), ...learned])
   // Omit the model's reasons if its prediction does not count for the score.
-  return { found, scorePpm, outlook, reasons: learned.length === 0 ? [] : reasonsOf(outlook) }
+  return { found, scorePpm, forecast, reasons: learned.length === 0 ? [] : reasonsOf(forecast) }
 }
 
-function reasonsOf(outlook: Outlook | undefined): readonly Reason[] {
-  return outlook?.reasons.map(({ meaning, logOddsMilli }) => ({ meaning, logOddsMilli })) ?? []
+function reasonsOf(forecast: Forecast | undefined): readonly Reason[] {
+  return forecast?.reasons.map(({ meaning, logOddsMilli }) => ({ meaning, logOddsMilli })) ?? []
 }
 
 function tierOf(scorePpm: number): Severity {
@@ -110,7 +110,7 @@ function tierOf(scorePpm: number): Severity {
 }
 
 /** Each rule counts once, by its most severe finding, so that one mistake in a hundred paths counts as one. */
-function gravestOfEachRule(sorted: readonly Finding[]): readonly number[] {
+function worstOfEachRule(sorted: readonly Finding[]): readonly number[] {
   const seen = new Map<string, number>()
   for (const { ruleId, severity } of sorted) {
     if (!seen.has(ruleId)) seen.set(ruleId, scoreOf[severity])
@@ -124,7 +124,7 @@ function together(scores: readonly number[]): number {
   return whole - none
 }
 
-function byGravity(a: Finding, b: Finding): number {
+function bySeverity(a: Finding, b: Finding): number {
   return (
     severities.indexOf(b.severity) - severities.indexOf(a.severity) ||
     compareCodeUnits(a.ruleId, b.ruleId) ||

@@ -24,7 +24,7 @@ interface RollbackPlan {
   readonly expectedMs: number | undefined
 }
 
-interface Since {
+interface RollbackContext {
   /** The current configuration, which includes the change. */
   readonly configuration: ConfigurationView
   /** The changes activated after this one, oldest first. */
@@ -37,7 +37,7 @@ interface Since {
 /** Plans the rollback of an active change. */
 export function planRollback(
   change: { readonly changeId: string; readonly edits: readonly Edit[] },
-  { configuration, later, services, pastMs }: Since,
+  { configuration, later, services, pastMs }: RollbackContext,
 ): RollbackPlan {
   const rewritten = new Set(later.flatMap(({ edits }) => edits.map(({ path }) => path)))
   const steps: { path: string; value: Json | undefined }[] = []
@@ -93,7 +93,7 @@ export function previewRollback(
   {
     services = readServices(subject.configuration),
     pastMs = [],
-  }: Partial<Pick<Since, 'services' | 'pastMs'>> = {},
+  }: Partial<Pick<RollbackContext, 'services' | 'pastMs'>> = {},
 ): { readonly plan: RollbackPlan; readonly findings: readonly Finding[] } {
   const configuration = afterChanges(subject.configuration, [subject])
   const plan = planRollback(subject, { configuration, later: [], services, pastMs })

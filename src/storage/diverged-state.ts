@@ -19,15 +19,20 @@ import { guarded, openFailure, writeFailure } from './failure.js'
 import { readWhole, replaceFile, systemFiles, type Files } from './files.js'
 import { dataFiles } from './keys.js'
 
-const fresh = 'diverged.json'
-const aside = 'diverged'
-const kept = 'evidence.json'
+const evidenceName = 'diverged.json'
+const asideFolder = 'diverged'
+const movedEvidenceName = 'evidence.json'
 
 /** These are derived from the log, and are moved aside. */
-const made = [dataFiles.state, dataFiles.auditLog, dataFiles.snapshots] as const
+const derivedFiles = [dataFiles.state, dataFiles.auditLog, dataFiles.snapshots] as const
 
 /** These stay in use, and are copied. */
-const used = [dataFiles.raft, dataFiles.guard, dataFiles.identity, dataFiles.cosigned] as const
+const copiedFiles = [
+  dataFiles.raft,
+  dataFiles.guard,
+  dataFiles.identity,
+  dataFiles.cosigned,
+] as const
 
 /** Durably writes the evidence and returns its path. Throws STORE_FAILED or DISK_FULL. */
 export async function keepEvidence(
@@ -35,7 +40,7 @@ export async function keepEvidence(
   evidence: object,
   files: Files = systemFiles,
 ): Promise<string> {
-  const path = join(directory, fresh)
+  const path = join(directory, evidenceName)
   try {
     await replaceFile(path, Buffer.from(`${JSON.stringify(evidence, null, 2)}\n`), files)
     await files.syncDirectory(directory)
@@ -53,23 +58,23 @@ export async function setDivergedAside(
   directory: string,
   files: Files = systemFiles,
 ): Promise<string | null> {
-  const folder = join(directory, aside)
+  const folder = join(directory, asideFolder)
   const names = await guarded(directory, files.list(directory))
-  if (!names.includes(fresh)) return null
-  const { mayBeOnlyCopy, setBack } = await readEvidence(join(directory, fresh), files)
+  if (!names.includes(evidenceName)) return null
+  const { mayBeOnlyCopy, setBack } = await readEvidence(join(directory, evidenceName), files)
   if (mayBeOnlyCopy === true) throw onlyCopy(directory, setBack)
-  if ((await files.list(folder)).includes(kept)) throw again(directory)
+  if ((await files.list(folder)).includes(movedEvidenceName)) throw divergedAgain(directory)
   try {
     await files.makeDirectory(folder)
-    for (const name of used) {
+    for (const name of copiedFiles) {
       if (names.includes(name)) await copy(join(directory, name), join(folder, name), files)
     }
     // If an earlier start was interrupted here, some of these have already been moved.
-    for (const name of made) {
+    for (const name of derivedFiles) {
       if (names.includes(name)) await files.rename(join(directory, name), join(folder, name))
     }
     await files.syncDirectory(folder)
-    await files.rename(join(directory, fresh), join(folder, kept))
+    await files.rename(join(directory, evidenceName), join(folder, movedEvidenceName))
     await files.syncDirectory(folder)
     await files.syncDirectory(directory)
   } catch (thrown) {
@@ -114,7 +119,7 @@ async function copy(from: string, to: string, files: Files): Promise<void> {
 }
 
 function onlyCopy(directory: string, setBack: unknown): CountersignError {
-  const evidence = join(directory, fresh)
+  const evidence = join(directory, evidenceName)
   const why =
     Array.isArray(setBack) && setBack.length > 0
       ? `Set back to an older disk: ${setBack.join(', ')}. This node may have the only copy of its history.`
@@ -127,12 +132,12 @@ function onlyCopy(directory: string, setBack: unknown): CountersignError {
   )
 }
 
-function again(directory: string): CountersignError {
-  const folder = join(directory, aside)
+function divergedAgain(directory: string): CountersignError {
+  const folder = join(directory, asideFolder)
   return new CountersignError(
     'DIVERGED',
-    `This node rebuilt its state and has diverged from the cluster again. See ${join(directory, fresh)}. ` +
+    `This node rebuilt its state and has diverged from the cluster again. See ${join(directory, evidenceName)}. ` +
       `Install the build that the other nodes run, move ${folder} away and start the node. Or replace the node.`,
-    { details: { directory, evidence: join(directory, fresh), before: folder } },
+    { details: { directory, evidence: join(directory, evidenceName), before: folder } },
   )
 }

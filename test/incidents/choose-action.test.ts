@@ -6,22 +6,22 @@ const none = { right: 0, wrong: 0 }
 await t.test('what a node may sign', (t) => {
   const table = [
     // A rule of people needs no record.
-    { isRuleOfPeople: true, record: none, isConflict: false, mayFreeze: true, action: 'rollback' },
-    { isRuleOfPeople: true, record: none, isConflict: true, mayFreeze: true, action: 'freeze' },
-    { isRuleOfPeople: true, record: none, isConflict: true, mayFreeze: false, action: null },
-    { isRuleOfPeople: false, record: none, isConflict: false, mayFreeze: true, action: 'freeze' },
-    { isRuleOfPeople: false, record: none, isConflict: false, mayFreeze: false, action: null },
+    { isSignedRule: true, record: none, isConflict: false, mayFreeze: true, action: 'rollback' },
+    { isSignedRule: true, record: none, isConflict: true, mayFreeze: true, action: 'freeze' },
+    { isSignedRule: true, record: none, isConflict: true, mayFreeze: false, action: null },
+    { isSignedRule: false, record: none, isConflict: false, mayFreeze: true, action: 'freeze' },
+    { isSignedRule: false, record: none, isConflict: false, mayFreeze: false, action: null },
     ...[
       { record: { right: 34, wrong: 0 }, action: 'freeze' },
       { record: { right: 35, wrong: 0 }, action: 'rollback' },
       { record: { right: 50, wrong: 2 }, action: 'freeze' },
       { record: { right: 100, wrong: 3 }, action: 'rollback' },
-    ].map((row) => ({ isRuleOfPeople: false, isConflict: false, mayFreeze: true, ...row })),
+    ].map((row) => ({ isSignedRule: false, isConflict: false, mayFreeze: true, ...row })),
   ]
   for (const { action, ...occasion } of table) {
     t.equal(chooseAction({ isBlamed: true, ...occasion }), action, JSON.stringify(occasion))
   }
-  const suspected = { isBlamed: false, isRuleOfPeople: true, record: none, isConflict: false }
+  const suspected = { isBlamed: false, isSignedRule: true, record: none, isConflict: false }
   t.equal(chooseAction({ ...suspected, mayFreeze: true }), 'freeze')
   t.equal(chooseAction({ ...suspected, mayFreeze: false }), null)
   t.end()

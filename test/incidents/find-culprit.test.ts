@@ -4,7 +4,7 @@ import {
   findCulprit,
   type BlameContext,
   type SignalState,
-  type Suspected,
+  type CandidateChange,
 } from '../../src/incidents/index.js'
 
 const minute = 60_000
@@ -13,7 +13,11 @@ const alert = {
   why: 'too many errors',
 }
 
-const change = (changeId: string, at: number, fields: Partial<Suspected> = {}): Suspected => ({
+const change = (
+  changeId: string,
+  at: number,
+  fields: Partial<CandidateChange> = {},
+): CandidateChange => ({
   ...{ changeId, at: at * minute, services: [], triggers: ['shop-errors'] },
   ...fields,
 })
@@ -23,18 +27,18 @@ const callees: Readonly<Record<string, readonly string[]>> = {
   shop: ['shop', 'cart', 'stock'],
   cart: ['cart', 'stock'],
 }
-const of = (service: string, at = 20): Suspected =>
+const of = (service: string, at = 20): CandidateChange =>
   change(service, at, { services: [service], triggers: [`${service}-errors`, 'shop-errors'] })
 
 const state = (service: string, since?: number, isKnown = true): SignalState => ({
   ...{ name: `${service}-errors`, service: isKnown ? service : '' },
-  sickness: since === undefined ? null : { since: since * minute, confirmed: (since + 1) * minute },
+  problem: since === undefined ? null : { since: since * minute, confirmed: (since + 1) * minute },
 })
 
 /** Errors of `shop`, minute by minute: they begin at 40. */
 const samples = Array.from({ length: 43 }, (_, n) => ({ at: n * minute, value: n < 40 ? 1 : 50 }))
 
-function blamed(changes: readonly Suspected[], signals: readonly SignalState[] = []) {
+function blamed(changes: readonly CandidateChange[], signals: readonly SignalState[] = []) {
   const isKnown = signals.some(({ service }) => service !== '')
   const service = isKnown ? 'shop' : ''
   return findCulprit(alert, {
@@ -69,7 +73,7 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
   const well = ['cart', 'stock', 'mail'].map((name) => state(name))
   const sick = (...names: readonly string[]): readonly SignalState[] =>
     well.map((one) => (names.includes(one.service) ? state(one.service, 40) : one))
-  const all = [shop, cart, stock, mail] as readonly Suspected[]
+  const all = [shop, cart, stock, mail] as readonly CandidateChange[]
   const table = [
     [
       sick(),
@@ -98,7 +102,7 @@ await t.test('the other signals clear those who cannot have done it', (t) => {
 })
 
 await t.test('where services are not described, what watches a change stands for them', (t) => {
-  const watched = (id: string, at: number, ...triggers: readonly string[]): Suspected =>
+  const watched = (id: string, at: number, ...triggers: readonly string[]): CandidateChange =>
     change(id, at, { triggers })
   const signals = [state('cart', 40, false), state('stock', undefined, false)]
   const cart = watched('cart', 20, 'cart-errors', 'shop-errors')

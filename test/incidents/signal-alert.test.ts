@@ -2,7 +2,7 @@
 import t from 'tap'
 import {
   alertOf,
-  sicknessOf,
+  healthProblemOf,
   silenceOf,
   SourceWatch,
   type Symptom,
@@ -81,7 +81,7 @@ await t.test('silence counts when all sources have gone silent, and one was hear
 
 await t.test('what is no alert yet is known already, silence too', (t) => {
   const known = (nowMs: number, critical: boolean, ...sources: readonly WatchedSource[]) =>
-    sicknessOf(sources, { intervalMs: 10, nowMs, critical })
+    healthProblemOf(sources, { intervalMs: 10, nowMs, critical })
   const first: Symptom = { since: 5, confirmed: null, latest: 5, alert: null }
   t.same(known(40, true, source('a')), null)
   t.match(known(40, true, source('a', { symptom: bad }), source('b', { symptom: first })), {

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { UnitComparison, type Round, type UnitsFound } from '../../src/incidents/index.js'
+import { UnitComparison, type Round, type UnitsVerdict } from '../../src/incidents/index.js'
 import { begin, harmed, healthy, roundOf, worseAfter, type Measured } from './fleets.js'
 
 const fleets = 25
@@ -41,7 +41,7 @@ interface Case {
   readonly units?: number
   readonly having?: number
   readonly direction?: 'up' | 'down'
-  readonly verdict: UnitsFound['verdict']
+  readonly verdict: UnitsVerdict['verdict']
   readonly alike: boolean
 }
 

@@ -41,9 +41,9 @@ await t.test('a tier follows from all findings together, each rule once', (t) =>
 })
 
 await t.test('what a model has learned counts once it has seen enough', (t) => {
-  const outlook = { chancePpm: 800_000, modelDigest: 'd', reasons: [] }
+  const forecast = { chancePpm: 800_000, modelDigest: 'd', reasons: [] }
   const at = (labels: number) =>
-    assess(subject(1), { find: [], predict: () => ({ ...outlook, labels }) }, 'test')
+    assess(subject(1), { find: [], predict: () => ({ ...forecast, labels }) }, 'test')
   t.match(at(99), { tier: 'low', scorePpm: 0, models: [{ digest: 'd' }] })
   t.match(at(100), { tier: 'high', scorePpm: 800_000 })
   t.end()

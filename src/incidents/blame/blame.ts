@@ -17,7 +17,7 @@ import {
   type Stage,
   type Suspect,
 } from './incident.js'
-import { localise, type Place } from './localise.js'
+import { localise, type Origin } from './localise.js'
 import * as reasons from './reasons.js'
 
 interface Vote {
@@ -64,7 +64,7 @@ const leadMin = 100_000
 export function blame(incident: Incident): Blame {
   const { alert, suspects, calls, series } = untilAlert(incident)
   const onset = findOnset(alert, series)
-  const places = localise(alert, onset.lastGood + 1, calls, series)
+  const origins = localise(alert, onset.lastGood + 1, calls, series)
   const hops = callGraph(calls).hopsFrom(alert.service)
   const ranking = suspects
     .map((suspect) => {
@@ -72,7 +72,7 @@ export function blame(incident: Incident): Blame {
       const votes = [
         voteOfTime(suspect, alert, onset),
         voteOfCalls(suspect, alert, hops),
-        voteOfPlace(suspect, places),
+        voteOfOrigin(suspect, origins),
         voteOfUnits(contrast, suspect, hops),
       ].flatMap((vote) => (vote.ppm > 0 ? [vote] : []))
       const score = votes.reduce((sum, { ppm }) => sum + ppm, 0)
@@ -154,8 +154,8 @@ function voteOfCalls(
   return vote('calls', 2 / (2 + far), reasons.callsAway(service, far))
 }
 
-function voteOfPlace({ services }: Suspect, places: readonly Place[]): Vote {
-  const own = places.filter(({ service }) => services.includes(service))
+function voteOfOrigin({ services }: Suspect, origins: readonly Origin[]): Vote {
+  const own = origins.filter(({ service }) => services.includes(service))
   const share = own.reduce((sum, place) => sum + place.share, 0)
   // Any origin gets at least half of the vote, because a small service can degrade a large one.
   return vote('place', share > 0 ? (1 + share) / 2 : 0, reasons.beginsIn(own, share))
@@ -169,7 +169,11 @@ function voteOfUnits(
   if (!services.some((service) => hops.has(service))) return vote('units', 0, '')
   // Without a control group, unhealthy units show only that their service is unhealthy.
   if (lacking === undefined) return vote('units', 0, '')
-  return vote('units', Math.max(having - lacking, 0), reasons.sickUnits(having, lacking, silent))
+  return vote(
+    'units',
+    Math.max(having - lacking, 0),
+    reasons.unhealthyUnits(having, lacking, silent),
+  )
 }
 
 /** The shares of samples with the symptom (0 to 1) in units with and without the change. Undefined without samples. */
@@ -203,18 +207,18 @@ function contrastUnits(
     const past = group.flatMap(({ samples }) => samples.filter(({ at }) => at <= begin))
     const usual = usualRange(past.map(({ value }) => value))
     if (usual === undefined) continue
-    const sickness = (value: number): number => (isUnusual(value, usual, alert.direction) ? 1 : 0)
+    const badness = (value: number): number => (isUnusual(value, usual, alert.direction) ? 1 : 0)
     const since = group.flatMap(({ unit, samples }) =>
       samples.filter(({ at }) => at > lastGood && at > joinedAt(unit)),
     )
-    having.push(...since.map(({ value }) => sickness(value)))
+    having.push(...since.map(({ value }) => badness(value)))
     const latest = Math.max(...group.map(({ samples }) => samples.at(-1)?.at ?? begin))
     const moments = since.length === 0 ? [latest] : since.map(({ at }) => at)
     for (const { unit, samples } of group) {
       const recent = samples.filter(({ at }) => at > lastGood - interval)
       for (const moment of moments) {
         const value = joinedAt(unit) > moment ? valueAround(moment, recent, interval) : undefined
-        if (value !== undefined) lacking.push(sickness(value))
+        if (value !== undefined) lacking.push(badness(value))
       }
     }
   }
@@ -253,7 +257,7 @@ function valueAround(
  * for each that it is unhealthy: 1/2 after one missed sample, which may be chance, and 3/4 after three.
  */
 function silentUnits(stages: readonly Stage[], series: readonly Series[]): readonly number[] {
-  const heardSince = (time: number, isMeant: (unit: string) => boolean): number =>
+  const samplesSince = (time: number, isMeant: (unit: string) => boolean): number =>
     series
       .filter(({ unit = '' }) => isMeant(unit))
       .reduce(
@@ -261,10 +265,10 @@ function silentUnits(stages: readonly Stage[], series: readonly Series[]): reado
         0,
       )
   return stages.flatMap(({ at, done, units = [] }) => {
-    const missed = done === undefined ? 0 : heardSince(done, (unit) => !units.includes(unit))
+    const missed = done === undefined ? 0 : samplesSince(done, (unit) => !units.includes(unit))
     if (missed === 0) return []
     return units
-      .filter((unit) => heardSince(at, (one) => one === unit) === 0)
+      .filter((unit) => samplesSince(at, (one) => one === unit) === 0)
       .map(() => missed / (missed + 1))
   })
 }

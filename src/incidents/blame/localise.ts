@@ -14,7 +14,7 @@ import {
 } from './incident.js'
 import { isUnusual, usualRange, worsening } from '../statistics.js'
 
-export interface Place {
+export interface Origin {
   readonly service: string
   /** The part of the symptom that originates in this service. The shares add up to 1. */
   readonly share: number
@@ -50,7 +50,7 @@ export function localise(
   since: number,
   calls: readonly Call[],
   series: readonly Series[],
-): readonly Place[] {
+): readonly Origin[] {
   const graph = callGraph(calls)
   const origins = originsOf(alert, graph, measure(alert, { since, rarity: rare }, series))
   if (origins.length > 0) return sharesOf(origins)
@@ -58,14 +58,14 @@ export function localise(
   return sharesOf(doubtful.filter(({ service }) => service !== alert.service))
 }
 
-interface Origin {
+interface Unexplained {
   readonly service: string
   /** The excess that the service's callees do not explain. */
   readonly rest: number
 }
 
-function originsOf(alert: Alert, graph: CallGraph, measured: Excesses): readonly Origin[] {
-  const excesses = goingWith(alert.service, measured)
+function originsOf(alert: Alert, graph: CallGraph, measured: Excesses): readonly Unexplained[] {
+  const excesses = coincidingWith(alert.service, measured)
   const own = [...affected(alert.service, graph, excesses)].map((service) => {
     const explained = measuredCallees(service, graph, excesses).map((callee) =>
       total(excesses.between.get(service)?.get(callee) ?? excesses.of.get(callee) ?? []),
@@ -75,20 +75,20 @@ function originsOf(alert: Alert, graph: CallGraph, measured: Excesses): readonly
   return own.filter(({ rest }) => rest > 0)
 }
 
-function sharesOf(origins: readonly Origin[]): readonly Place[] {
+function sharesOf(origins: readonly Unexplained[]): readonly Origin[] {
   const all = total(origins.map(({ rest }) => rest))
   return origins
     .map(({ service, rest }) => ({ service, share: rest / all }))
     .sort((a, b) => b.share - a.share || (a.service < b.service ? -1 : 1))
 }
 
-interface Stretch {
+interface Window {
   readonly since: number
   readonly rarity: Rarity
 }
 
-function measure(alert: Alert, stretch: Stretch, series: readonly Series[]): Excesses {
-  const { since } = stretch
+function measure(alert: Alert, window: Window, series: readonly Series[]): Excesses {
+  const { since } = window
   const ends = (symptomSeries(alert, series)[0]?.samples ?? [])
     .map(({ at }) => at)
     .filter((at) => at >= since && at <= alert.at)
@@ -96,7 +96,7 @@ function measure(alert: Alert, stretch: Stretch, series: readonly Series[]): Exc
   const between = new Map<string, Map<string, Excess>>()
   for (const one of series) {
     if (one.unit !== undefined || one.signal !== alert.signal) continue
-    const excess = excessOf(one, alert, stretch, ends)
+    const excess = excessOf(one, alert, window, ends)
     if (excess === undefined) continue
     views.set(one.service, [...(views.get(one.service) ?? []), excess])
     if (one.caller === undefined) continue
@@ -112,7 +112,7 @@ function measure(alert: Alert, stretch: Stretch, series: readonly Series[]): Exc
 function excessOf(
   { service, samples }: Series,
   { at: end, service: alerted, direction }: Alert,
-  { since, rarity }: Stretch,
+  { since, rarity }: Window,
   ends: readonly number[],
 ): Excess | undefined {
   const past = samples.filter(({ at }) => at < since)
@@ -135,19 +135,19 @@ function excessOf(
 /** Returns true if at most the share `rareMax` of equally long past windows was as bad as the current one. */
 function isRare(now: Excess, past: Excess, rareMax: number): boolean {
   const excess = total(now)
-  const stretches = Math.max(past.length - now.length + 1, 1)
+  const windows = Math.max(past.length - now.length + 1, 1)
   let asBad = 0
-  for (let from = 0; from < stretches; from += 1) {
+  for (let from = 0; from < windows; from += 1) {
     if (total(past.slice(from, from + now.length)) >= excess) asBad += 1
   }
-  return excess > 0 && asBad <= rareMax * stretches
+  return excess > 0 && asBad <= rareMax * windows
 }
 
 /**
  * Reduces each excess to the part that coincides with the symptom. The excess is capped at the alerted service's in
  * each interval, and scaled by the Ruzicka similarity of the two series.
  */
-function goingWith(alerted: string, { of, between }: Excesses): Excesses {
+function coincidingWith(alerted: string, { of, between }: Excesses): Excesses {
   const symptom = of.get(alerted) ?? []
   const reduce = (excess: Excess): Excess => {
     const common = symptom.map((one, slot) => Math.min(one, excess[slot] ?? 0))

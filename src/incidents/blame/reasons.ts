@@ -1,5 +1,5 @@
 /** The texts that explain votes and vetoes to the person on call. */
-import type { Place } from './localise.js'
+import type { Origin } from './localise.js'
 
 export const notBegun = 'it went live after the alert'
 
@@ -21,10 +21,10 @@ export function callsAway(alerted: string, hops: number): string {
     : `${alerted} depends on a service that it touches, ${hops} calls away`
 }
 
-export const beginsIn = (places: readonly Place[], share: number): string =>
-  `${percent(share)} of the symptom begins in ${places.map(({ service }) => service).join(' and ')}`
+export const beginsIn = (origins: readonly Origin[], share: number): string =>
+  `${percent(share)} of the symptom begins in ${origins.map(({ service }) => service).join(' and ')}`
 
-export function sickUnits(having: number, lacking: number, silent: number): string {
+export function unhealthyUnits(having: number, lacking: number, silent: number): string {
   const unheard = silent === 0 ? '' : ` (${silent} stopped reporting)`
   return `${percent(having)} of the units with it are unhealthy${unheard}, and ${percent(lacking)} of the others`
 }

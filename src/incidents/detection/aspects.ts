@@ -3,14 +3,14 @@
  * change. `shift` shows a jump within the usual range, such as a night that is suddenly as busy as noon. `unrest` shows
  * jitter.
  */
-import { placeOf } from '../statistics.js'
+import { sortedIndex } from '../statistics.js'
 
 export const aspects = ['value', 'level', 'long-level', 'shift', 'unrest'] as const
 export type Aspect = (typeof aspects)[number]
 
-export type ByAspect<Thing> = Readonly<Record<Aspect, Thing>>
+export type ByAspect<T> = Readonly<Record<Aspect, T>>
 
-export function byAspect<Thing>(make: (aspect: Aspect) => Thing): ByAspect<Thing> {
+export function byAspect<T>(make: (aspect: Aspect) => T): ByAspect<T> {
   return {
     value: make('value'),
     level: make('level'),
@@ -23,7 +23,7 @@ export function byAspect<Thing>(make: (aspect: Aspect) => Thing): ByAspect<Thing
 export const levelSamples = 12
 export const longLevelSamples = 36
 
-export interface LatestState {
+export interface SampleWindowState {
   readonly values: readonly number[]
   readonly steps: readonly number[]
   readonly levels: readonly number[]
@@ -31,21 +31,21 @@ export interface LatestState {
   readonly missing: number
 }
 
-const nothing: LatestState = { values: [], steps: [], levels: [], missing: 0 }
+const nothing: SampleWindowState = { values: [], steps: [], levels: [], missing: 0 }
 
 /** A sliding window over the latest samples, which computes their aspects. */
-export class Latest {
-  #short: Recent
-  #long: Recent
+export class SampleWindow {
+  #short: TrimmedMean
+  #long: TrimmedMean
   /** The absolute differences between consecutive samples. */
-  #steps: Recent
+  #steps: TrimmedMean
   #levels: number[]
   #missing: number
 
-  constructor({ values, steps, levels, missing }: LatestState = nothing) {
-    this.#short = new Recent(levelSamples, values.slice(-levelSamples))
-    this.#long = new Recent(longLevelSamples, values)
-    this.#steps = new Recent(levelSamples, steps)
+  constructor({ values, steps, levels, missing }: SampleWindowState = nothing) {
+    this.#short = new TrimmedMean(levelSamples, values.slice(-levelSamples))
+    this.#long = new TrimmedMean(longLevelSamples, values)
+    this.#steps = new TrimmedMean(levelSamples, steps)
     this.#levels = [...levels]
     this.#missing = missing
   }
@@ -78,13 +78,13 @@ export class Latest {
   miss(): void {
     this.#missing += 1
     if (this.#missing !== levelSamples) return
-    this.#short = new Recent(levelSamples)
-    this.#long = new Recent(longLevelSamples)
-    this.#steps = new Recent(levelSamples)
+    this.#short = new TrimmedMean(levelSamples)
+    this.#long = new TrimmedMean(longLevelSamples)
+    this.#steps = new TrimmedMean(levelSamples)
     this.#levels = []
   }
 
-  state(): LatestState {
+  state(): SampleWindowState {
     return {
       values: this.#long.state(),
       steps: this.#steps.state(),
@@ -98,7 +98,7 @@ export class Latest {
 const trimmed = 2
 
 /** The trimmed mean of the latest values, which a spike of one sample does not move. */
-class Recent {
+class TrimmedMean {
   readonly #length: number
   readonly #inOrder: number[]
   readonly #rising: number[]
@@ -115,9 +115,9 @@ class Recent {
 
   add(value: number): void {
     this.#inOrder.push(value)
-    this.#rising.splice(placeOf(value, this.#rising), 0, value)
+    this.#rising.splice(sortedIndex(value, this.#rising), 0, value)
     const oldest = this.#inOrder.length > this.#length ? this.#inOrder.shift() : undefined
-    if (oldest !== undefined) this.#rising.splice(placeOf(oldest, this.#rising), 1)
+    if (oldest !== undefined) this.#rising.splice(sortedIndex(oldest, this.#rising), 1)
   }
 
   /** Returns undefined until the window is full. */

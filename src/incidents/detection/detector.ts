@@ -4,22 +4,22 @@
  */
 import type { Direction, Sample } from '../statistics.js'
 import {
-  AlarmBell,
+  AlarmTrigger,
   type AlarmSettings,
   type AlarmState,
   type Verdict,
-  type Why,
+  type Classification,
 } from './verdict.js'
 import {
   aspects,
   byAspect,
-  Latest,
+  SampleWindow,
   levelSamples,
   type Aspect,
   type ByAspect,
-  type LatestState,
+  type SampleWindowState,
 } from './aspects.js'
-import { Experience, type Comparison, type ExperienceState } from './experience.js'
+import { AspectHistory, type Comparison, type AspectHistoryState } from './experience.js'
 
 export interface DetectorSettings extends AlarmSettings {
   readonly direction: Direction
@@ -49,8 +49,8 @@ export const settingsFor = (intervalMs: number): DetectorSettings =>
 
 /** Plain data from which a detector resumes exactly where it stopped. */
 interface DetectorState {
-  readonly latest: LatestState
-  readonly experience: ByAspect<ExperienceState>
+  readonly latest: SampleWindowState
+  readonly experience: ByAspect<AspectHistoryState>
   readonly deviation: UsualDeviationState
   readonly alarm: AlarmState
 }
@@ -60,22 +60,22 @@ const deviationsMin = 1
 
 export class Detector {
   readonly #settings: DetectorSettings
-  readonly #latest: Latest
-  readonly #experience: ByAspect<Experience>
+  readonly #latest: SampleWindow
+  readonly #experience: ByAspect<AspectHistory>
   readonly #deviation: UsualDeviation
-  readonly #alarm: AlarmBell
+  readonly #alarm: AlarmTrigger
 
   constructor(settings: DetectorSettings = usualSettings, state?: DetectorState) {
     this.#settings = settings
-    this.#latest = new Latest(state?.latest)
+    this.#latest = new SampleWindow(state?.latest)
     // Delay learning, so that a level is compared only with levels that share no sample with it.
     const settlesAfter = (aspect: Aspect): number =>
       aspect === 'value' ? settings.persistence.samples : levelSamples
     this.#experience = byAspect(
-      (aspect) => new Experience(settlesAfter(aspect), state?.experience[aspect]),
+      (aspect) => new AspectHistory(settlesAfter(aspect), state?.experience[aspect]),
     )
     this.#deviation = new UsualDeviation(state?.deviation)
-    this.#alarm = new AlarmBell(settings, state?.alarm)
+    this.#alarm = new AlarmTrigger(settings, state?.alarm)
   }
 
   /** True during the initial learning phase, in which nothing is reported even if the signal is bad. */
@@ -102,12 +102,12 @@ export class Detector {
     }
   }
 
-  #miss(): Why {
+  #miss(): Classification {
     this.#latest.miss()
     return { kind: 'missing' }
   }
 
-  #compare(value: number): Why {
+  #compare(value: number): Classification {
     const unit = this.#deviation.mean
     const level = this.#latest.level
     if (level !== undefined) this.#deviation.learn(Math.abs(value - level))
@@ -168,12 +168,12 @@ interface ThresholdSettings {
 /** Applies the threshold that people have signed in a signal document. */
 export class ThresholdDetector {
   readonly #settings: ThresholdSettings
-  readonly #alarm: AlarmBell
+  readonly #alarm: AlarmTrigger
 
   constructor(settings: ThresholdSettings, state?: AlarmState) {
     this.#settings = settings
     const { threshold, refractory } = settings
-    this.#alarm = new AlarmBell({ persistence: threshold, refractory }, state)
+    this.#alarm = new AlarmTrigger({ persistence: threshold, refractory }, state)
   }
 
   next({ at, value }: Sample): Verdict {

@@ -1,7 +1,7 @@
 /** The history of one aspect of a signal. It tells how far a value is from all earlier ones, and how rare that is. */
-import { placeOf } from '../statistics.js'
+import { sortedIndex } from '../statistics.js'
 
-export interface ExperienceState {
+export interface AspectHistoryState {
   readonly known: readonly number[]
   readonly settling: readonly number[]
   readonly rarity: RarityState
@@ -19,7 +19,7 @@ export interface Comparison {
 /** The distances of this many initial samples are not learned, because every value is new at first. */
 const firstSamples = 100
 
-export class Experience {
+export class AspectHistory {
   readonly #known: KnownValues
   /** Recent values that do not count as known yet, so that a starting anomaly does not mask itself. */
   readonly #settling: number[]
@@ -28,7 +28,7 @@ export class Experience {
   #seen: number
 
   /** A value counts as known after `settlesAfter` samples. */
-  constructor(settlesAfter: number, state?: ExperienceState) {
+  constructor(settlesAfter: number, state?: AspectHistoryState) {
     this.#settlesAfter = settlesAfter
     this.#known = new KnownValues(state?.known)
     this.#settling = [...(state?.settling ?? [])]
@@ -53,7 +53,7 @@ export class Experience {
     return { seen, nearest, onceIn }
   }
 
-  state(): ExperienceState {
+  state(): AspectHistoryState {
     return {
       known: this.#known.state(),
       settling: [...this.#settling],
@@ -78,14 +78,14 @@ class KnownValues {
 
   /** Returns undefined while no value is known. */
   nearestTo(value: number): number | undefined {
-    const place = placeOf(value, this.#rising)
+    const place = sortedIndex(value, this.#rising)
     const [below, above] = [this.#rising[place - 1], this.#rising[place]]
     if (below === undefined || above === undefined) return below ?? above
     return value - below < above - value ? below : above
   }
 
   learn(value: number): void {
-    const place = placeOf(value, this.#rising)
+    const place = sortedIndex(value, this.#rising)
     if (this.#rising[place] === value) return
     this.#rising.splice(place, 0, value)
     if (this.#rising.length > valuesMax) this.#rising.splice(this.#mostCrowded(), 1)
@@ -160,7 +160,7 @@ export class Rarity {
   }
 
   learn(distance: number): void {
-    const place = placeOf(distance, this.#largest)
+    const place = sortedIndex(distance, this.#largest)
     // Once values have been dropped, a distance below all the kept ones cannot be among the largest.
     const hasAll = this.#seen === this.#largest.length
     if (place > 0 || hasAll) this.#largest.splice(place, 0, distance)

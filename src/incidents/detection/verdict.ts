@@ -1,7 +1,7 @@
 import { levelSamples, longLevelSamples, type Aspect } from './aspects.js'
 
 /** The classification of one sample. */
-export type Why =
+export type Classification =
   | { readonly kind: 'usual' }
   | { readonly kind: 'missing' }
   | { readonly kind: 'beyond'; readonly seen: number; readonly threshold: number }
@@ -19,7 +19,7 @@ export type Why =
 
 export interface Verdict extends Alarm {
   readonly at: number
-  readonly why: Why
+  readonly why: Classification
 }
 
 const subjects: Readonly<Record<Aspect, string>> = {
@@ -87,7 +87,7 @@ interface Alarm {
 }
 
 /** Raises an alert when enough recent samples are suspicious or one is extreme, and then stays quiet for a while. */
-export class AlarmBell {
+export class AlarmTrigger {
   readonly #settings: AlarmSettings
   readonly #latest: (number | null)[]
   #resting: number

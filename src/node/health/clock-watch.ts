@@ -11,7 +11,7 @@ import {
   checkClocks,
   type ClockReading,
   type ClockVerdict,
-  type ClockWord,
+  type ClockSample,
   type CheckedClock,
   type OwnClocks,
 } from '../../incidents/index.js'
@@ -76,7 +76,7 @@ export class ClockWatch {
     return { clocks, problem: this.#problem }
   }
 
-  shown(peer: NodeId, word: ClockWord): void {
+  shown(peer: NodeId, word: ClockSample): void {
     let record = this.#records.get(peer)
     if (record === undefined) {
       record = new ClockRecord()

@@ -3,7 +3,7 @@
  * Both sides so learn the round-trip time and the other's clock without extra messages.
  */
 import type { NodeId } from '../../raft/index.js'
-import { hasJumped, type ClockWord, type OwnClocks, type Vitals } from '../../incidents/index.js'
+import { hasJumped, type ClockSample, type OwnClocks, type Vitals } from '../../incidents/index.js'
 import type { VitalsReport } from '../../wire/index.js'
 import type { Clock, Peers } from '../ports/index.js'
 
@@ -14,7 +14,7 @@ interface ExchangeOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly peers: Pick<Peers, 'sendVitals'>
   readonly tripTook: (peer: NodeId, ms: number) => void
-  readonly clockShown: (peer: NodeId, word: ClockWord) => void
+  readonly clockShown: (peer: NodeId, word: ClockSample) => void
 }
 
 export class Exchange {

@@ -8,10 +8,10 @@ import {
   type ComparedSource,
   type Culprit,
   type Sample,
-  type Sickness,
+  type HealthProblem,
   type SignalAlert,
   type SignalState,
-  type Suspected,
+  type CandidateChange,
 } from '../../incidents/index.js'
 import { readServices } from '../../risk/index.js'
 import {
@@ -107,7 +107,7 @@ interface Moment {
   /** `at` is in the clock of the samples. */
   readonly changes: readonly LiveChange[]
   /** The problem of each signal that has data, by name; null if it is healthy. */
-  readonly sick: ReadonlyMap<string, Sickness | null>
+  readonly sick: ReadonlyMap<string, HealthProblem | null>
 }
 
 /**
@@ -115,7 +115,7 @@ interface Moment {
  * built once per check and shared by all bad signals.
  */
 export class BlameContexts {
-  readonly #changes: readonly Suspected[]
+  readonly #changes: readonly CandidateChange[]
   readonly #signals: readonly SignalState[]
   readonly #calls: readonly Call[]
   readonly #serviceOf: ReadonlyMap<string, string>
@@ -139,10 +139,10 @@ export class BlameContexts {
       const readers = paths.flatMap((path) => services.readersOf(path).map(({ name }) => name))
       return { changeId, at, triggers, services: [...new Set(readers)] }
     })
-    this.#signals = [...sick].map(([name, sickness]) => ({
+    this.#signals = [...sick].map(([name, problem]) => ({
       name,
       service: this.#serviceOf.get(name) ?? '',
-      sickness,
+      problem,
     }))
   }
 

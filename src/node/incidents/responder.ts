@@ -174,7 +174,7 @@ export class Responder implements ResponsePort {
       change &&
       chooseAction({
         isBlamed: culprit.changeId !== null,
-        isRuleOfPeople: bad.isRuleOfPeople,
+        isSignedRule: bad.isSignedRule,
         record: machine.reads.blameRecord(),
         isConflict: this.#closed.has(change.changeId),
         mayFreeze: change.mayFreeze,

@@ -3,7 +3,7 @@ import { durationMs, havingOf, type Hex16, type Id, type Signal } from '../../ap
 import { invariant } from '../../base/invariant.js'
 import {
   alertOf,
-  sicknessOf,
+  healthProblemOf,
   silenceOf,
   SourceWatch,
   UnitComparison,
@@ -11,7 +11,7 @@ import {
   type ComparedSource,
   type Culprit,
   type Sample,
-  type Sickness,
+  type HealthProblem,
   type SignalAlert,
 } from '../../incidents/index.js'
 import type { LiveChange, StageMove } from '../../state-machine/index.js'
@@ -23,7 +23,7 @@ export interface BadSignal {
   readonly facts: SignalFacts
   readonly alert: SignalAlert
   /** True if an approved rule defines the signal as bad, false if it is only an anomaly. */
-  readonly isRuleOfPeople: boolean
+  readonly isSignedRule: boolean
   /** Set if the signal is bad in the units that have a change and not in the others. */
   readonly byUnits?: { readonly culprit: Culprit; readonly compared: readonly ComparedSource[] }
 }
@@ -31,7 +31,7 @@ export interface BadSignal {
 interface Seen {
   readonly bad: readonly BadSignal[]
   /** The problem of each signal that has data, by name; null if it is healthy. */
-  readonly sick: ReadonlyMap<string, Sickness | null>
+  readonly sick: ReadonlyMap<string, HealthProblem | null>
 }
 
 interface Watched {
@@ -73,7 +73,7 @@ export class SignalWatches {
     const names = new Set(all.map(({ name }) => name))
     for (const name of this.#watched.keys()) if (!names.has(name)) this.#watched.delete(name)
     const bad: BadSignal[] = []
-    const sick = new Map<string, Sickness | null>()
+    const sick = new Map<string, HealthProblem | null>()
     for (const facts of all) {
       const { name, intervalMs, critical } = facts
       const watched = this.#watched.get(name)
@@ -87,11 +87,11 @@ export class SignalWatches {
       const alert = silence ?? alertOf(sources)
       // A signal without data is not known to be healthy.
       if (alert !== null || sources.some(({ isHeard }) => isHeard)) {
-        sick.set(name, alert ?? sicknessOf(sources, { intervalMs, nowMs, critical }))
+        sick.set(name, alert ?? healthProblemOf(sources, { intervalMs, nowMs, critical }))
       }
       if (alert === null) continue
-      const isRuleOfPeople = silence !== null || watched?.signal.threshold !== undefined
-      bad.push({ facts, alert, isRuleOfPeople })
+      const isSignedRule = silence !== null || watched?.signal.threshold !== undefined
+      bad.push({ facts, alert, isSignedRule })
     }
     return { bad, sick }
   }
@@ -225,7 +225,7 @@ export class CanaryWatch {
     const why = 'units with the change do worse than units without it'
     const culprit = { changeId, why, suspected: null, ranking: [], score, lead: score }
     return {
-      bad: { facts, alert, isRuleOfPeople: true, byUnits: { culprit, compared } },
+      bad: { facts, alert, isSignedRule: true, byUnits: { culprit, compared } },
       harm: Math.max(...bad.map(({ harm }) => harm)),
     }
   }

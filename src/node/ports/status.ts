@@ -1,7 +1,13 @@
 /** Types only: the status that a node reports. */
 import type { Reader, Signal, SignalSource } from '../../approval/index.js'
 import type { KnownCertificate } from '../../base/certificates.js'
-import type { CheckedClock, NodeHealth, Round, Sample, UnitsFound } from '../../incidents/index.js'
+import type {
+  CheckedClock,
+  NodeHealth,
+  Round,
+  Sample,
+  UnitsVerdict,
+} from '../../incidents/index.js'
 import type { NodeId, RaftStatus } from '../../raft/index.js'
 import type { Envelope } from '../../signing/index.js'
 import type { MachineStatus } from '../../state-machine/index.js'
@@ -273,7 +279,7 @@ export interface SignalFinding {
 }
 
 /** A comparison of units with and without a staged change. */
-export interface ComparisonFacts extends UnitsFound {
+export interface ComparisonFacts extends UnitsVerdict {
   readonly changeId: string
   readonly signal: string
   readonly source: string

@@ -117,7 +117,7 @@ function stationOf(service: Service, configuration: Pick<ConfigurationView, 'val
     calls: service.calls.map(({ service: called, timeoutMs, retries, milliCalls, pool }) => ({
       service: called,
       count: milliCalls / 1000,
-      timeoutMs: Math.max(1, amountOf(timeoutMs, configuration) ?? patienceWithoutLimitMs),
+      timeoutMs: Math.max(1, amountOf(timeoutMs, configuration) ?? noTimeoutMs),
       retries: Math.min(retriesMax, Math.floor(amountOf(retries, configuration) ?? 0)),
       pool: pool === undefined ? undefined : amountOf(pool, configuration),
       callee: undefined,
@@ -130,7 +130,7 @@ function stationOf(service: Service, configuration: Pick<ConfigurationView, 'val
 }
 
 /** An unknown timeout is modelled as one hour, which is effectively none. */
-const patienceWithoutLimitMs = 3_600_000
+const noTimeoutMs = 3_600_000
 /** More retries would not change the findings. */
 const retriesMax = 100
 
@@ -200,19 +200,19 @@ function calleesFirst(services: ReadonlyMap<string, Service>): readonly Service[
   for (const start of services.values()) {
     if (seen.has(start.name)) continue
     seen.add(start.name)
-    const way = [{ service: start, next: 0 }]
-    while (way.length > 0) {
-      const here = way.at(-1) as (typeof way)[number]
+    const stack = [{ service: start, next: 0 }]
+    while (stack.length > 0) {
+      const here = stack.at(-1) as (typeof stack)[number]
       const call = here.service.calls[here.next++]
       if (call === undefined) {
         ordered.push(here.service)
-        way.pop()
+        stack.pop()
         continue
       }
       const callee = services.get(call.service)
       if (callee === undefined || seen.has(callee.name)) continue
       seen.add(callee.name)
-      way.push({ service: callee, next: 0 })
+      stack.push({ service: callee, next: 0 })
     }
   }
   return ordered

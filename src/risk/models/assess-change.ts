@@ -16,7 +16,7 @@ import {
 } from './features.js'
 import { sigmoid } from './portable-math.js'
 import type { Subject } from '../subject.js'
-import { Ripening, RiskLearner, type RiskEstimate } from './learner.js'
+import { PendingLabels, RiskLearner, type RiskEstimate } from './learner.js'
 import { LinearModel, priorFor } from './linear-model.js'
 
 interface ChangeAssessment {
@@ -43,7 +43,7 @@ const quietMs = 7 * 24 * 60 * 60 * 1000
 export function assessChange(subject: Subject): ChangeAssessment {
   const memory = new ConfigurationMemory()
   const learner = new RiskLearner(priorFor(featureOrder))
-  const ends = new Ripening<readonly [change: ConfigurationChange, bad: boolean]>()
+  const ends = new PendingLabels<readonly [change: ConfigurationChange, bad: boolean]>()
   const estimate = (change: ConfigurationChange): readonly [Features, RiskEstimate] => {
     for (const [past, bad] of ends.takeUntil(change.at)) memory.rememberEnd(past, bad)
     const features = memory.featuresOf(change)
@@ -58,10 +58,10 @@ export function assessChange(subject: Subject): ChangeAssessment {
     memory.remember(change)
     if (outcome === 'open') continue
     // A label becomes available after the quiet period, or now at the latest.
-    const ripeAt = Math.min(activatedAt + quietMs, subject.now)
+    const knownAt = Math.min(activatedAt + quietMs, subject.now)
     const bad = outcome !== 'quiet'
-    learner.expect(estimated, { features: valuesOf(features), bad }, ripeAt)
-    ends.add([change, bad], ripeAt)
+    learner.expect(estimated, { features: valuesOf(features), bad }, knownAt)
+    ends.add([change, bad], knownAt)
   }
   const [features, estimated] = estimate({ ...subject, at: subject.now })
   const { logOdds, contributions } = estimated.opinion

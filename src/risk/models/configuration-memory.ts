@@ -1,7 +1,7 @@
 /** Computes the features of a configuration change from its edits and from earlier changes. */
 import { canonicalText, type Json } from '../../signing/index.js'
 import { magnitude } from './portable-math.js'
-import { remembered } from '../remembered.js'
+import { memoized } from '../memoized.js'
 import { isSame, type Edit } from '../subject.js'
 import { ChangeMemory, type TouchedFile } from './change-memory.js'
 import type { Features } from './features.js'
@@ -107,7 +107,7 @@ function touchedFile({ path, before, after }: Edit): TouchedFile {
   }
 }
 
-const placeOf = remembered((path) => ({
+const placeOf = memoized((path) => ({
   path,
   /** The service is the first two segments: `/prod/payments` for `/prod/payments/limits/timeout_ms`. */
   service: path.split('/').slice(0, 3).join('/'),

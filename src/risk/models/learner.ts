@@ -4,13 +4,13 @@
  * used to calibrate the model.
  */
 import { sigmoid } from './portable-math.js'
-import { LinearModel, type Example, type LinearState, type Opinion } from './linear-model.js'
+import { LinearModel, type Example, type LinearState, type Prediction } from './linear-model.js'
 
 /** The estimate for a change, made before its outcome is known. */
 export interface RiskEstimate {
   /** The probability of a bad outcome, from 0 to 1. */
   readonly chance: number
-  readonly opinion: Opinion
+  readonly opinion: Prediction
 }
 
 /** An example with the estimate that was made before its outcome was known. */
@@ -25,7 +25,7 @@ const labelsBetweenCalibrations = 100
 export class RiskLearner {
   readonly #model: LinearModel
   #calibration: Calibration = uncalibrated
-  readonly #pending = new Ripening<Trial>()
+  readonly #pending = new PendingLabels<Trial>()
   #trials: Trial[] = []
   #labels = 0
 
@@ -49,9 +49,9 @@ export class RiskLearner {
    * Schedules an activated change for learning. Changes must be added in the order in which their labels become
    * available.
    */
-  expect({ opinion }: RiskEstimate, example: Example, ripeAt: number): void {
+  expect({ opinion }: RiskEstimate, example: Example, knownAt: number): void {
     this.#model.observe(example.features)
-    this.#pending.add({ ...example, logOdds: opinion.logOdds }, ripeAt)
+    this.#pending.add({ ...example, logOdds: opinion.logOdds }, knownAt)
   }
 
   /**
@@ -141,18 +141,18 @@ export function chanceOf({ slope, offset }: Calibration, logOdds: number): numbe
 }
 
 /** A queue of labels, each of which may be used only from a given time on. */
-export class Ripening<Thing> {
-  #waiting: { readonly thing: Thing; readonly ripeAt: number }[] = []
+export class PendingLabels<T> {
+  #waiting: { readonly item: T; readonly knownAt: number }[] = []
 
   /** Items must be added in order of their times. */
-  add(thing: Thing, ripeAt: number): void {
-    this.#waiting.push({ thing, ripeAt })
+  add(item: T, knownAt: number): void {
+    this.#waiting.push({ item, knownAt })
   }
 
   /** Removes and returns the items that are available at `now`. */
-  takeUntil(now: number): Thing[] {
-    const unripe = this.#waiting.findIndex(({ ripeAt }) => ripeAt > now)
-    const count = unripe === -1 ? this.#waiting.length : unripe
-    return this.#waiting.splice(0, count).map(({ thing }) => thing)
+  takeUntil(now: number): T[] {
+    const firstUnknown = this.#waiting.findIndex(({ knownAt }) => knownAt > now)
+    const count = firstUnknown === -1 ? this.#waiting.length : firstUnknown
+    return this.#waiting.splice(0, count).map(({ item }) => item)
   }
 }

@@ -25,7 +25,7 @@ export interface Example {
   readonly bad: boolean
 }
 
-export interface Opinion {
+export interface Prediction {
   /** The natural logarithm of the odds of a bad outcome. */
   readonly logOdds: number
   /** Each feature's contribution to the log odds. The remainder is the bias. */
@@ -95,7 +95,7 @@ export class LinearModel {
     this.#bias -= this.#step(deviations.length, error)
   }
 
-  opinion(features: readonly number[]): Opinion {
+  opinion(features: readonly number[]): Prediction {
     const deviations = this.#standardised(features)
     return {
       logOdds: this.#logOdds(deviations),

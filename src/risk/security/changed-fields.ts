@@ -32,14 +32,14 @@ export function changedFields(edits: readonly Edit[]): readonly ChangedField[] {
   return found
 }
 
-interface Place {
+interface FieldLocation {
   readonly path: string
   readonly inside: string
   readonly names: readonly (readonly string[])[]
 }
 
 function collect(
-  place: Place,
+  place: FieldLocation,
   before: Json | undefined,
   after: Json | undefined,
   found: ChangedField[],
@@ -63,7 +63,7 @@ function collect(
   for (const name of new Set([...(old?.keys() ?? []), ...(now?.keys() ?? [])])) {
     const isElement = name.startsWith('[')
     const dot = place.inside === '' || isElement ? '' : '.'
-    const inner: Place = {
+    const inner: FieldLocation = {
       path: place.path,
       inside: `${place.inside}${dot}${name}`,
       names: isElement ? place.names : [...place.names, wordsOf(name)],
@@ -133,13 +133,13 @@ const charactersMax = 60
 
 function shown(values: readonly Scalar[] | undefined): string {
   if (values === undefined) return '(not set)'
-  const said = values.slice(0, shownMax).map(saidOf).join(', ')
+  const text = values.slice(0, shownMax).map(displayed).join(', ')
   const more = values.length - shownMax
-  return more > 0 ? `${said} and ${more} more` : said === '' ? '(empty)' : said
+  return more > 0 ? `${text} and ${more} more` : text === '' ? '(empty)' : text
 }
 
 /** Hides random-looking strings, because more people read the report than the value, and they may be secrets. */
-function saidOf(value: Scalar): string {
+function displayed(value: Scalar): string {
   const text = String(value)
   if (looksRandom(text)) return '(a random string)'
   return text.length > charactersMax ? `${text.slice(0, charactersMax)}...` : text

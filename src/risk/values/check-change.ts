@@ -211,11 +211,11 @@ export function findDeprecatedNames({
       const schema = schemas.get(name)?.schema ?? true
       const namesIn = (value: Json | undefined) =>
         value === undefined ? [] : validateAgainst(schema, value, work).deprecated
-      const stood = new Map(
+      const previous = new Map(
         namesIn(before).map(({ place, value }) => [place, canonicalText(value)]),
       )
       return namesIn(after)
-        .filter(({ place, value }) => stood.get(place) !== canonicalText(value))
+        .filter(({ place, value }) => previous.get(place) !== canonicalText(value))
         .map(({ place, replacedBy }) => ({
           ruleId: 'values.deprecated',
           severity: 'low',

@@ -1,16 +1,16 @@
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Finding } from '../subject.js'
 import { describedChoices, isSecret, mentionsNumber, shownValue, type Setting } from './setting.js'
-import { brokenPath, misfit, misfitOf, type Form, type Misfit } from './forms.js'
+import { brokenPath, mismatch, mismatchOf, type Form, type Mismatch } from './forms.js'
 import type { KnownValues } from './known-values.js'
-import { isSlipOf } from './names.js'
+import { isTypoOf } from './names.js'
 import { amountOf, readSwitch, readValue } from './read-value.js'
 
 /** Checks that a value is plausible for its key. A value that was accepted before always passes. */
 export function checkValue(known: KnownValues, setting: Setting): Finding | undefined {
   const accepted = known.accepted(setting.name)
   if (accepted.includes(setting.text)) return undefined
-  const found = findMisfit(known, setting, accepted)
+  const found = findMismatch(known, setting, accepted)
   if (found === undefined) return undefined
   return {
     ruleId: `values.${found.rule}`,
@@ -21,32 +21,32 @@ export function checkValue(known: KnownValues, setting: Setting): Finding | unde
   }
 }
 
-function findMisfit(
+function findMismatch(
   known: KnownValues,
   setting: Setting,
   accepted: readonly string[],
-): Misfit | undefined {
+): Mismatch | undefined {
   const { text } = setting
   const described = checkByDescription(setting)
   if (described !== undefined) return described === 'listed' ? undefined : described
   const form = known.formOf(setting)
   return (
-    (form === undefined ? undefined : misfitOf(form, text)) ??
+    (form === undefined ? undefined : mismatchOf(form, text)) ??
     brokenPath(text) ??
-    rangeMisfit(setting, accepted, form) ??
-    (form === 'switch' || isSecret(setting) ? undefined : choiceMisfit(text, accepted))
+    rangeMismatch(setting, accepted, form) ??
+    (form === 'switch' || isSecret(setting) ? undefined : choiceMismatch(text, accepted))
   )
 }
 
 const isWord = (text: string): boolean => /^[A-Za-z][\w-]*$/.test(text)
 
 /** Returns undefined if the key's description lists no values. */
-function checkByDescription({ text, note = '' }: Setting): 'listed' | Misfit | undefined {
+function checkByDescription({ text, note = '' }: Setting): 'listed' | Mismatch | undefined {
   const choices = isWord(text) ? describedChoices(note) : undefined
   if (choices === undefined) return undefined
   return choices.toLowerCase().includes(text.toLowerCase())
     ? 'listed'
-    : misfit(
+    : mismatch(
         'choice',
         'is not one of the values that its description lists',
         'Use one of those values.',
@@ -54,11 +54,11 @@ function checkByDescription({ text, note = '' }: Setting): 'listed' | Misfit | u
 }
 
 /** Reports a word that was never accepted for this key, if the accepted words are likely to be the only valid ones. */
-function choiceMisfit(text: string, accepted: readonly string[]): Misfit | undefined {
+function choiceMismatch(text: string, accepted: readonly string[]): Mismatch | undefined {
   const choices = [...new Set(accepted)].sort(compareCodeUnits)
   if (choices.length === 0 || !choices.every(isWord)) return undefined
-  const fault = (advice: string) => misfit('choice', 'is not a known value of this key', advice)
-  const meant = choices.find((word) => isSlipOf(word, text) || isCutFrom(word, text))
+  const fault = (advice: string) => mismatch('choice', 'is not a known value of this key', advice)
+  const meant = choices.find((word) => isTypoOf(word, text) || isCutFrom(word, text))
   if (meant !== undefined) return fault(`Did you mean ${meant}?`)
   const known = `Known values: ${choices.join(', ')}.`
   if (!choices.some((word) => styleOf(word) === styleOf(text))) return fault(known)
@@ -83,24 +83,24 @@ function styleOf(text: string): string {
 }
 
 /** Reports a number of the right kind that is far outside the key's usual range. */
-function rangeMisfit(
+function rangeMismatch(
   { text, note = '' }: Setting,
   accepted: readonly string[],
   form: Form | undefined,
-): Misfit | undefined {
+): Mismatch | undefined {
   const reading = readValue(text)
   const amount = amountOf(reading)
   if (amount === undefined || form === undefined || mentionsNumber(note, text)) return undefined
   const known = accepted.flatMap((value) => amountOf(readValue(value)) ?? [])
   const least = Math.min(...known)
   if (amount < (least >= 1 && known.length > 0 ? 0 : codeMin)) {
-    return misfit('range', 'is negative', 'Use 0 or more.')
+    return mismatch('range', 'is negative', 'Use 0 or more.')
   }
   if (reading.kind === 'int' && amount > Math.max(int32Max, ...known) && narrow.has(form)) {
     const advice = 'Check the unit and the number of digits.'
-    return misfit('range', 'does not fit into a 32-bit integer, which most systems use', advice)
+    return mismatch('range', 'does not fit into a 32-bit integer, which most systems use', advice)
   }
-  return magnitudeMisfit(amount, known)
+  return magnitudeMismatch(amount, known)
 }
 
 /** Negative numbers down to this one are often special codes, such as -1 for "no limit". */
@@ -115,17 +115,17 @@ const narrow: ReadonlySet<Form> = new Set<Form>(['count', 'duration', 'extent'])
  * Compares the value's ratio to the median with the interquartile ratio of the accepted values. A factor of 1000
  * usually means a wrong unit.
  */
-function magnitudeMisfit(amount: number, known: readonly number[]): Misfit | undefined {
+function magnitudeMismatch(amount: number, known: readonly number[]): Mismatch | undefined {
   const sorted = known.filter((value) => value > 0).sort((a, b) => a - b)
   const at = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))] ?? 1
   if (amount <= 0 || sorted.length === 0) return undefined
   const median = at(0.5)
   const spread = at(0.75) / at(0.25)
   const ratio = amount > median ? amount / median : median / amount
-  if (ratio < Math.max(slipFactor, spread ** 3)) return undefined
+  if (ratio < Math.max(wrongUnitFactor, spread ** 3)) return undefined
   const why = `is ${Math.round(ratio)} times ${amount > median ? 'more' : 'less'} than usual`
-  return misfit('range', why, 'Check the unit and the number of digits.')
+  return mismatch('range', why, 'Check the unit and the number of digits.')
 }
 
 /** Tuning changes a value by less than this factor, and a wrong unit (ms for s, KB for MB) by more. */
-const slipFactor = 500
+const wrongUnitFactor = 500

@@ -28,16 +28,16 @@ export type Form =
   | 'tls version'
 
 /** Returns undefined if the value fits the form. Empty values and references always fit. */
-export function misfitOf(form: Form, text: string): Misfit | undefined {
+export function mismatchOf(form: Form, text: string): Mismatch | undefined {
   const { kind } = readValue(text)
-  return kind === 'empty' || kind === 'reference' ? undefined : misfitsByForm[form](text)
+  return kind === 'empty' || kind === 'reference' ? undefined : checksByForm[form](text)
 }
 
-const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>> = {
+const checksByForm: Readonly<Record<Form, (text: string) => Mismatch | undefined>> = {
   switch: (text) =>
     readSwitch(text) !== undefined || /^[01]$/.test(text) || isListOfParts(text)
       ? undefined
-      : misfit(
+      : mismatch(
           'type',
           'is not a boolean',
           'Use true or false, or the words that this system has for them.',
@@ -52,27 +52,28 @@ const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>
   size: extent,
   extent,
   amount: (text) => quantity(text, ['int', 'fraction', 'percentage', 'measure', 'clock']),
-  port: (text) => eachOf(text, portMisfit),
-  'named port': (text) => (/^(?=.*[a-z])[a-z\d-]{1,15}$/.test(text) ? undefined : portMisfit(text)),
-  'port mappings': (text) => eachOf(text, mappingMisfit),
-  host: (text) => eachOf(text, hostMisfit),
-  url: (text) => eachOf(text, urlMisfit),
-  path: (text) => eachOf(text, pathMisfit),
+  port: (text) => eachOf(text, portMismatch),
+  'named port': (text) =>
+    /^(?=.*[a-z])[a-z\d-]{1,15}$/.test(text) ? undefined : portMismatch(text),
+  'port mappings': (text) => eachOf(text, mappingMismatch),
+  host: (text) => eachOf(text, hostMismatch),
+  url: (text) => eachOf(text, urlMismatch),
+  path: (text) => eachOf(text, pathMismatch),
   permissions: (text) =>
     fileMode.test(text)
       ? undefined
-      : misfit('range', 'is not a file mode', 'Write it in octal, each digit from 0 to 7: 0750.'),
+      : mismatch('range', 'is not a file mode', 'Write it in octal, each digit from 0 to 7: 0750.'),
   class: (text) =>
     eachOf(text, (item) =>
       /^[a-z][\w.$-]*$/i.test(item) && !/^[A-Z0-9]+_[A-Z0-9_]+$/.test(item)
         ? undefined
-        : misfit('type', 'is not a class name', 'Write the full name: org.example.Name.'),
+        : mismatch('type', 'is not a class name', 'Write the full name: org.example.Name.'),
     ),
   'full class': (text) =>
     eachOf(text, (item) =>
       /^[\w$]+(\.[\w$]+)+$/.test(item)
         ? undefined
-        : misfit(
+        : mismatch(
             'type',
             'is a class without its package',
             'Write the full name: org.example.Name.',
@@ -81,11 +82,11 @@ const misfitsByForm: Readonly<Record<Form, (text: string) => Misfit | undefined>
   'log level': (text) =>
     logLevel.test(text)
       ? undefined
-      : misfit('choice', 'is not a log level', 'Use a level such as info or warn.'),
+      : mismatch('choice', 'is not a log level', 'Use a level such as info or warn.'),
   'tls version': (text) =>
     tlsVersions.test(text)
       ? undefined
-      : misfit('choice', 'is not a TLS version', 'Write TLSv1.2 or TLSv1.3.'),
+      : mismatch('choice', 'is not a TLS version', 'Write TLSv1.2 or TLSv1.3.'),
 }
 
 const fileMode =
@@ -103,7 +104,7 @@ function isListOfParts(text: string): boolean {
   return items.length > 1 && items.every(isPart)
 }
 
-function eachOf(text: string, check: (item: string) => Misfit | undefined): Misfit | undefined {
+function eachOf(text: string, check: (item: string) => Mismatch | undefined): Mismatch | undefined {
   for (const item of text.split(',')) {
     const found = item.trim() === '' ? undefined : check(item.trim())
     if (found !== undefined) return found
@@ -112,24 +113,24 @@ function eachOf(text: string, check: (item: string) => Misfit | undefined): Misf
 }
 
 /** A fraction below 1 is accepted as a share of a total. */
-function extent(text: string): Misfit | undefined {
+function extent(text: string): Mismatch | undefined {
   return /^0?\.\d+$/.test(text) ? undefined : quantity(text, ['int', 'percentage', 'measure'])
 }
 
-function quantity(text: string, kinds: readonly Reading['kind'][]): Misfit | undefined {
+function quantity(text: string, kinds: readonly Reading['kind'][]): Mismatch | undefined {
   const reading = readValue(text)
   if (kinds.includes(reading.kind) || noQuantity.test(text)) return undefined
   switch (reading.kind) {
     case 'odd-measure': {
       const advice = 'Use a unit that the system documents, or none.'
-      return misfit('unit', `has an unknown unit, "${reading.unit}"`, advice)
+      return mismatch('unit', `has an unknown unit, "${reading.unit}"`, advice)
     }
     case 'measure':
-      return misfit('unit', 'has a unit, but this key takes a plain number', 'Remove the unit.')
+      return mismatch('unit', 'has a unit, but this key takes a plain number', 'Remove the unit.')
     case 'fraction':
-      return misfit('type', 'is not a whole number', 'Write a whole number.')
+      return mismatch('type', 'is not a whole number', 'Write a whole number.')
     default:
-      return misfit('type', 'is not a number', 'Write a number.')
+      return mismatch('type', 'is not a number', 'Write a number.')
   }
 }
 
@@ -138,28 +139,28 @@ const noQuantity = /^(off|never|auto|default|unlimited|infinity|inf|max)$/i
 
 const portMax = 65535
 
-function portMisfit(text: string): Misfit | undefined {
+function portMismatch(text: string): Mismatch | undefined {
   const advice = `Write a whole number from 0 to ${portMax}.`
-  if (!/^-?\d+$/.test(text)) return misfit('type', 'is not a port', advice)
+  if (!/^-?\d+$/.test(text)) return mismatch('type', 'is not a port', advice)
   const port = Number(text)
   return port < 0 || port > portMax
-    ? misfit('range', 'is outside the port range', advice)
+    ? mismatch('range', 'is outside the port range', advice)
     : undefined
 }
 
 /** Checks `[address:][published:]port[/protocol]`, where each port may also be a range. */
-function mappingMisfit(text: string): Misfit | undefined {
+function mappingMismatch(text: string): Mismatch | undefined {
   const bare = text.replace(/\/(tcp|udp|sctp)$/i, '')
   const found = /^(?:(\[[\da-f:.]+\]|[\d.]+):(?=[\d-]*:))?(?:([\d-]*):)?([\d-]+)$/i.exec(bare)
-  if (found === null) return portMisfit(bare)
+  if (found === null) return portMismatch(bare)
   const [, address = '', published = '', inside = ''] = found
   const ports = `${published}-${inside}`.replace(/^-/, '').split('-')
-  const misfits = [
-    address.startsWith('[') || address === '' ? undefined : hostMisfit(address),
+  const mismatches = [
+    address.startsWith('[') || address === '' ? undefined : hostMismatch(address),
     // A negative number leaves an empty part after the split.
-    ...ports.map((port) => portMisfit(port === '' ? bare : port)),
+    ...ports.map((port) => portMismatch(port === '' ? bare : port)),
   ]
-  return misfits.find((each) => each !== undefined)
+  return mismatches.find((each) => each !== undefined)
 }
 
 /** A cron schedule, which may be given instead of an interval: `0 3 * * *`, `@daily`. */
@@ -170,7 +171,7 @@ const cronLine =
  * Checks `scheme://user@host:port/more`, where only the host is required. A host whose last label is a number must be a
  * valid IPv4 address (URL Standard, "ends in a number checker"). IPv6 addresses are not checked.
  */
-function hostMisfit(text: string): Misfit | undefined {
+function hostMismatch(text: string): Mismatch | undefined {
   const place = text
     .replace(/^[a-z][a-z0-9+.-]*:\/\//i, '')
     .replace(/^[^/@]*@/, '')
@@ -180,35 +181,35 @@ function hostMisfit(text: string): Misfit | undefined {
   const [host = '', port = '', ...more] = authority.split(':')
   if (more.length > 0) return undefined
   if (/[^\w.*-]/.test(host)) {
-    return misfit('address', 'is not a valid host', 'Write a host name or an IP address.')
+    return mismatch('address', 'is not a valid host', 'Write a host name or an IP address.')
   }
   const labels = host.split('.')
   if (/^\d+$/.test(labels.at(-1) ?? '') && !(labels.length === 4 && labels.every(isOctet))) {
     const advice = 'Write four numbers from 0 to 255, joined by dots.'
-    return misfit('address', 'is not an IPv4 address', advice)
+    return mismatch('address', 'is not an IPv4 address', advice)
   }
-  return port === '' ? undefined : portMisfit(port)
+  return port === '' ? undefined : portMismatch(port)
 }
 
 const isOctet = (label: string): boolean => /^\d{1,3}$/.test(label) && Number(label) <= 255
 
-function urlMisfit(text: string): Misfit | undefined {
+function urlMismatch(text: string): Mismatch | undefined {
   // `jdbc:mysql://host` has nested schemes.
   const inner = text.replace(/^([a-z][a-z0-9+.-]*:)+(?=[a-z][a-z0-9+.-]*:\/\/)/i, '')
-  if (/^[a-z][a-z0-9+.-]*:\/\/[^/?#]/i.test(inner)) return hostMisfit(inner)
+  if (/^[a-z][a-z0-9+.-]*:\/\/[^/?#]/i.test(inner)) return hostMismatch(inner)
   // `file:/tmp/x`, `unix:///run/x` and a bare path are valid without a host.
   return /^([a-z][a-z0-9+.-]*:)?\/(\/\/)?[^/\s]|^\/$/i.test(text)
     ? undefined
-    : misfit('address', 'is not a URL', 'Write it with scheme and host: https://host:port/path.')
+    : mismatch('address', 'is not a URL', 'Write it with scheme and host: https://host:port/path.')
 }
 
-function pathMisfit(text: string): Misfit | undefined {
+function pathMismatch(text: string): Mismatch | undefined {
   const place = text.replace(/^[a-z][a-z0-9+.-]*:\/\/+/i, '/')
   if (place.includes('//')) {
-    return misfit('path', 'has a double slash', 'Remove the extra slash.')
+    return mismatch('path', 'has a double slash', 'Remove the extra slash.')
   }
   return place.includes('/') && place.includes('\\')
-    ? misfit('path', 'mixes / and \\', 'Use one kind of separator.')
+    ? mismatch('path', 'mixes / and \\', 'Use one kind of separator.')
     : undefined
 }
 
@@ -216,13 +217,13 @@ function pathMisfit(text: string): Misfit | undefined {
  * Reports a malformed value that can only be a path, whatever its key is called. The test is narrow because base64
  * contains slashes too.
  */
-export function brokenPath(text: string): Misfit | undefined {
+export function brokenPath(text: string): Mismatch | undefined {
   const looksLikePath = /^[\w.~\\/-]+$/.test(text) && /^[/~.]|\/{3}/.test(text)
-  return looksLikePath ? pathMisfit(text) : undefined
+  return looksLikePath ? pathMismatch(text) : undefined
 }
 
 /** Why a value does not fit its form. */
-export interface Misfit {
+export interface Mismatch {
   /** The last part of the finding's rule id. */
   readonly rule: 'type' | 'unit' | 'range' | 'address' | 'path' | 'choice'
   /** The rest of a sentence that starts with the value: "is not a number". */
@@ -230,6 +231,6 @@ export interface Misfit {
   readonly advice: string
 }
 
-export function misfit(rule: Misfit['rule'], why: string, advice: string): Misfit {
+export function mismatch(rule: Mismatch['rule'], why: string, advice: string): Mismatch {
   return { rule, why, advice }
 }

@@ -1,7 +1,7 @@
 import { groupedBy } from '../../base/grouped-by.js'
-import { remembered } from '../remembered.js'
+import { memoized } from '../memoized.js'
 import { describesSwitch, type Setting } from './setting.js'
-import { misfitOf, type Form } from './forms.js'
+import { mismatchOf, type Form } from './forms.js'
 import { wordsOf } from './names.js'
 import { readSwitch, readValue, type Reading } from './read-value.js'
 
@@ -32,34 +32,34 @@ export function learnValues(
     accepted,
     formOf({ name, text, note = '' }) {
       const byName = describesSwitch(note) ? 'switch' : formByName(name)
-      const isDeed = deeds.has(subjectOf(name)) && readSwitch(text) !== undefined
-      const said = isDeed ? undefined : byName
+      const isDual = dualSubjects.has(subjectOf(name)) && readSwitch(text) !== undefined
+      const suggested = isDual ? undefined : byName
       const own = accepted(name)
       if (own.length > 0) {
-        const isRight = said !== undefined && own.every((value) => fits(said, value))
-        return isRight ? said : formByValues(own)
+        const isRight = suggested !== undefined && own.every((value) => fits(suggested, value))
+        return isRight ? suggested : formByValues(own)
       }
       // A structured value is deliberate, whatever the key's name suggests.
       if (/[=\n]/.test(text) || beginsWithWord(text)) return undefined
-      if (said === undefined && !sharesKindWithOthers(name)) return undefined
-      const key = `${subjectOf(name)} ${said ?? ''}`
+      if (suggested === undefined && !sharesKindWithOthers(name)) return undefined
+      const key = `${subjectOf(name)} ${suggested ?? ''}`
       if (!forms.has(key)) {
         bySubject ??= groupedBy(examples, (one) => subjectOf(one.name))
-        forms.set(key, formByAlike(bySubject.get(subjectOf(name)) ?? [], said))
+        forms.set(key, formByAlike(bySubject.get(subjectOf(name)) ?? [], suggested))
       }
       return forms.get(key)
     },
   }
 }
 
-/** Infers a form from keys with the same subject. `said` is the form that the key's own name suggests. */
-function formByAlike(alike: readonly Setting[], said: Form | undefined): Form | undefined {
-  if (said === undefined) {
+/** Infers a form from keys with the same subject. `suggested` is the form that the key's own name suggests. */
+function formByAlike(alike: readonly Setting[], suggested: Form | undefined): Form | undefined {
+  if (suggested === undefined) {
     const names = new Set(alike.map(({ name }) => name))
     return names.size < alikeMin ? undefined : formByValues(alike.map(({ text }) => text))
   }
-  const against = alike.filter(({ text }) => !fits(said, text)).length
-  return against * 4 > alike.length ? undefined : said
+  const against = alike.filter(({ text }) => !fits(suggested, text)).length
+  return against * 4 > alike.length ? undefined : suggested
 }
 
 /**
@@ -74,7 +74,7 @@ function beginsWithWord(text: string): boolean {
 /** Similarly named keys needed to infer a form. */
 const alikeMin = 3
 
-const fits = (form: Form, text: string): boolean => misfitOf(form, text) === undefined
+const fits = (form: Form, text: string): boolean => mismatchOf(form, text) === undefined
 
 /** Returns the narrowest form that fits all the values. */
 function formByValues(texts: readonly string[]): Form | undefined {
@@ -104,8 +104,8 @@ const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
 export function formByName(name: string): Form | undefined {
   const words = headOf(wordsOf(name))
   const phrase = words.join(' ')
-  const said = byPhrase.find(([pattern]) => pattern.test(phrase))?.[1]
-  if (said !== undefined) return said
+  const suggested = byPhrase.find(([pattern]) => pattern.test(phrase))?.[1]
+  if (suggested !== undefined) return suggested
   const lastPart = name.slice(Math.max(name.lastIndexOf('.'), name.lastIndexOf('/')) + 1)
   if (switching.has(wordsOf(lastPart)[0] ?? '')) return 'switch'
   const subject = subjectOf(name)
@@ -124,7 +124,7 @@ function boundedForm(subject: string): Form | undefined {
 }
 
 /** Returns the main word of a name: `threads` for `pool.threads.max`. Names with the same subject count as similar. */
-const subjectOf = remembered((name): string => {
+const subjectOf = memoized((name): string => {
   const words = headOf(wordsOf(name))
   const isSubject = (word: string) => !bounds.has(word) && !grades.has(word) && !/^\d+$/.test(word)
   return words.findLast(isSubject) ?? words.at(-1) ?? ''
@@ -171,7 +171,7 @@ const switching = list(
 )
 
 /** Subjects that can be a duration or a switch, as in `lazy-expire no`. */
-const deeds = list('expire')
+const dualSubjects = list('expire')
 
 /** Returns true if keys with the same subject take the same kind of value. Ports do, and names do not. */
 const sharesKindWithOthers = (name: string): boolean => !free.has(subjectOf(name))

@@ -1,6 +1,6 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { remembered } from '../remembered.js'
+import { memoized } from '../memoized.js'
 import type { Finding } from '../subject.js'
 
 /**
@@ -27,7 +27,7 @@ export function checkNames(names: readonly string[], known: Iterable<string>): r
     alike.set(at, groups)
     const meant = groups
       .get(without(name))
-      ?.find((other) => isSlipOf(odd, wordsOf(other)[at] ?? ''))
+      ?.find((other) => isTypoOf(odd, wordsOf(other)[at] ?? ''))
     if (meant === undefined) return []
     return {
       ruleId: 'values.name',
@@ -40,7 +40,7 @@ export function checkNames(names: readonly string[], known: Iterable<string>): r
 }
 
 /** Splits a name into lower-case words: `server.clientPort-max` gives server, client, port, max. */
-export const wordsOf = remembered((name): readonly string[] =>
+export const wordsOf = memoized((name): readonly string[] =>
   name
     .replace(/([a-z0-9])([A-Z])|([A-Z])(?=[A-Z][a-z])/g, '$1$3 $2')
     .toLowerCase()
@@ -52,7 +52,7 @@ export const wordsOf = remembered((name): readonly string[] =>
  * Returns true if the words differ by one inserted, deleted or replaced letter, or by two swapped letters. A difference
  * in a digit or in the last letter is taken as deliberate (`zone-a`, `paths`).
  */
-export function isSlipOf(a: string, b: string): boolean {
+export function isTypoOf(a: string, b: string): boolean {
   if (a === b || Math.min(a.length, b.length) < lengthMin) return false
   if (Math.abs(a.length - b.length) > 1 || a.at(-1) !== b.at(-1)) return false
   let start = 0

@@ -16,7 +16,7 @@ import { invariant } from '../../base/invariant.js'
 import { fromHex, sha256Hex, toHex } from '../../signing/index.js'
 import { guarded, writeFailure } from '../failure.js'
 import { readWhole, replaceFile, type Files, type OneWriter } from '../files.js'
-import { KnownHashes, StoredTiles, tilesDamaged } from './stored-tiles.js'
+import { HashCache, StoredTiles, tilesDamaged } from './stored-tiles.js'
 import { TileStore, type TreeHead } from './tile-store.js'
 import type { LeafRange } from './audit-log-store.js'
 
@@ -32,7 +32,7 @@ export class CoveredTiles {
   #store: TileStore | null = null
   #head: TreeHead = { size: 0n, root: emptyRoot() }
   #entriesFrom = 0n
-  #hashes = new KnownHashes()
+  #hashes = new HashCache()
 
   constructor(directory: string, files: Files) {
     this.#directory = directory
@@ -63,7 +63,7 @@ export class CoveredTiles {
 
   /** A reader without a cache, for loading, checking and repairing what is on the disk. */
   get stored(): StoredTiles {
-    return this.#storedWith(new KnownHashes())
+    return this.#storedWith(new HashCache())
   }
 
   /** A reader that shares a cache of hashes, for proofs. */
@@ -71,8 +71,8 @@ export class CoveredTiles {
     return this.#storedWith(this.#hashes)
   }
 
-  forgetKnown(): void {
-    this.#hashes = new KnownHashes()
+  clearCache(): void {
+    this.#hashes = new HashCache()
   }
 
   frontierAt(size: bigint): Promise<Frontier> {
@@ -85,7 +85,7 @@ export class CoveredTiles {
     this.#store = await TileStore.open(this.#directory, head, this.#files)
     this.#head = head
     this.#entriesFrom = head.entriesFrom
-    this.forgetKnown()
+    this.clearCache()
     return { gap: head.gap }
   }
 
@@ -115,7 +115,7 @@ export class CoveredTiles {
   }
 
   /** Allows the removal of the bundles that end at or below this leaf. */
-  async needNoEntriesBelow(leaf: number, base: Frontier): Promise<void> {
+  async expireEntriesBelow(leaf: number, base: Frontier): Promise<void> {
     const from = BigInt(leaf - (leaf % tileWidthMax))
     if (from <= this.#entriesFrom) return
     this.#entriesFrom = from
@@ -147,7 +147,7 @@ export class CoveredTiles {
     await guarded(this.#directory, writeAuditLogHead(this.#directory, head, this.#files))
   }
 
-  #storedWith(known: KnownHashes): StoredTiles {
+  #storedWith(known: HashCache): StoredTiles {
     const entriesFrom = () => this.#entriesFrom
     return new StoredTiles(this.#directory, this.size, this.#files, { entriesFrom, known })
   }
@@ -207,7 +207,7 @@ async function headBefore(from: bigint, tree: Frontier, stored: StoredTiles): Pr
   return { size, root: rootOf(await stored.read(size, (read) => readFrontier(size, read))) }
 }
 
-interface Written {
+interface HeadJson {
   readonly size: string
   readonly root: string
   readonly gap: { readonly size: string; readonly hashes: readonly string[] } | null
@@ -220,7 +220,7 @@ function decode(bytes: Buffer): AuditLogHead | null {
   const json = bytes.subarray(end + 1)
   if (end < 0 || bytes.toString('latin1', 0, end) !== `${header} ${sha256Hex(json)}`) return null
   // The digest matches, so the JSON needs no further validation.
-  const { size, root, gap, entriesFrom = '0' } = JSON.parse(json.toString()) as Written
+  const { size, root, gap, entriesFrom = '0' } = JSON.parse(json.toString()) as HeadJson
   const hash = (hex: string): Uint8Array => fromHex(hex) ?? new Uint8Array()
   const behind = gap && frontierOf(BigInt(gap.size), gap.hashes.map(hash))
   return { size: BigInt(size), root: hash(root), gap: behind, entriesFrom: BigInt(entriesFrom) }

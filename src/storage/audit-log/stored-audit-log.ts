@@ -35,7 +35,7 @@ import {
  * The number of pending leaves that triggers a flush: sixteen bundles. A flush syncs a dozen files whatever its size,
  * so on a busy cluster flushing every bundle would cost more than the leaves themselves.
  */
-const flushedAtOnce = 4096
+const flushThreshold = 4096
 /**
  * Pending leaves are flushed after one to two such periods without an append. So the steps of one change share a flush,
  * whose syncs do not delay theirs.
@@ -176,7 +176,7 @@ export class StoredAuditLog implements AuditLogStore {
     await this.#writer.write(async () => {
       if (size > this.flushedTo) await this.#flushPending()
       const end = Math.min(size, this.flushedTo)
-      await this.#tiles.needNoEntriesBelow(end, this.#tail.base)
+      await this.#tiles.expireEntriesBelow(end, this.#tail.base)
     })
     await this.#removal.upTo(Math.min(size, this.flushedTo, this.entriesFrom), kept)
   }
@@ -229,7 +229,7 @@ export class StoredAuditLog implements AuditLogStore {
     const found = await findDamage(tree.stored, tree.root, rest)
     if (found !== null) await this.#writer.write(() => this.#giveUp(found.from))
     // Cached hashes may have come from damaged tiles.
-    this.#tiles.forgetKnown()
+    this.#tiles.clearCache()
     return found?.damage ?? null
   }
 
@@ -309,15 +309,15 @@ export class StoredAuditLog implements AuditLogStore {
 
   #flushSoon(): void {
     if (this.#hasGap || this.#flushIsDue) return
-    if (this.#tail.leaves.length >= flushedAtOnce) {
-      this.#flushBehind()
+    if (this.#tail.leaves.length >= flushThreshold) {
+      this.#flushInBackground()
       return
     }
     if (this.#cancelIdle !== null) return
     const { end } = this.#tail
     this.#cancelIdle = this.#options.after(idleMs, () => {
       this.#cancelIdle = null
-      if (this.#tail.end === end) this.#flushBehind()
+      if (this.#tail.end === end) this.#flushInBackground()
       else this.#flushSoon()
     })
   }
@@ -327,7 +327,7 @@ export class StoredAuditLog implements AuditLogStore {
     this.#cancelIdle = null
   }
 
-  #flushBehind(): void {
+  #flushInBackground(): void {
     this.#flushIsDue = true
     // A failure is reported to the listener.
     this.#writer

@@ -40,7 +40,7 @@ interface StoredTilesOptions {
   /** Bundles that end at or below this index may have been removed. The index may rise during a read. */
   readonly entriesFrom?: () => bigint
   /** A cache shared with other readers of the same log. */
-  readonly known?: KnownHashes
+  readonly known?: HashCache
 }
 
 export class StoredTiles {
@@ -49,14 +49,14 @@ export class StoredTiles {
   readonly size: bigint
   readonly #files: Files
   readonly #entriesFrom: () => bigint
-  readonly #known: KnownHashes
+  readonly #known: HashCache
 
   constructor(directory: string, size: bigint, files: Files, options: StoredTilesOptions = {}) {
     this.directory = directory
     this.size = size
     this.#files = files
     this.#entriesFrom = options.entriesFrom ?? (() => 0n)
-    this.#known = options.known ?? new KnownHashes()
+    this.#known = options.known ?? new HashCache()
   }
 
   /**
@@ -213,7 +213,7 @@ const hashesMax = 8192
  * An LRU cache of the hashes of perfect subtrees, which never change in an append-only log. Almost every proof needs
  * the same ones near the root.
  */
-export class KnownHashes {
+export class HashCache {
   readonly #hashes = new Map<string, Uint8Array>()
 
   get(subtree: Subtree): Uint8Array | undefined {
@@ -260,7 +260,7 @@ export async function checkTiles(
       'does not match the root of the checkpoint at its right edge',
     )
   }
-  const path = new SoundTiles(tiles)
+  const path = new VerifiedTilePath(tiles)
   const width = BigInt(tileWidthMax)
   for (let index = 0n; index * width < size; index++) {
     await path.descendTo(index)
@@ -291,7 +291,7 @@ export async function findDamage(
 }
 
 /** The path of tiles from the top down to level 0. Each is verified against its parent. */
-class SoundTiles {
+class VerifiedTilePath {
   readonly #tiles: StoredTiles
   readonly #levels: number
   readonly #path = new Map<number, { readonly tile: Tile; readonly bytes: Uint8Array }>()

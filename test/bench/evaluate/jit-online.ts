@@ -3,7 +3,7 @@
  * label can be known (Cabral et al., ICSE 2019). When a bug was found is not in the data, so every label
  * comes after the same time.
  */
-import { Ripening, RiskLearner } from '../../../src/risk/models/learner.js'
+import { PendingLabels, RiskLearner } from '../../../src/risk/models/learner.js'
 import { LinearModel } from '../../../src/risk/models/linear-model.js'
 import { calibrationError, type Judged } from './measures.js'
 import type { CodeChange } from './jit-data.js'
@@ -14,7 +14,7 @@ const usualOf = 1000
 
 export function judgeOnline(changes: readonly CodeChange[], judgedFrom: number) {
   const learner = new RiskLearner(LinearModel.blank(changes[0]!.features.length).state())
-  const labels = new Ripening<boolean>()
+  const labels = new PendingLabels<boolean>()
   const known: boolean[] = []
   const judged: (Judged & { readonly flagged: boolean })[] = []
   changes.forEach((change, at) => {

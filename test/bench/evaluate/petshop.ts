@@ -1,5 +1,5 @@
 /** PetShop (CLeaR 2024): in which service a symptom of another one begins. */
-import { localise, type Alert, type Place } from '../../../src/incidents/index.js'
+import { localise, type Alert, type Origin } from '../../../src/incidents/index.js'
 import {
   readScenarios,
   seriesOf,
@@ -59,10 +59,10 @@ export async function evaluatePetShop(folder: string): Promise<Section> {
 
 function judge(scenario: Scenario, issues: readonly Issue[]): Figures {
   const ranks = issues.map(({ symptom, rootCause, metrics }) => {
-    const places = placesOf(scenario, symptom, [scenario.calm, following(scenario.calm, metrics)])
-    const right = places.find(({ service }) => service === rootCause)
+    const origins = placesOf(scenario, symptom, [scenario.calm, following(scenario.calm, metrics)])
+    const right = origins.find(({ service }) => service === rootCause)
     if (right === undefined) return scenario.calm.services.length
-    return rankOf(places, right, (other) => other.share >= right.share)
+    return rankOf(origins, right, (other) => other.share >= right.share)
   })
   const symptoms = new Map(issues.map(({ symptom }) => [JSON.stringify(symptom), symptom]))
   const calm = [...symptoms.values()].flatMap((symptom) =>
@@ -80,7 +80,7 @@ function placesOf(
   { calls }: Scenario,
   symptom: Symptom,
   known: readonly Metrics[],
-): readonly Place[] {
+): readonly Origin[] {
   const times = known.flatMap((stretch) => stretch.times)
   const alert: Alert = {
     at: times.at(-1) ?? 0,

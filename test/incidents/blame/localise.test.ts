@@ -49,9 +49,9 @@ await t.test('a callee that is slow at other times, or for few, explains little'
     latency('search', slow, 100),
     latency('mail', slow, 2),
   ]
-  const places = localise(alert, since, calls, forFew)
-  t.equal(places[0]?.service, 'search')
-  t.ok(places[0]!.share > 0.9)
+  const origins = localise(alert, since, calls, forFew)
+  t.equal(origins[0]?.service, 'search')
+  t.ok(origins[0]!.share > 0.9)
 })
 
 await t.test('names nobody when all is as usual, or better', async (t) => {

@@ -3,7 +3,7 @@ import { DiskLatency } from '../../../src/node/engine/latencies.js'
 import { Exchange } from '../../../src/node/health/exchange.js'
 import { PauseWatch } from '../../../src/node/clock.js'
 import { LinkWatch } from '../../../src/node/health/health-watch.js'
-import type { ClockWord, Vitals } from '../../../src/incidents/index.js'
+import type { ClockSample, Vitals } from '../../../src/incidents/index.js'
 import type { VitalsReport } from '../../../src/wire/index.js'
 import { ManualClock } from '../../support/manual-clock.js'
 
@@ -12,7 +12,7 @@ const vitals: Vitals = { diskMs: 1, pausedMs: 0, links: [] }
 await t.test('two nodes learn the way there and back, and how their clocks differ', (t) => {
   let nowMs = 0
   const trips: [string, number][] = []
-  const words: ClockWord[] = []
+  const words: ClockSample[] = []
   const onWay: [string, VitalsReport][] = []
   const create = (self: string, skewMs: number) =>
     new Exchange({

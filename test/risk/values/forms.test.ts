@@ -1,6 +1,6 @@
 import t from 'tap'
 import { formByName } from '../../../src/risk/values/known-values.js'
-import { misfitOf, type Form } from '../../../src/risk/values/forms.js'
+import { mismatchOf, type Form } from '../../../src/risk/values/forms.js'
 
 const named: Readonly<Record<string, readonly string[]>> = {
   port: ['server.port', 'clientPort', 'peerport', 'HTTPPort'],
@@ -98,7 +98,7 @@ const values: readonly (readonly [Form, fits: readonly string[], not: readonly s
 
 await t.test('each form takes its values and no others', async (t) => {
   for (const [form, fits, not] of values) {
-    for (const text of fits) t.equal(misfitOf(form, text), undefined, `${form}: ${text}`)
-    for (const text of not) t.ok(misfitOf(form, text), `${form}: ${text}`)
+    for (const text of fits) t.equal(mismatchOf(form, text), undefined, `${form}: ${text}`)
+    for (const text of not) t.ok(mismatchOf(form, text), `${form}: ${text}`)
   }
 })

@@ -2,7 +2,7 @@
  * Memoizes a function of a string, because the same names and values recur in every analysis. The function must be
  * pure, and callers must not modify its results.
  */
-export function remembered<Result>(compute: (text: string) => Result): (text: string) => Result {
+export function memoized<Result>(compute: (text: string) => Result): (text: string) => Result {
   const known = new Map<string, Result>()
   return (text) => {
     // Long strings are rare and would fill the memory.
