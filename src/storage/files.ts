@@ -1,10 +1,9 @@
 /**
- * Port: what storage asks of a file system, and the real one. Everything beside LevelDB goes
- * through it, so that a power cut or a crash between any two operations can be played
- * (power-cut-disk.ts, and the crash-point test).
+ * The interface to the file system, and its real implementation. All I/O of the stores except LevelDB's goes through
+ * it, so that tests can simulate a crash or power cut between any two operations (power-cut-disk.ts).
  *
- * A write is durable after `sync` of its file; a name made, changed or removed is durable after
- * `syncDirectory` of its folder. Failures are those of node:fs, with their `code`.
+ * A write is durable after `sync` of its file. A created, renamed or removed name is durable after `syncDirectory` of
+ * its folder. Errors are those of node:fs, with their `code`.
  */
 import { readSync, writeSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, unlink, type FileHandle } from 'node:fs/promises'

@@ -44,11 +44,8 @@ export {
   type OpenedStores,
   type OpenOptions,
 } from './open-stores.js'
-
 export { WitnessState } from './witness-state.js'
-
 export { EdgeStore, type EdgeRecord } from './edge-store.js'
-
 export {
   LogMirror,
   readMirror,
@@ -57,7 +54,6 @@ export {
 } from './audit-log/log-mirror.js'
 export { checkTiles, tilesDamaged, type StoredTiles } from './audit-log/stored-tiles.js'
 export type { TileStore, TreeHead } from './audit-log/tile-store.js'
-
 export {
   holdingWithDamage,
   soundEntry,
@@ -67,12 +63,9 @@ export {
   type RepairSources,
 } from './damage.js'
 export { repairStores, type RepairOutcome } from './repair.js'
-
 export { keepEvidence, setDivergedAside } from './diverged-state.js'
-
 export { systemDisk, type Disk } from './disk.js'
 export { powerCutDisk, powerCutStateStore } from './power-cut-disk.js'
-
 export { notedFeatureLevel, noteFeatureLevel } from './feature-level-file.js'
 export { openSnapshotStore } from './snapshots/file-snapshot-store.js'
 export {

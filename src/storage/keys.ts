@@ -13,7 +13,7 @@
  * | `state/`   | `p` + position, 8 bytes big-endian     | listing: page-files.ts      |
  * | `state/`   | `s`                                    | settled point               |
  * | `state/`   | `r` + key, UTF-16 big-endian           | one record of the state     |
- * | `state/`   | `w` + index, 8 bytes big-endian        | one write's chain step      |
+ * | `state/`   | `w` + index, 8 bytes big-endian        | the step of that write      |
  * | `state/DOUBTS` | -                                  | doubts-file.ts              |
  * | `state/`   | number, 6 digits or more, `.pages`     | page-files.ts               |
  * | `snapshots/` | index, 16 digits, `.snapshot`        | snapshot-file.ts            |

@@ -1,17 +1,16 @@
 /**
- * The Raft log in LevelDB. One write is one synced batch {hard state, anchor, removed entries, new
- * entries}, then the guard record, then the promise resolves. A batch that moves only the commit
- * index is remembered and written with the next one (`isCommitOnly` says why that is safe).
+ * The Raft log in LevelDB. A write is one synced batch (hard state, anchor, removed and new entries) followed by the
+ * guard record. A batch that only moves the commit index is deferred to the next write (see `isCommitOnly`).
  *
- * The first failure kills the store: what a failed fsync left on the disk is unknown, so every
- * later write rejects with the same error and the node ends.
+ * The first failure is final. The state of the disk after a failed fsync is unknown, so every later write rejects with
+ * the same error and the node exits.
  *
  * LevelDB alone is not a safe Raft log: it can silently drop the damaged tail of its journal and open in an older
  * state. So every record has a checksum, the entries form a hash chain, and a synced guard file next to the database
- * holds term, vote and log end. The guard is written before any reply, so a store that is older than it has lost
+ * holds term, vote and log end. The guard is written before any reply, so a store that is older than its guard has lost
  * acknowledged data. A store that is one batch newer crashed between the two writes, and keeps that batch.
  *
- * Writing every commit index would double the syncs. The price of not doing so: after all nodes have died at once,
+ * Writing every commit index would double the syncs. The cost of deferring it is that after all nodes crash at once,
  * reads wait until the new leader has committed its no-op.
  */
 import { CountersignError } from '../base/errors.js'
@@ -48,7 +47,10 @@ import {
 } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
 
-/** A follower that catches up gets several times as much for one write. */
+/**
+ * The bytes to encode in one turn of the event loop. A follower that catches up gets several times as much in one
+ * write.
+ */
 const encodedAtOnceBytes = 1024 * 1024
 
 export class LevelLogStore implements LogStore, VerifiableLog {
@@ -59,12 +61,12 @@ export class LevelLogStore implements LogStore, VerifiableLog {
   readonly #snapshots: SnapshotStore
   #head: HardStateRecord
   #anchor: Anchor
-  /** The commit index that the disk knows; #head may be ahead of it. */
+  /** The commit index on disk. `#head` may be ahead of it. */
   #writtenCommit: number
   #failure: Error | null = null
   #writing = false
   #closed = false
-  /** Grows before and after each write that takes entries away; odd while one is under way. Closing counts. */
+  /** A sequence lock for `verify`: incremented before and after each write that removes entries, and on close. */
   #cuts = 0
 
   constructor(options: {
@@ -143,7 +145,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
       to,
     })
     const wasCut = this.#cuts !== cuts || cuts % 2 === 1
-    // What does not fit may be of before or after the cut.
+    // The read overlapped with a removal, so the mismatch may be spurious. Have the caller retry.
     if (damage !== null && wasCut) return from as LogIndex
     if (damage !== null) throw damage
     return to === head.lastIndex ? null : ((to + 1) as LogIndex)
@@ -195,7 +197,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
         ? start.anchor
         : await this.#anchorAfterPurge(batch.purgeTo, start, end, points)
     const purged = points.filter(({ index }) => index <= anchor.index).length
-    // Named one by one: V8 makes a spread with more behind it a slow object.
+    // The fields are listed explicitly, because V8 creates a slow object for a spread followed by more fields.
     const head: HardStateRecord = {
       term: end.term,
       votedFor: end.votedFor,
@@ -210,7 +212,7 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     await this.#commitToDisk(head, anchor, [...removals, ...puts.slice(purged)])
   }
 
-  /** Where the rest of the batch goes on from: here, or after the snapshot that it installs. */
+  /** Returns the point from which the batch continues: the current end, or the snapshot that the batch installs. */
   #startOf({ install }: LogBatch): LogStart {
     if (install === null) return { head: this.#head, anchor: this.#anchor }
     const found = this.#snapshots.info(install.index)
@@ -245,7 +247,9 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     return { index, term, chain, snapshot: { index: snapshot.index, digest: snapshot.digest } }
   }
 
-  /** Keys on the disk below the new first entry or behind the new end; the rest is overwritten. */
+  /**
+   * Returns deletions for the stored entries before the new first entry and after the new end. Others are overwritten.
+   */
   async #removals(anchor: Anchor, lastIndex: number): Promise<BatchOperation[]> {
     const { firstIndex, lastIndex: lastOnDisk } = this.#head
     const operations: BatchOperation[] = []
@@ -284,12 +288,12 @@ export class LevelLogStore implements LogStore, VerifiableLog {
     this.#writtenCommit = head.commit
   }
 
-  /** The durable position at an index of the log. */
+  /** Returns the term and chain value of a durable entry. */
   async #pointAt(index: number): Promise<ChainPoint> {
     const { lastIndex, lastTerm, lastChain } = this.#head
     if (index === this.#anchor.index) return this.#anchor
     if (index === lastIndex) return { index, term: lastTerm, chain: lastChain }
-    // The declared type leaves out what a missing key gives.
+    // The declared type omits the undefined that a missing key gives.
     const value = (await this.#db.get(entryKey(index))) as Buffer | undefined
     const decoded = value === undefined ? null : decodeEntry(index, value)
     if (decoded?.kind === 'ok') {
@@ -305,14 +309,13 @@ interface LogStart {
 }
 
 /**
- * A small synced file beside LevelDB that remembers term, vote and log end. LevelDB forgets the
- * end of its write-ahead log without an error when one bit of it rots: log and vote then fall back
- * together to a consistent older store, which no check inside that store can see.
+ * A small synced file beside LevelDB that holds term, vote and log end. If one bit of its journal is corrupt, LevelDB
+ * silently drops the rest. Log and vote then fall back together to a consistent older state, which no check inside the
+ * store can detect.
  *
- * Two slots are written in turn, so a torn write leaves the slot before it. The guard is written
- * after the batch that it describes and before any reply: a log longer than the guard says was
- * never acknowledged, a store older than the guard is damaged. Written before the batch, every
- * power cut would look like damage.
+ * Two slots are written alternately, so a torn write leaves the previous record intact. The guard is written after its
+ * batch and before any reply. So entries beyond the guard were never acknowledged, and a store older than the guard is
+ * damaged. If the guard were written first, every power cut would look like damage.
  */
 export class GuardFile {
   readonly #file: OpenFile
@@ -321,7 +324,7 @@ export class GuardFile {
     this.#file = file
   }
 
-  /** Opens an existing guard; the newer of its valid slots. Throws GUARD_LOST without one. */
+  /** Opens an existing guard and reads its newer valid slot. Throws GUARD_LOST if there is none. */
   static async open(
     path: string,
     files: Files,
@@ -335,7 +338,7 @@ export class GuardFile {
     }
   }
 
-  /** Makes the file with both slots allocated, so that a later write changes no metadata. */
+  /** Creates the file with both slots allocated, so that later writes change no metadata. */
   static async create(path: string, first: GuardRecord, files: Files): Promise<void> {
     const file = await files.open(path, 'create')
     try {
@@ -390,14 +393,11 @@ async function readNewest(path: string, file: OpenFile): Promise<GuardRecord> {
   return newest
 }
 
-/**
- * Looks for rot in a log that is in use: digests and chain of a range, as the disk has them now. The first damage of the entries from `from` to `to`, as STORE_DAMAGED;
- * null when there is none.
- */
+/** Verifies the digests and the chain of a range of a log that is in use. Returns the first error, or null. */
 async function findDamage(range: {
   readonly db: BinaryLevel
   readonly file: string
-  /** The position before `from`. */
+  /** Returns the chain point before `from`. */
   readonly before: () => Promise<ChainPoint>
   readonly from: number
   readonly to: number
@@ -406,7 +406,7 @@ async function findDamage(range: {
   try {
     let { chain } = await before()
     for (let index = from; index <= to; index += 1) {
-      // The declared type leaves out what a missing key gives.
+      // The declared type omits the undefined that a missing key gives.
       const value: Buffer | undefined = await db.get(entryKey(index), { fillCache: false })
       const decoded = value === undefined ? null : decodeEntry(index, value)
       const key = `entry ${index}`

@@ -1,13 +1,14 @@
 /**
- * The replicated state in LevelDB: one record per key, and the applied point in the same batch. The writes are not
- * synced, so after a power cut this store can be out of date or have a hole. That is harmless: everything in it can
- * be rebuilt from the log, so a store that cannot be opened or read is discarded, never repaired.
+ * The replicated state in LevelDB: one record per key, with the applied point in the same batch. Writes are not synced,
+ * so after a power cut the store can be out of date or have a hole. That is harmless, because it can be rebuilt from
+ * the log. A store that cannot be opened or read is discarded, never repaired.
  *
- * Each write also records from which applied point it went on. A start finds a hole by these steps, without reading the
- * records. They begin at the settled point: up to there this store has been compacted into synced tables.
+ * Each write also records a step: the applied index before and after it. At startup, a break in the steps reveals a
+ * hole without reading the records. The steps begin at the settled point, up to which the store has been compacted into
+ * synced tables.
  *
  * Once the store is large, derived pages go to page files. LevelDB compacts a table after about a hundred reads that
- * missed it, so with pages that are read and rewritten at random it would never stop compacting.
+ * miss it, so with pages that are read and rewritten at random it would never stop compacting.
  */
 import { CountersignError } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
@@ -53,13 +54,16 @@ import {
   type VerifiableState,
 } from './state-store.js'
 
-/** What a start checks itself of a store or a snapshot that grows with history; more is left to the scrub. */
+/** A state store or snapshot up to this size is checked at startup. A larger one is left to the scrub. */
 export const checkedAtStartBytes = 4 * 1024 * 1024
 
 export interface StateStoreSizes {
-  /** Larger tables are left to the scrub. */
+  /** If the tables are larger than this in total, checking them is left to the scrub. */
   readonly checkedBytesMax: number
-  /** The store is large when its tables were larger than that at the start, or it has got so many bytes of records since. */
+  /**
+   * The store becomes large after this many bytes of records are written. One that was too big to check is large at
+   * once.
+   */
   readonly smallBytesMax: number
   readonly pageFileBytes: number
 }
@@ -70,7 +74,7 @@ const usualSizes: StateStoreSizes = {
   pageFileBytes: 8 * 1024 * 1024,
 }
 
-/** Where a store lies. */
+/** The location and settings of a store. */
 interface Site {
   readonly file: string
   readonly disk: Disk
@@ -89,7 +93,7 @@ export async function openLevelStateStore(
   sizes: Partial<StateStoreSizes> = {},
 ): Promise<StateStore & VerifiableState> {
   const store = await openOrRecreate({ file, disk, sizes: { ...usualSizes, ...sizes } })
-  // Only now is it certain that no other process reads them.
+  // Only now, with the store locked, is it certain that no other process reads these copies.
   await OutgoingState.removeLeftovers(disk, file)
   return store
 }
@@ -123,7 +127,7 @@ async function open({ file, disk, sizes }: Site): Promise<Opened> {
   try {
     const { files } = disk
     const { ofRecords } = await DoubtsFile.read(file, files)
-    // With page files the head is among them. One in LevelDB is of a build that does not know them, and newer.
+    // With page files, the head is stored there. A head in LevelDB was written later, by a build without page files.
     const head = (await db.get(derivedKey(headKey))) as Buffer | undefined
     const isKept = !ofRecords && head === undefined
     const folder = { files, directory: file, fileBytes: sizes.pageFileBytes }
@@ -146,9 +150,9 @@ async function recreate(site: Site): Promise<Opened> {
   }
 }
 
-/** Of an open reader. */
+/** The state of one open reader. */
 interface View {
-  /** What it reads once the store was cleared. */
+  /** The copy that the reader uses after the store was cleared. */
   copy?: OutgoingState
 }
 
@@ -165,17 +169,17 @@ class LevelStateStore implements StateStore, VerifiableState {
   readonly #sizes: StateStoreSizes
   #db: BinaryLevel
   #pages: PageFiles
-  /** Bytes of records that it takes before it is large. */
+  /** The bytes of records that can still be written before the store counts as large. */
   #smallBytesLeft: number
   #doubts: DoubtsFile
   #failure: Error | null = null
-  /** Undefined until it was read, null for none. */
+  /** Undefined until it has been read. Null if nothing was applied. */
   #appliedIndex: number | null | undefined
   readonly #views = new Set<View>()
   readonly #copies: OutgoingState[] = []
-  /** Counts when a clearing begins, and when it ends. */
+  /** A sequence lock for `verify`: incremented at the start and at the end of each `clear`. */
   #clearings = 0
-  /** Since the newest reader was made. */
+  /** True if damage was reported since the newest reader was created. */
   #isDistrusted = false
   #onDistrusted: (error: CountersignError) => void = () => undefined
 
@@ -195,10 +199,10 @@ class LevelStateStore implements StateStore, VerifiableState {
     this.#disk = disk
   }
 
-  /** A damaged applied point counts as none: the caller rebuilds. */
+  /** A damaged applied point is returned as null, so that the caller rebuilds the state. */
   async readApplied(): Promise<AppliedPoint | null> {
     try {
-      // The declared type leaves out what a missing key gives.
+      // The declared type omits the undefined that a missing key gives.
       const bytes = (await this.#db.get(stateKeys.applied)) as Buffer | undefined
       return bytes === undefined ? null : decodeApplied(bytes)
     } catch (thrown) {
@@ -277,8 +281,8 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 
   /**
-   * A synced write would not do: LevelDB does not sync a log file that it has just left. What it
-   * compacts is in a table, and tables are synced.
+   * A synced write would not suffice, because LevelDB does not sync a journal file that it has just rotated out.
+   * Compaction moves the data into tables, which are synced.
    */
   #makeDurable(): Promise<void> {
     return this.#db.compactRange(stateKeys.settled, stateKeys.settled)
@@ -300,7 +304,7 @@ class LevelStateStore implements StateStore, VerifiableState {
       await checkTables(this.#file, this.#disk, rest)
       await this.#pages.verify(rest)
     } catch (thrown) {
-      // The files were those of two stores.
+      // The store was cleared during the check, so the files came from two different stores.
       if (clearings % 2 === 1 || clearings !== this.#clearings) return
       const failure = openFailure(this.#file, thrown)
       if (failure.code === 'STORE_DAMAGED') this.#doubts.recordsDamaged()
@@ -314,7 +318,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     this.#appliedIndex ??= (await this.readApplied())?.index ?? null
     const from = this.#appliedIndex
     this.#appliedIndex = applied.index
-    // A store that is being filled makes no step.
+    // The writes that fill an empty store record no step.
     const isStep = from !== null && applied.index > from
     const step = isStep ? encodeStep({ from, to: applied.index }) : null
     try {
@@ -335,7 +339,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     }
   }
 
-  /** Into what goes to LevelDB, and what to the page files. A page in those hides an older one in LevelDB. */
+  /** Splits writes between LevelDB and the page files. A page in the files shadows an older one in LevelDB. */
   #divide(writes: readonly StateWrite[]): {
     readonly operations: readonly BatchOperation[]
     readonly pages: readonly PageWrite[]

@@ -1,9 +1,9 @@
 /**
- * Checks the tables of a LevelDB store before LevelDB reads them. It verifies no checksum of a table
- * by itself, and some damage ends the whole process in an assertion: found first, it is damage like
- * any other. Layout: "leveldb File format" among LevelDB's own documents. Every block has a type byte
- * and the masked CRC-32C of both behind it; the footer leads to the index and the metaindex, these to
- * all other blocks.
+ * Checks the tables of a LevelDB store before LevelDB reads them. LevelDB does not verify table checksums by itself,
+ * and some damage crashes the whole process in an assertion. Damage that is found first can be repaired like any other.
+ *
+ * The layout is in LevelDB's document "leveldb File format". Every block is followed by a type byte and the masked
+ * CRC-32C of both. The footer points to the index and the metaindex, which point to all other blocks.
  */
 import { join } from 'node:path'
 import { crc32c, maskedCrc } from './crc32c.js'
@@ -17,8 +17,8 @@ const compressedBySnappy = 1
 const tableName = /^(\d+)\.(?:ldb|sst)$/
 
 /**
- * The damaged tables of the store in this folder, of those that belong to it. The store may be open: a table that is
- * compacted away meanwhile is not damaged. `rest` is awaited after each.
+ * Returns the damaged tables among those that belong to the store. The store may be open, and a table that is compacted
+ * away meanwhile is not damage. `rest` is awaited after each table.
  */
 export async function damagedTables(
   directory: string,
@@ -39,7 +39,7 @@ export async function damagedTables(
   return damaged
 }
 
-/** Whether the tables in this folder are larger than that, together. */
+/** Returns true if the tables in this folder are larger than `bytesMax` in total. */
 export async function tablesExceed(
   directory: string,
   files: Files,
@@ -75,7 +75,7 @@ interface Handle {
   readonly size: number
 }
 
-/** The raw block with its type byte; null when it does not fit its checksum. */
+/** Returns the raw block with its type byte, or null if it does not match its checksum. */
 function soundBlock(table: Buffer, { offset, size }: Handle): Buffer | null {
   const end = offset + size + trailerBytes
   if (end > table.length) return null
@@ -83,7 +83,7 @@ function soundBlock(table: Buffer, { offset, size }: Handle): Buffer | null {
   return maskedCrc(crc32c(block)) === table.readUInt32LE(end - 4) ? block : null
 }
 
-/** The values of an index block: where other blocks are. Null when it cannot be read. */
+/** Returns the block handles in an index block, or null if it cannot be parsed. */
 function handlesIn(block: Buffer): readonly Handle[] | null {
   const raw = block.subarray(0, -1)
   const content = block.at(-1) === compressedBySnappy ? snappyDecode(raw) : raw
@@ -120,12 +120,11 @@ const tags = {
 } as const
 
 /**
- * The numbers of the tables that a LevelDB store consists of, from its MANIFEST. A process that ends during a
- * compaction leaves an unfinished table behind, which belongs to nothing: LevelDB removes it when it
- * opens the store, and it must not be taken for damage. Null when that cannot be said, and LevelDB will not open such
- * a store either.
+ * Returns the numbers of a store's live tables, from its MANIFEST. A crash during a compaction leaves an unfinished
+ * table, which LevelDB removes on opening and which must not count as damage. Returns null if the MANIFEST is
+ * unreadable, in which case LevelDB will not open the store either.
  *
- * Layout: "leveldb Log format" among LevelDB's own documents, and db/version_edit.cc.
+ * The layout is in LevelDB's document "leveldb Log format" and in db/version_edit.cc.
  */
 export async function liveTables(
   directory: string,
@@ -145,7 +144,9 @@ export async function liveTables(
   return live
 }
 
-/** Whole records. A torn end was never acknowledged; null is one that does not fit its checksum. */
+/**
+ * Yields the complete records, and null for one with a bad checksum. A torn end was never acknowledged and is ignored.
+ */
 function* recordsIn(log: Buffer): Generator<Buffer | null> {
   let parts: Buffer[] = []
   let at = 0
@@ -173,7 +174,7 @@ function* recordsIn(log: Buffer): Generator<Buffer | null> {
   }
 }
 
-/** False for what no known LevelDB writes. */
+/** Applies a version edit to `live`. Returns false for an edit that no known LevelDB writes. */
 function follow(edit: Buffer, live: Set<number>): boolean {
   const reader = new VarintReader(edit)
   const skipBytes = (): void => {
@@ -215,7 +216,10 @@ function follow(edit: Buffer, live: Set<number>): boolean {
 
 const snappyBytesMax = 64 * 1024 * 1024
 
-/** Snappy's raw format (google/snappy, format_description.txt). Null for anything that is not a whole, valid stream. */
+/**
+ * Decodes Snappy's raw format (google/snappy, format_description.txt). Returns null for an invalid or incomplete
+ * stream.
+ */
 function snappyDecode(input: Buffer): Buffer | null {
   let position = 0
   let length = 0
@@ -252,14 +256,14 @@ function snappyDecode(input: Buffer): Buffer | null {
     const offset = kind === 1 ? ((tag >>> 5) << 8) | read : read
     const count = kind === 1 ? ((tag >>> 2) & 7) + 4 : (tag >>> 2) + 1
     if (offset === 0 || offset > written || written + count > length) return null
-    // Byte by byte: the source may overlap what is being written.
+    // Copy byte by byte, because the source may overlap the destination.
     for (let at = 0; at < count; at += 1) output[written + at] = output[written + at - offset] ?? 0
     written += count
   }
   return written === length ? output : null
 }
 
-/** Reads LevelDB's numbers: seven bits a byte, the lowest first. */
+/** Reads LevelDB's varints: seven bits per byte, least significant first. */
 class VarintReader {
   position = 0
   readonly #bytes: Buffer
@@ -268,7 +272,7 @@ class VarintReader {
     this.#bytes = bytes
   }
 
-  /** Beyond the end it reads zeros: the caller checks where it came out. */
+  /** Reads zeros beyond the end, so the caller must check `position` afterwards. */
   next(): number {
     let value = 0
     for (let shift = 1; ; shift *= 128) {

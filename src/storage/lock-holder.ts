@@ -1,8 +1,8 @@
-/** Which process has a store open. Linux says it; elsewhere, or across containers, nobody does. */
+/** Finds the process that has a store open. This works only on Linux, and not across containers. */
 import { readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** LevelDB locks this file of its folder for as long as it is open. Null: nobody has, or nobody can tell. */
+/** Looks up the holder of the LOCK file, which LevelDB locks while it is open. Returns null if none is found. */
 export function lockHolder(store: string): number | null {
   try {
     const file = realpathSync(join(store, 'LOCK'))
@@ -10,11 +10,11 @@ export function lockHolder(store: string): number | null {
     // `1: POSIX  ADVISORY  WRITE 4242 08:01:1234 0 EOF`, see proc_locks(5).
     for (const line of readFileSync('/proc/locks', 'utf8').split('\n')) {
       const [, , , , pid, place] = line.split(/\s+/)
-      // Another file system may have a file of the same number.
+      // A file on another file system may have the same inode number.
       if (pid !== undefined && place?.endsWith(`:${inode}`) && holds(pid, file)) return Number(pid)
     }
   } catch {
-    // Not said here.
+    // This system does not report locks.
   }
   return null
 }
@@ -24,7 +24,7 @@ function holds(pid: string, file: string): boolean {
   try {
     return readdirSync(folder).some((fd) => readlinkSync(join(folder, fd)) === file)
   } catch {
-    // A process of somebody else, or one that has just ended.
+    // The process belongs to another user, or has just exited.
     return false
   }
 }

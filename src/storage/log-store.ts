@@ -1,17 +1,17 @@
-/** Port: the durable Raft log of one node. Implementations: level-log-store.ts, test/support/memory-stores.ts. */
+/** The interface to a node's durable Raft log. level-log-store.ts implements it. */
 import { invariant } from '../base/invariant.js'
 import type { Entry, HardState, LogAnchor, LogIndex, SnapshotMeta, Term } from '../raft/index.js'
 import type { SnapshotInfo } from './snapshots/snapshot-store.js'
 
 export interface LogBatch {
   /**
-   * First of all: the log is dropped and restarts after this snapshot, which must be in the
-   * snapshot store; anchor and chain value are taken from it. Null: no snapshot is installed.
+   * If set, the log is first dropped and restarted after this snapshot. The snapshot must be in the snapshot store, and
+   * provides the anchor and its chain value.
    */
   readonly install: SnapshotMeta | null
-  /** Last of all: entries up to here are removed and become the anchor. Null: none. */
+  /** If set, entries up to this index are removed as the last step, and it becomes the anchor. */
   readonly purgeTo: LogIndex | null
-  /** Null when unchanged. */
+  /** Null if unchanged. */
   readonly hardState: HardState | null
   readonly truncateAfter: LogIndex | null
   readonly entries: readonly Entry[]
@@ -21,13 +21,13 @@ export interface RecoveredLog {
   readonly hardState: HardState
   /** The position before the first entry. */
   readonly anchor: LogAnchor
-  /** From the anchor on, unbroken, each verified against digest and chain. */
+  /** All entries after the anchor, each verified against its digest and the chain. */
   readonly entries: readonly Entry[]
 }
 
-/** What the disk holds for certain. */
+/** The durable end of the log. */
 export interface WrittenLog {
-  /** Grows with each write of the store. It is less than it was only when the disk went back. */
+  /** The number of writes to the store. It decreases only if the disk was replaced by an older copy. */
   readonly writes: number
   readonly lastTerm: number
   readonly lastIndex: number
@@ -35,33 +35,34 @@ export interface WrittenLog {
 
 export interface LogStore {
   /**
-   * One synced batch, then the guard record; resolves when both are durable. Batches are awaited
-   * one by one by a single writer. After a rejection the store is dead: every later call rejects.
+   * Writes one synced batch and then the guard record, and resolves when both are durable. Calls must not overlap.
+   * After a rejection, every later call rejects too.
    */
   write(batch: LogBatch): Promise<void>
-  /** Chain value at a durable index from the anchor on, hex; null when it is not kept. */
+  /** Returns the hex chain value at a durable index from the anchor on, or null for any other index. */
   chainAt(index: LogIndex): Promise<string | null>
-  /** A durable entry after the anchor, checked against its digest. Blocks. Throws STORE_DAMAGED, NODE_STOPPING. */
+  /**
+   * Synchronously reads a durable entry after the anchor and checks its digest. Throws STORE_DAMAGED or NODE_STOPPING.
+   */
   entryAt(index: LogIndex, term: Term): Entry
-  /** Absent: a store that does not count its writes. */
+  /** Absent for a store that does not count its writes. */
   written?(): WrittenLog
   close(): Promise<void>
 }
 
-/** A log on a disk, which may rot while the process runs. */
+/** A log on a disk, which may become corrupt while the process runs. */
 export interface VerifiableLog {
   /**
-   * Reads what is durable from `first` on, at most `entriesMax` entries, and checks digests and
-   * chain; beside the writer, which is not held up. Resolves with the index to go on from (that may
-   * be `first` when the log was cut meanwhile), or null when the end is reached. Rejects with
-   * STORE_DAMAGED.
+   * Checks the digests and the chain of up to `entriesMax` durable entries from `first` on, without blocking the
+   * writer. Resolves with the index at which to continue, or null at the end. That index may be `first` again if
+   * entries were removed meanwhile. Rejects with STORE_DAMAGED.
    */
   verify(first: LogIndex, entriesMax: number): Promise<LogIndex | null>
 }
 
 /**
- * What any log store asks of a batch before it writes it. A batch that breaks these is a fault of
- * this process, never of a peer: the node stops instead of writing it.
+ * The state against which every log store checks a batch before writing it. A batch that fails these checks is a bug in
+ * this process, never a peer's fault, so the node stops instead of writing it.
  */
 export interface LogEnd {
   readonly term: number
@@ -71,10 +72,7 @@ export interface LogEnd {
   readonly lastTerm: number
 }
 
-/**
- * The end of a log that restarts after this snapshot. `snapshot` is what the snapshot store holds
- * at the index of `batch.install`.
- */
+/** Returns the end of a log that restarts after a snapshot. `snapshot` is the stored one at the index of `install`. */
 export function endAfterInstall(
   now: LogEnd,
   install: NonNullable<LogBatch['install']>,
@@ -91,7 +89,7 @@ export function endAfterInstall(
   return { ...now, commit: index, lastIndex: index, lastTerm: term, snapshot }
 }
 
-/** `snapshot`: the newest one that is synced and verified. */
+/** Checks that the log may be compacted up to `purgeTo`. `snapshot` is the newest one that is synced and verified. */
 export function checkPurge(
   purgeTo: number,
   anchorIndex: number,
@@ -108,8 +106,8 @@ export function checkPurge(
 }
 
 /**
- * Holds the rules between two points of the durable log; gives the log's next end.
- * `keptTerm` is the term of the last entry that stays: that of `truncateAfter`, else the last one.
+ * Checks a batch against the invariants of the durable log, and returns the log's next end. `keptTerm` is the term of
+ * the last entry that remains after any truncation.
  */
 export function nextLogEnd(now: LogEnd, batch: LogBatch, keptTerm: number): LogEnd {
   const { hardState, truncateAfter, entries } = batch
@@ -145,9 +143,8 @@ export function nextLogEnd(now: LogEnd, batch: LogBatch, keptTerm: number): LogE
 }
 
 /**
- * True when only the commit index moved. Such a batch is remembered and not written: the commit
- * index follows from the log and a majority, a restarted node learns it from the leader, and it
- * joins whatever batch comes next. Everything else is always written.
+ * Returns true if a batch only moves the commit index. Such a batch is not written, but merged into the next one. That
+ * is safe because the commit index follows from the logs of a majority, and a restarted node learns it from the leader.
  */
 export function isCommitOnly(now: LogEnd, batch: LogBatch): boolean {
   return (

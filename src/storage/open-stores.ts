@@ -1,4 +1,7 @@
-/** Opening a node's data directory: it is checked, and damage comes back as data. What grows with history is left to the scrub. */
+/**
+ * Opens and checks a node's data directory, and returns any damage as data. Checks whose cost grows with history are
+ * left to the scrub.
+ */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import type { LogIndex, Term } from '../raft/index.js'
@@ -45,23 +48,22 @@ export interface OpenedStores {
 
 export type ExaminedStores =
   | { readonly kind: 'sound'; readonly stores: OpenedStores }
-  /** Nothing is left open but `report.snapshots`. */
+  /** Only `report.snapshots` is left open. */
   | { readonly kind: 'damaged'; readonly report: DamageReport }
 
 export interface OpenOptions {
   readonly directory: string
-  /** Who this node must be: from genesis and its own configuration. */
+  /** The identity that the directory must have, from genesis and the node's configuration. */
   readonly identity: Identity
   readonly reserveBytes?: number
   readonly disk?: Disk
-  /** A restore that is run again may read what it has ended itself. */
+  /** A restore that is repeated may open a directory that it has itself marked as replaced. */
   readonly successor?: Successor | undefined
 }
 
 /**
- * Opens the stores, or says what of them can be repaired (repair.ts). Throws for what cannot:
- * NO_IDENTITY, IDENTITY_MISMATCH, STORE_DAMAGED (the identity file), GUARD_LOST, STORE_LOCKED,
- * STORE_FAILED, DISK_FULL.
+ * Opens the stores, or reports damage that repair.ts can fix. Other problems throw NO_IDENTITY, IDENTITY_MISMATCH,
+ * STORE_DAMAGED (for the identity file), GUARD_LOST, STORE_LOCKED, STORE_FAILED or DISK_FULL.
  */
 export async function examineStores(options: OpenOptions): Promise<ExaminedStores> {
   const { directory, identity, disk = systemDisk } = options
@@ -84,7 +86,7 @@ export async function examineStores(options: OpenOptions): Promise<ExaminedStore
   }
 }
 
-/** The same for callers that do not repair: damage is thrown as STORE_DAMAGED. */
+/** Like `examineStores`, for callers that do not repair. Damage throws STORE_DAMAGED. */
 export async function openStores(options: OpenOptions): Promise<OpenedStores> {
   const examined = await examineStores(options)
   if (examined.kind === 'sound') return examined.stores
@@ -190,8 +192,8 @@ async function examineAll(
     }
     const { hardState, anchor, entries } = checked.log
     const { snapshots } = opened
-    // A batch without its guard record: nobody heard of it yet, but from here on this node answers
-    // for it without another write. So the guard remembers it first.
+    // The last batch has no guard record. It was never acknowledged, but from now on the node may acknowledge it
+    // without another write, so the guard must record it first.
     if (hardState.generation > newest.generation) await guard.write({ ...newest, ...hardState })
     const signedTrees = await openSignedTrees(directory, disk.files)
     const stateStore = await openLevelStateStore(join(directory, dataFiles.state), disk)
@@ -223,7 +225,7 @@ async function examineAll(
   }
 }
 
-/** Damage that keeps LevelDB from opening is damage to all that it held. */
+/** If LevelDB cannot open the store, all of its contents count as damaged. */
 async function openRaft(file: string, disk: Disk): Promise<{ db: BinaryLevel } | SurveyedLog> {
   try {
     const [table] = await damagedTables(file, disk.files)
@@ -241,7 +243,7 @@ function damageOfSnapshot({ file, problem }: { file: string; problem: string }):
   return { file, key: 'the snapshot', problem, range: null }
 }
 
-/** A snapshot that was fetched and not yet installed stands for another log: it is fetched again. */
+/** Discards snapshots that were fetched but not installed. They do not match this log, and will be fetched again. */
 async function discardStrangers(
   snapshots: FileSnapshotStore,
   { remains }: LogCheck,
@@ -256,7 +258,7 @@ async function discardStrangers(
   }
 }
 
-/** The log is cut off at its anchor: what was before it must stand in a snapshot. */
+/** Reports damage if no snapshot covers the entries that were compacted away before the anchor. */
 function uncovered(
   { remains: { anchor } }: LogCheck,
   snapshots: SnapshotStore,

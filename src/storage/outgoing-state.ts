@@ -1,6 +1,6 @@
 /**
- * A copy of the state store, from which a node answers while another state is installed. A LevelDB snapshot would be
- * cheaper, but none may be held (disk.ts). The copy is scratch: it is never synced, and never opened again.
+ * A copy of the state store, from which a node serves reads while it installs a snapshot. A LevelDB snapshot would be
+ * cheaper, but none may be held (see disk.ts). The copy is temporary: it is never synced or reopened.
  */
 import { basename, dirname, join } from 'node:path'
 import { fewMappedTables, type BatchOperation, type BinaryLevel, type Disk } from './disk.js'
@@ -11,7 +11,10 @@ const infix = '.outgoing-'
 
 export class OutgoingState {
   readonly db: BinaryLevel
-  /** Those of the store, which are not copied: an open file stays readable when it is removed. Closed with the copy. */
+  /**
+   * The store's page files, closed with the copy. They need no copying, because an open file stays readable after
+   * removal.
+   */
   pages: PageFiles | null = null
   readonly #remove: () => Promise<void>
   #removal: Promise<void> | undefined
@@ -21,7 +24,7 @@ export class OutgoingState {
     this.#remove = remove
   }
 
-  /** It lies beside `file`, the folder of `source`. Nobody may write there meanwhile. */
+  /** Creates the copy beside `file`, the folder of `source`. The source must not be written meanwhile. */
   static async copyOf(
     source: BinaryLevel,
     disk: Disk,
@@ -41,7 +44,7 @@ export class OutgoingState {
     }
   }
 
-  /** Of a process that ended while it installed a state. */
+  /** Removes the copies that a process left when it exited while installing a snapshot. */
   static async removeLeftovers({ files }: Disk, file: string): Promise<void> {
     const names = await files.list(dirname(file)).catch(() => [])
     for (const name of names.filter((each) => each.startsWith(basename(file) + infix))) {
@@ -49,7 +52,7 @@ export class OutgoingState {
     }
   }
 
-  /** Never rejects: what stays is removed at the next start. */
+  /** Never rejects. Anything left over is removed at the next start. */
   remove(): Promise<void> {
     return (this.#removal ??= this.db
       .close()

@@ -1,6 +1,6 @@
 /**
- * What a node remembers of its peers' disks, in two files of its data directory. They are no part of consensus, so one
- * that cannot be read is empty.
+ * Stores what a node knows about its peers' disks, in two files of its data directory. Consensus does not depend on
+ * them, so an unreadable file counts as empty.
  */
 import { join } from 'node:path'
 import { writeFailure } from './failure.js'
@@ -12,7 +12,7 @@ const bytesMax = 1024 * 1024
 interface PeerRecord {
   readonly node: string
   readonly incarnation: string
-  /** End of the log that it had. */
+  /** The last known end of the peer's log. */
   readonly lastTerm: number
   readonly lastIndex: number
 }
@@ -22,9 +22,9 @@ export interface SetBackRecord extends PeerRecord {
   readonly noticedMs: number
 }
 
-/** What a member has last said of its disk. */
+/** A member's last report about its disk. */
 export interface PeerDiskRecord extends PeerRecord {
-  /** Tells its processes apart; 0: it did not say. */
+  /** The start time, which distinguishes the member's processes. It is 0 if the member did not report it. */
   readonly startedMs: number
   readonly writes: number
 }

@@ -1,9 +1,8 @@
 /**
- * Files that lose what was not synced, for tests: a write waits in memory for the `sync` of its
- * file, a rename or removal for `syncDirectory` of its folder. Reads see what waits. `kill -9` of
- * the process is then a power cut; within a process {@link PowerCutFiles.cut} is one. Made files
- * are there at once, and empty. LevelDB's own files do not go through here: what it was given without
- * a sync waits in {@link PowerCutLevel}.
+ * Files that lose unsynced data, for tests. A write stays in memory until its file is synced, and a rename or removal
+ * until its folder is synced. Reads see the buffered operations. So `kill -9` acts like a power cut, as does {@link
+ * PowerCutFiles.cut} within a process. A new file exists immediately, but empty. LevelDB's files bypass this layer, and
+ * {@link PowerCutLevel} buffers its unsynced batches instead.
  */
 import { dirname } from 'node:path'
 import { definedFields } from '../base/defined-fields.js'
@@ -30,8 +29,8 @@ export class PowerCutFiles implements Files {
   }
 
   /**
-   * The power goes: of what waits, `survives` says for each operation, in order, whether it reached
-   * the disk all the same. A write that survives in part is cut to that share of its bytes.
+   * Simulates a power cut. `survives` is called for each buffered operation in order. A result of 0 loses the
+   * operation, and a fraction keeps that share of a write's bytes.
    */
   async cut(survives: () => number): Promise<void> {
     const lost = this.#waiting
@@ -47,7 +46,7 @@ export class PowerCutFiles implements Files {
     }
   }
 
-  /** Carries out what waits for this name, as the kernel keeps the order of one name. */
+  /** Applies the buffered renames and removals of this path, because the kernel orders the operations on one name. */
   async settle(path: string): Promise<void> {
     const due = this.#waiting.filter((each) => each.kind !== 'write' && each.path === path)
     this.#waiting = this.#waiting.filter((each) => !due.includes(each))
@@ -126,7 +125,7 @@ export class PowerCutFiles implements Files {
 
   async #apply(operation: Waiting): Promise<void> {
     if (operation.kind === 'remove') {
-      // What was written to it goes with it: a file of the same name may be made again.
+      // Drop the buffered writes too, because a new file with the same name may be created.
       this.#waiting = this.#waiting.filter(
         (each) => each.kind !== 'write' || !isWithin(each.path, operation.path),
       )
@@ -144,7 +143,7 @@ export class PowerCutFiles implements Files {
     await file?.close()
   }
 
-  /** Where a name is on the disk, with what waits counted in. */
+  /** Resolves a path to its name on the underlying disk, taking buffered operations into account. */
   #resolve(path: string): { readonly exists: boolean; readonly actual: string } {
     let actual = path
     let exists = true
@@ -169,7 +168,7 @@ export class PowerCutFiles implements Files {
   }
 }
 
-/** The file or folder itself, or something in the folder. */
+/** Returns true for the folder or file itself, and for anything inside it. */
 const isWithin = (path: string, folder: string): boolean =>
   path === folder || path.startsWith(`${folder}/`)
 
@@ -186,11 +185,11 @@ function overlay(
 
 interface PowerCutDisk extends Disk {
   readonly files: PowerCutFiles
-  /** The power goes, for files and stores alike; the stores must still be open. */
+  /** Simulates a power cut for both files and stores. The stores must still be open. */
   cut(survives: () => number): Promise<void>
 }
 
-/** A disk of such files, and of LevelDB stores that lose what was not synced. */
+/** Returns a disk whose files and LevelDB stores lose unsynced data. */
 export function powerCutDisk(below: Disk = systemDisk): PowerCutDisk {
   const files = new PowerCutFiles(below.files)
   const stores: PowerCutLevel[] = []
@@ -211,22 +210,21 @@ export function powerCutDisk(below: Disk = systemDisk): PowerCutDisk {
 
 type Batch = readonly BatchOperation[]
 
-/** When there are more, the oldest go to the store, in order. */
+/** Above this number, the oldest batches are passed on to the store. */
 const batchesHeldBack = 64
 
 /**
- * A LevelDB store that loses what was not synced, for tests: such batches wait in memory until a
- * synced one, a clean close, or too many of them; reads see them. The page cache of the kernel
- * survives `kill -9` and would hide a missing sync.
+ * A LevelDB store that loses unsynced batches, for tests. They stay in memory until a synced batch, a clean close or
+ * the limit, and reads see them. Without this, the kernel's page cache would survive `kill -9` and hide a missing sync.
  */
 export class PowerCutLevel {
   readonly db: BinaryLevel
   readonly #write: (batch: Batch, options?: { readonly sync?: boolean }) => Promise<void>
   #waiting: Batch[] = []
-  /** They wait no more, and the store may not have them yet. */
+  /** Batches that are being passed on, and that the store may not have yet. */
   readonly #passing = new Set<Batch>()
 
-  /** Takes the store over: it is used through `db` as before. */
+  /** Patches the methods of `db`, which callers keep using. */
   constructor(db: BinaryLevel) {
     this.db = db
     this.#write = db.batch.bind(db) as never
@@ -250,7 +248,7 @@ export class PowerCutLevel {
       await compactRange(from, to)
     }
     db.getMany = (keys: readonly Buffer[]) => Promise.all(keys.map((key) => db.get(key)))
-    // Reading it all makes it durable: the system writes back what it likes, when it likes.
+    // Iterating flushes the buffered batches. That is realistic, since the kernel may write back at any time.
     const settled = async function* (settle: () => Promise<void>, options: object) {
       await settle()
       yield* iterator(options)
@@ -262,7 +260,7 @@ export class PowerCutLevel {
     }
   }
 
-  /** The power goes; of the batches that wait, `survives` says whether each got through whole. */
+  /** Simulates a power cut. A buffered batch is kept only if `survives` returns 1 for it. */
   async cut(survives: () => number): Promise<void> {
     const lost = this.#waiting
     this.#waiting = []
@@ -303,7 +301,7 @@ function newestIn<Item>(
   return batches.findLast((batch) => batch.some(isMeant))?.findLast(isMeant)
 }
 
-/** Batches held back; when there are more, the oldest go to the store below, in order. */
+/** Above this number, the oldest batches are passed on to the underlying store. */
 const stateBatchesHeldBack = 32
 
 interface StateBatch {
@@ -312,15 +310,15 @@ interface StateBatch {
 }
 
 /**
- * A state store that loses what it was given last when the process is killed, for tests: its batches are not
- * synced, so a power cut may take any number of the newest ones.
+ * A state store that loses its latest writes when the process is killed, for tests. The real store does not sync, so a
+ * power cut may lose any number of its newest batches.
  */
 export function powerCutStateStore(below: StateStore): StateStore {
-  /** Another list after each `clear`: a reader from before does not see it. */
+  /** `clear` replaces this list, so that an earlier reader does not see later batches. */
   let waiting: StateBatch[] = []
   let passed: Promise<void> = Promise.resolve()
 
-  /** One after the other; a batch is read from here until the store below has it. */
+  /** Passes batches on in order. Each stays readable here until the underlying store has it. */
   function passAllBut(kept: number): Promise<void> {
     passed = passed.then(async () => {
       for (let [oldest] = waiting; oldest && waiting.length > kept; [oldest] = waiting) {
@@ -337,7 +335,7 @@ export function powerCutStateStore(below: StateStore): StateStore {
       const last = waiting.at(-1)
       return last === undefined ? below.readApplied() : Promise.resolve(last.applied)
     },
-    // Reading it all makes it durable: the system writes back what it likes, when it likes.
+    // Reading everything flushes the buffered batches. That is realistic, since the kernel may write back at any time.
     async *readAll() {
       await passAllBut(0)
       yield* below.readAll()

@@ -8,17 +8,17 @@
  * | hard state    | format u8, generation u64, term u64, votedFor text, commit u64,              |
  * |               | firstIndex u64, lastIndex u64, lastTerm u64, lastChain 32, seal              |
  * | anchor        | format u8, index u64, term u64, chain 32,                                    |
- * |               | when it was moved: snapshot index u64 and digest 32, seal                    |
+ * |               | after a compaction: snapshot index u64 and digest 32, seal                   |
  * | identity      | format u8, clusterId 32, nodeId text, incarnation 16, seal                   |
  * | applied point | format u8, index u64, term u64, digest 32, seal                              |
  * | settled point | format u8, index u64, seal                                                   |
- * | written keys  | format u8, from u64, to u64, keys as a JSON array, seal                      |
+ * | step          | format u8, from u64, to u64, seal                                            |
  * | guard slot    | format u8, generation u64, clusterId 32, incarnation 16, term u64,           |
  * |               | votedFor text, lastIndex u64, lastTerm u64, lastChain 32, zeros to 480, seal |
  *
  * An entry's digest is SHA-256(index, term, kind, length, payload) and its chain value
- * SHA-256(chain before, digest): a wrong digest is a rotten entry, a right digest with a wrong
- * chain value is a missing or replaced neighbour. Equal logs have equal chains on every node.
+ * SHA-256(chain before, digest). A wrong digest means a corrupt entry. A correct digest with a wrong
+ * chain value means a missing or replaced neighbour. Equal logs have equal chains on every node.
  */
 import type { Entry, EntryKind, LogIndex, Term } from '../raft/index.js'
 import { sha256 } from '../signing/index.js'
@@ -28,16 +28,16 @@ import type { AppliedPoint, Step } from './state-store.js'
 export const storeFormat = 1
 
 export interface Identity {
-  /** 32 bytes hex: the digest of genesis. */
+  /** The digest of the genesis: 32 bytes in hex. */
   readonly clusterId: string
   readonly nodeId: string
-  /** 16 bytes hex: a replaced disk has another one. */
+  /** 16 bytes in hex. A node with a replaced disk has a new incarnation. */
   readonly incarnation: string
 }
 
-/** The end of the log and the vote: what must never silently go back. */
+/** The vote and the end of the log, which must never silently revert. */
 export interface LogHead {
-  /** +1 with each batch; the copy with the higher one is the newer one. */
+  /** Incremented with each batch, so the higher generation is the newer record. */
   readonly generation: number
   readonly term: number
   readonly votedFor: string | null
@@ -56,16 +56,16 @@ export interface GuardRecord extends LogHead {
   readonly incarnation: string
 }
 
-/** A position of the log and the chain value there. */
+/** A position in the log, with its chain value. */
 export interface ChainPoint {
   readonly index: number
   readonly term: number
   readonly chain: Buffer
 }
 
-/** The point from which the log is kept; index 0 until the log is compacted. */
+/** The position before the first stored entry. Its index is 0 until the log is compacted. */
 export interface Anchor extends ChainPoint {
-  /** The snapshot that covered what was cut off; null at 0. A later one may have replaced it. */
+  /** The snapshot that covered the compacted entries, or null at index 0. A later snapshot may have replaced it. */
   readonly snapshot: { readonly index: number; readonly digest: string } | null
 }
 
@@ -80,7 +80,7 @@ export function chainAfter(previous: Uint8Array, digest: Uint8Array): Buffer {
   return bufferOver(sha256(previous, digest))
 }
 
-/** The same bytes, not copied. */
+/** Wraps the bytes in a Buffer without copying them. */
 function bufferOver({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength)
 }
@@ -98,7 +98,7 @@ export function encodeEntry(
   value[0] = storeFormat
   value.set(entryHead(entry), 1)
   value.set(entry.payload, 1 + entryHeadBytes)
-  // Head and payload stand in the record as the digest takes them.
+  // The digest covers head and payload, which are adjacent in the record.
   const digest = sha256(value.subarray(1, payloadEnd))
   const chain = chainAfter(chainBefore, digest)
   value.set(digest, payloadEnd)
@@ -110,7 +110,7 @@ export type DecodedEntry =
   | { readonly kind: 'ok'; readonly entry: Entry; readonly digest: Buffer; readonly chain: Buffer }
   | { readonly kind: 'bad'; readonly why: string }
 
-/** Every entry of the log passes here at a start: the fields are read in place. */
+/** Reads the fields in place, because every entry of the log is decoded at startup. */
 export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
   const bytes = bufferOver(value)
   const format = bytes[0] ?? 0
@@ -128,7 +128,7 @@ export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
   if (storedIndex !== index) return { kind: 'bad', why: `says it is entry ${storedIndex}` }
   const payload = bytes.subarray(payloadAt, payloadEnd)
   const digest = bytes.subarray(payloadEnd, payloadEnd + 32)
-  // Head and payload stand in the record as the digest takes them.
+  // The digest covers head and payload, which are adjacent in the record.
   if (!digest.equals(sha256(bytes.subarray(1, payloadEnd)))) {
     return { kind: 'bad', why: 'does not match its digest' }
   }
@@ -190,7 +190,7 @@ export function decodeAnchor(bytes: Uint8Array): Anchor | null {
   const reader = openRecord('anchor', bytes)
   if (reader === null) return null
   const point = { index: reader.u64(), term: reader.u64(), chain: reader.bytes(32) }
-  // Of a log that was never cut the record ends here, as in directories of before compaction.
+  // The record ends here if the log was never compacted, as in directories from builds without compaction.
   if (reader.ended()) return { ...point, snapshot: null }
   const snapshot = { index: reader.u64(), digest: reader.hex(32) }
   return reader.ended() ? { ...point, snapshot } : null
@@ -230,7 +230,7 @@ export function decodeApplied(bytes: Uint8Array): AppliedPoint | null {
   return reader.ended() ? applied : null
 }
 
-/** Up to which index the state store was made durable. */
+/** Encodes the index up to which the state store is durable. */
 export function encodeSettled(index: number): Buffer {
   return seal('settled', new FieldWriter().u8(storeFormat).u64(index).take())
 }

@@ -1,24 +1,18 @@
 /**
- * Repair of a damaged data directory, without a leader and without trust. How a node uses it:
+ * Repairs a damaged data directory without a leader, and without trusting any peer. If `examineStores` reports damage,
+ * the node shows it in its status, serves its intact entries to peers, and neither votes nor leads. It calls
+ * `repairStores` until the result is no longer `waiting`, and then opens the directory as usual.
  *
- *   const examined = await examineStores({ directory, identity })
- *   if (examined.kind === 'damaged') {
- *     // Says examined.report.damages in its status, serves what is sound, neither votes nor leads.
- *     while ((await repairStores(examined.report, sources)).kind === 'waiting') wait()
- *     // The directory is sound now: open it as at any start.
- *   }
+ * A peer's entries are accepted only if their hash chain connects to the next intact entry, or to the end recorded in
+ * the guard. So nodes with different damage can repair each other, and a peer with a different log repairs nothing.
+ * Entries that peers have compacted come as a snapshot. A lost tail may be dropped if all other voters confirm that
+ * they never held it. It was then never committed, and no leader can commit it with this node's acknowledgement.
  *
- * An entry from a peer is taken only if the chain of digests closes with it, up to the next sound
- * entry or the end that the guard remembers. So nodes with different damage repair each other, and
- * a peer whose log is another one repairs nothing. What peers have compacted comes as a snapshot.
- * A lost tail may be dropped when all other voters, and so a majority, say that they never held it:
- * then it was never committed, and no leader can commit it with what this node acknowledged.
+ * A majority would not be enough for that. With five nodes, a leader that this node cannot reach may still count this
+ * node's acknowledgement, and commit the entry with a node that has just said "never held".
  *
- * Nothing is changed before everything is there: `waiting` leaves the directory as it was. Then a
- * new store is written beside the old one and renamed into its place.
- *
- * Why all other voters, and not just a majority: with five nodes, a leader that this node cannot reach may still
- * count what this node acknowledged, and commit the entry with a node that has just said "never held".
+ * Nothing is changed until all data is available, so `waiting` leaves the directory as it was. A new store is then
+ * written beside the old one and renamed into place.
  *
  * A store with one bad table is fetched again as a whole, so two nodes with bad tables cannot repair each other.
  */
@@ -45,15 +39,15 @@ import type { SnapshotInfo, SnapshotStore } from './snapshots/snapshot-store.js'
 export type RepairOutcome =
   | {
       readonly kind: 'repaired'
-      /** Entries fetched, and a lost tail that no other voter ever held. */
+      /** The number of entries fetched. `dropped` is a lost tail that no other voter ever held. */
       readonly fetched: number
       readonly dropped: IndexRange | null
       readonly snapshot: SnapshotInfo | null
     }
-  /** Nobody could help yet: the first entries still missing. */
+  /** No peer could help yet. `missing` is the first range that is still missing. */
   | { readonly kind: 'waiting'; readonly missing: IndexRange }
 
-/** Throws what the sources throw, and STORE_FAILED or DISK_FULL when the new store fails. */
+/** Passes on errors from the sources, and throws STORE_FAILED or DISK_FULL if the new store cannot be written. */
 export async function repairStores(
   report: DamageReport,
   sources: RepairSources,
@@ -67,7 +61,7 @@ export async function repairStores(
   return { kind: 'repaired', fetched, dropped, snapshot }
 }
 
-/** A log without a hole. */
+/** A log without holes. */
 export interface ClosedLog {
   readonly anchor: Anchor
   readonly entries: readonly Entry[]
@@ -78,15 +72,15 @@ type ClosingOutcome =
   | {
       readonly kind: 'closed'
       readonly log: ClosedLog
-      /** Count of entries that came from peers. */
+      /** The number of entries that came from peers. */
       readonly fetched: number
       readonly dropped: IndexRange | null
-      /** The snapshot from a peer that covered what no peer had as entries. */
+      /** A peer's snapshot that covers entries which no peer had. */
       readonly snapshot: SnapshotInfo | null
     }
   | { readonly kind: 'waiting'; readonly missing: IndexRange }
 
-/** Puts a damaged log together again from what is left of it and what peers give. */
+/** Reassembles a damaged log from its intact parts and from peers. */
 export async function closeLog(options: {
   readonly remains: LogRemains
   readonly clusterId: string
@@ -96,7 +90,7 @@ export async function closeLog(options: {
   const { remains, clusterId, snapshots, sources } = options
   let anchor = firstAnchor(remains, snapshots.latest(), clusterId)
   let snapshot: SnapshotInfo | null = null
-  // Ends: the anchor rises with each turn.
+  // The loop terminates because the anchor rises with each iteration.
   for (;;) {
     const walk = new Walk(remains, anchor, sources)
     const missing = await walk.run()
@@ -119,8 +113,8 @@ export async function closeLog(options: {
 }
 
 /**
- * The lowest point to go on from: the log's own anchor as long as a sound snapshot stands behind
- * it, else what the newest snapshot covers, else the beginning of all.
+ * Returns the lowest usable starting point: the log's own anchor if an intact snapshot covers it, otherwise the newest
+ * snapshot, otherwise the start of the log.
  */
 function firstAnchor(
   { anchor }: LogRemains,
@@ -141,25 +135,25 @@ function covering(snapshot: SnapshotInfo | null, index: number): SnapshotInfo | 
   return snapshot !== null && snapshot.index >= index ? snapshot : null
 }
 
-/** Only a tail of a log that is certain before it, and nothing that was known as committed here. */
+/** Only an uncommitted tail may be dropped, and only if the rest of the log is intact. */
 async function mayDrop(
   missing: IndexRange,
   { end, commit, isTailOnly }: LogRemains,
   sources: RepairSources,
 ): Promise<boolean> {
   if (!isTailOnly || missing.to !== end.index || missing.from <= commit) return false
-  // The term is known of the very last entry only.
+  // Only the term of the very last entry is known.
   const term = missing.from === end.index ? (end.term as Term) : null
   return sources.neverHeld(missing.from as LogIndex, term)
 }
 
-/** From an anchor to the end, taking what is sound and filling what is not. */
+/** Walks from an anchor to the log's end, keeping the intact entries and fetching the others. */
 class Walk {
   readonly #remains: LogRemains
   readonly #anchor: Anchor
   readonly #sources: RepairSources
   #entries: Entry[] = []
-  /** The position after the anchor and after each entry. */
+  /** The chain points of the anchor and of each entry. */
   #points: ChainPoint[]
   fetched = 0
 
@@ -175,15 +169,15 @@ class Walk {
     return { anchor: this.#anchor, entries: this.#entries, end: { index, term, chain } }
   }
 
-  /** Null when the log is closed; else what nobody could give. */
+  /** Returns null if the log is complete, and otherwise the range that no peer could supply. */
   async run(): Promise<IndexRange | null> {
     const { end } = this.#remains
     while (this.#at.index < end.index) {
       if (this.#takeOwn()) continue
       const hole = this.#hole()
       if (await this.#fill(hole)) continue
-      // What lies before the hole may be of another log than the lost end: its batches, lost with
-      // the end, could have replaced it. Only what is committed is certain.
+      // The entries before the hole may be stale, because the lost batches could have overwritten them. Only committed
+      // entries are certain, so fetch everything after those.
       const certain = Math.max(this.#remains.commit, this.#anchor.index)
       const from = certain + 1
       if (from >= hole.from || !(await this.#fill({ from, to: end.index }))) return hole
@@ -204,7 +198,7 @@ class Walk {
     return true
   }
 
-  /** From the next position up to the next entry that is sound in itself, or to the end. */
+  /** Returns the range from the next index up to the next intact entry, or to the end. */
   #hole(): IndexRange {
     const { end, entries } = this.#remains
     const from = this.#at.index + 1
@@ -251,14 +245,14 @@ class Walk {
     return points
   }
 
-  /** Null when the term is impossible there. */
+  /** Returns the chain point after this entry, or null if its term is impossible at this position. */
   #after(at: ChainPoint, entry: Entry): ChainPoint | null {
     if (entry.term < at.term || entry.term > this.#remains.term) return null
     const chain = chainAfter(at.chain, entryDigest(entry))
     return { index: entry.index, term: entry.term, chain }
   }
 
-  /** The chain goes on from here with the entry after it, or ends here as it should. */
+  /** Returns true if the chain continues from this point with the next intact entry, or ends here as recorded. */
   #closes(point: ChainPoint): boolean {
     if (point.index === this.#remains.end.index) return this.#fitsEnd(point)
     const next = this.#remains.entries.get(point.index + 1)
@@ -277,7 +271,7 @@ class Walk {
   }
 }
 
-/** Of each index the first that any answer has: peers may have different damage of their own. */
+/** Takes each index from the first response that has it, because peers may be damaged in different places. */
 function merged(answers: readonly (readonly Entry[])[]): readonly Entry[] {
   const byIndex = new Map<number, Entry>()
   for (const entry of answers.flat()) {
@@ -287,21 +281,21 @@ function merged(answers: readonly (readonly Entry[])[]): readonly Entry[] {
 }
 
 const names = {
-  /** Being written. */
+  /** The new store while it is being written. */
   building: `${dataFiles.raft}.building`,
-  /** Whole and synced; from here on the repair is decided. */
+  /** The new store once it is complete and synced. This rename commits the repair. */
   repaired: `${dataFiles.raft}.repaired`,
-  /** The store as it was found, kept as evidence until the next repair. */
+  /** The damaged store, kept as evidence until the next repair. */
   damaged: `${dataFiles.raft}.damaged`,
 } as const
 
-/** Bytes of one write while the new store is filled. */
+/** The size of one batch while the new store is written. */
 const batchBytes = 4 * 1024 * 1024
 
 /**
- * Writes a repaired Raft store beside the damaged one and puts it in its place. Its generation is one above the
- * guard's, which reads as: a batch whose guard record is still to come. So the guard need not change, and an
- * interruption anywhere leaves the old store or the new.
+ * Writes a repaired Raft store beside the damaged one, and renames it into place. Its generation is one above the
+ * guard's, like a batch whose guard record is not written yet. So the guard need not change, and an interruption at any
+ * point leaves either the old store or the new one.
  */
 async function rebuildStore(options: {
   readonly report: DamageReport
@@ -323,7 +317,7 @@ async function rebuildStore(options: {
   }
 }
 
-/** Goes on with a repair that was decided and interrupted; drops one that was not. */
+/** Completes an interrupted repair that was committed, and discards one that was not. */
 export async function finishRebuild(directory: string, files: Files): Promise<void> {
   const found = await files.list(directory)
   if (found.includes(names.building)) await files.remove(join(directory, names.building))
@@ -337,7 +331,7 @@ export async function finishRebuild(directory: string, files: Files): Promise<vo
   await files.syncDirectory(directory)
 }
 
-/** Where a fetched one took the name, it stays. */
+/** Keeps a file if a fetched snapshot has replaced it under the same name. */
 async function removeDamagedSnapshots(report: DamageReport, files: Files): Promise<void> {
   const directory = join(report.directory, dataFiles.snapshots)
   for (const { file } of report.damages) {
@@ -349,7 +343,7 @@ async function removeDamagedSnapshots(report: DamageReport, files: Files): Promi
 async function fill(path: string, report: DamageReport, log: ClosedLog, disk: Disk): Promise<void> {
   const { remains, guard, identity } = report
   const { anchor, entries, end } = log
-  // A snapshot of a later term is news of that term, and no vote was given in it.
+  // A snapshot from a later term moves this node to that term, in which it has not voted.
   const isNews = end.term > remains.term
   const db = await disk.openLevel(path, { createIfMissing: true })
   try {
@@ -388,6 +382,6 @@ async function fill(path: string, report: DamageReport, log: ClosedLog, disk: Di
   } finally {
     await db.close()
   }
-  // LevelDB syncs its own files, not the name of its folder.
+  // LevelDB syncs its files, but not their folder.
   await disk.files.syncDirectory(path)
 }

@@ -1,14 +1,14 @@
 /**
- * Port: the replicated state as it was applied, one record a key. Written with its applied index
- * in one batch, not synced; a hole after a power cut is found at the start and healed by replay.
+ * The interface to the stored replicated state, with one record per key. Records are written in one unsynced batch with
+ * their applied index. A hole after a power cut is detected at startup and repaired by replaying the log.
  *
- * Keys that begin with `~` are no records: the state machine derives that data from them.
+ * Keys that begin with `~` are not records, but data that the state machine derives from them.
  */
 import type { CountersignError } from '../base/errors.js'
 
 export interface StateWrite {
   readonly key: string
-  /** Null deletes. */
+  /** Null deletes the key. */
   readonly value: Uint8Array | null
 }
 
@@ -17,62 +17,64 @@ export const isDerivedKey = (key: string): boolean => key.startsWith('~')
 export interface AppliedPoint {
   readonly index: number
   readonly term: number
-  /** State digest after this index, hex. */
+  /** The hex state digest after this index. */
   readonly digest: string
 }
 
 /**
- * Sees each write that has resolved. When the store is cleared it keeps what was there before, until it is closed: a
- * node answers from its old state while a snapshot is installed.
+ * Sees every completed write. If the store is cleared, the reader keeps the old data until it is closed, so that a node
+ * can serve its old state while it installs a snapshot.
  */
 export interface StateReader {
-  /** Not checked. Throws STORE_DAMAGED, STORE_FAILED, NODE_STOPPING. */
+  /** Does not verify the value. Throws STORE_DAMAGED, STORE_FAILED or NODE_STOPPING. */
   get(key: string): Uint8Array | undefined
   close(): void
 }
 
 export interface StateStore {
-  /** Why what had been stored was thrown away when the store was opened; absent when it was not. */
+  /** Set if the stored data was discarded on opening, to the reason. */
   readonly thrownAway?: string
-  /** Null when nothing was ever applied. */
+  /** Returns null if nothing was ever applied. */
   readApplied(): Promise<AppliedPoint | null>
-  /** Every record, by key in code-unit order, as of the first step: later writes do not show. */
+  /** Yields every record in code-unit order of the keys. Writes after the iteration has started are not visible. */
   readAll(): AsyncIterable<readonly [key: string, value: Uint8Array]>
   reader(): StateReader
   /**
-   * It was settled once, has lost no write since, and nobody has found damage. Else a start has to read everything
-   * to know.
+   * Returns true if the store was settled once, has lost no write since, and has no reported damage. Otherwise the node
+   * has to verify all records at startup.
    */
   isWhole(): Promise<boolean>
-  /** Makes all that was written durable. `index`: an applied point at which all records were found to be right. */
+  /** Makes all writes durable. `index` is an applied index at which all records were verified. */
   settle(index: number): Promise<void>
   /**
-   * It is not whole, also for the next start, until it is settled behind a new reader. At once: the process may end
-   * in the same turn.
+   * Marks the store as not whole, also across restarts, until it is settled after a new reader was created. It is
+   * synchronous, because the process may exit in the same turn.
    */
   distrust(error: CountersignError): void
   write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void>
-  /** Throws away everything, so that it can be rebuilt from the log. */
+  /** Discards everything, so that the state can be rebuilt from the log. */
   clear(): Promise<void>
   close(): Promise<void>
 }
 
-/** For the scrub. */
+/** The part of a state store that the scrub uses. */
 export interface VerifiableState {
-  /** Its files were too large to be checked when it was opened. */
+  /** True if the files were too large to be checked on opening. */
   readonly isUnchecked: boolean
-  /** Checks its files, beside the writer, with a `rest` after each. Rejects with STORE_DAMAGED. */
+  /** Checks the files without blocking the writer, and awaits `rest` after each. Rejects with STORE_DAMAGED. */
   verify(rest: () => Promise<void>): Promise<void>
   onDistrusted(listener: (error: CountersignError) => void): void
 }
 
-/** Which applied points a write led from and to. */
+/** The applied index before and after one write. */
 export interface Step {
   readonly from: number
   readonly to: number
 }
 
-/** Whether these writes, in log order, lead from one index to another without a gap. Null: one that is damaged. */
+/**
+ * Returns true if these steps, in log order, lead from `settled` to `applied` without a gap. A null step is damaged.
+ */
 export function leadsTo(
   settled: number,
   steps: readonly (Step | null)[],

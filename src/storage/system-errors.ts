@@ -1,4 +1,4 @@
-/** Errors of the operating system that say nothing about the content of a file, and what to do about each. */
+/** Operating system errors that do not indicate damaged data, with advice for each. */
 import { constants } from 'node:os'
 
 interface SystemCause {
@@ -57,7 +57,7 @@ const causes: readonly SystemCause[] = [
   },
 ]
 
-/** Null: the error is none of these, so the file itself may be damaged. */
+/** Returns null for any other error, which may mean that the file is damaged. */
 export function systemAdvice(thrown: unknown): string | null {
   return causes.find((cause) => isCausedBy(thrown, cause))?.advice ?? null
 }
@@ -67,7 +67,7 @@ export function isDiskFull(thrown: unknown): boolean {
   return isCausedBy(thrown, { names: ['ENOSPC', 'EDQUOT'], text })
 }
 
-/** LevelDB calls every failure of its lock "locked", also where the file system has no locks. */
+/** LevelDB reports every failure to lock as "locked", even on a file system without locks. */
 export function isHeldByAnother(thrown: unknown): boolean {
   const held = /temporarily unavailable|Permission denied|already held by process/
   return held.test(reasonOf(thrown)) || textOf(thrown).startsWith('IO error: LockFile ')
@@ -77,7 +77,7 @@ function isCausedBy(thrown: unknown, { names, text }: Omit<SystemCause, 'advice'
   return codesOf(thrown).some((code) => names.includes(code)) || text.test(reasonOf(thrown))
 }
 
-/** The codes along the chain of causes: LevelDB wraps its own. Node gives some errors only as a number. */
+/** Collects the codes along the chain of causes, since LevelDB wraps its errors. Node reports some only as an errno. */
 export function codesOf(thrown: unknown): readonly string[] {
   const codes: string[] = []
   for (let at: unknown = thrown; at instanceof Error; at = at.cause) {
@@ -96,7 +96,10 @@ export function textOf(thrown: unknown): string {
   return deepest
 }
 
-/** The end of a message of LevelDB: the path before it may hold any words. Its findings of corruption have none. */
+/**
+ * Returns the last part of a LevelDB error message, because the path before it may contain any words. Corruption
+ * messages and Node's own errors give the empty string.
+ */
 function reasonOf(thrown: unknown): string {
   const text = textOf(thrown)
   return /^Corruption|^E[A-Z]+: /.test(text) ? '' : (text.split(': ').at(-1) ?? '')

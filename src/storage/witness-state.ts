@@ -1,10 +1,10 @@
 /**
- * What a witness has cosigned last of each log, on disk. A witness is worth what it remembers: one that
- * forgets signs a second history. So the whole state is one file that is replaced at once: a log's
- * record cannot be lost alone, and a file that is missing or damaged is no empty state but a refusal.
+ * Stores the last checkpoint that a witness has cosigned for each log. A witness that forgets could sign a second
+ * history. So the whole state is one file that is replaced atomically: one log's record cannot be lost alone, and a
+ * missing or damaged file is an error and not an empty state.
  *
- * The file: a line with the format and the SHA-256 of the rest, then JSON from origin to the note that
- * was cosigned. Restoring an older copy is what nothing here can see.
+ * The first line has the format and the SHA-256 of the rest, which is JSON that maps each origin to its cosigned note.
+ * A restored older copy of the file cannot be detected.
  */
 import { dirname, join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
@@ -15,8 +15,8 @@ import { readWhole, replaceFile, type Files } from './files.js'
 
 const stateName = 'state'
 /**
- * An empty LevelDB store, for its lock alone: the kernel frees it with the process, however that ends,
- * and Node has no lock of its own. Two processes on one state would each sign from what they know.
+ * An empty LevelDB store that is used only for its lock, which the kernel releases however the process ends. Node has
+ * no file locks of its own. Without one, two processes could each sign based on their own view.
  */
 const lockName = 'lock'
 
@@ -27,9 +27,9 @@ export class WitnessState {
   readonly #files: Files
   readonly #lock: BinaryLevel
   #notes: ReadonlyMap<string, string>
-  /** The write that runs, or the last one; it never rejects. */
+  /** The current or last write. This promise never rejects. */
   #writing: Promise<void> = Promise.resolve()
-  /** A write has failed, or the state is closed. */
+  /** True after a failed write or after `close`. */
   #isOver = false
 
   private constructor(
@@ -44,15 +44,15 @@ export class WitnessState {
     this.#notes = notes
   }
 
-  /** Makes the state of a new witness in a folder that exists. Only a founding does that. */
+  /** Creates the state of a new witness in an existing folder. Only the setup of a witness may call this. */
   static async create(directory: string, files: Files = systemDisk.files): Promise<void> {
     await writeWhole(directory, files, new Map())
   }
 
-  /** Throws WITNESS_STATE_LOST without a sound state, STORE_LOCKED while another process has it. */
+  /** Throws WITNESS_STATE_LOST if the state is missing or damaged, and STORE_LOCKED if another process has it open. */
   static async open(directory: string, disk: Disk = systemDisk): Promise<WitnessState> {
     const { files } = disk
-    // Before the lock: it makes its folder, and a folder that is not there is not to be made.
+    // Check before locking, because opening the lock would create a missing directory.
     const names = await guarded(directory, files.list(directory))
     if (!names.includes(stateName)) throw lost(directory, 'is missing')
     const folder = join(directory, lockName)
@@ -70,14 +70,14 @@ export class WitnessState {
     }
   }
 
-  /** Origin and cosigned note of every log that was ever cosigned. */
+  /** Returns the last cosigned note of every log, by origin. */
   notes(): ReadonlyMap<string, string> {
     return this.#notes
   }
 
   /**
-   * Durable when it resolves; the caller lets nobody else in before. After a failure nobody knows which
-   * of the two states the disk has, so nothing is taken any more.
+   * Durably replaces a log's note. Calls must not overlap. After a failure the state on disk is unknown, so all further
+   * writes are refused.
    */
   async replace(origin: string, note: string): Promise<void> {
     if (this.#isOver) throw writeFailure(this.#directory, new Error('no more writes are accepted'))
@@ -93,7 +93,7 @@ export class WitnessState {
     this.#notes = notes
   }
 
-  /** The lock is given up last: a write that still runs must not fall into the state of another. */
+  /** Releases the lock last, so that a running write cannot overwrite the state of the next process. */
   async close(): Promise<void> {
     this.#isOver = true
     await this.#writing

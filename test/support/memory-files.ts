@@ -1,8 +1,8 @@
-/** Files in memory, for tests and simulation: everything is durable at once. */
+/** An in-memory file system for tests and simulation, in which every write is durable immediately. */
 import type { Files, OpenFile } from '../../src/storage/files.js'
 
 export class MemoryFiles implements Files {
-  /** By path; may be tampered with by tests. */
+  /** File contents by path. Tests may modify them. */
   readonly contents = new Map<string, Buffer>()
 
   async open(path: string, mode: 'read' | 'update' | 'create'): Promise<OpenFile> {

@@ -1,4 +1,4 @@
-/** The log store in memory, for tests and simulation. A crash is: drop the store, open it again. */
+/** In-memory stores for tests and simulation. To simulate a crash, drop a store and open its disk again. */
 import { invariant } from '../../src/base/invariant.js'
 import type { Entry, HardState, LogAnchor, LogIndex, Term } from '../../src/raft/index.js'
 import { detachedDigest } from '../../src/signing/index.js'
@@ -40,7 +40,7 @@ interface KeptEntry {
   readonly chain: Buffer
 }
 
-/** What survives a crash of a memory log store. */
+/** The data of an in-memory log store that survives a crash. */
 export class MemoryLogDisk {
   readonly #snapshots: Pick<SnapshotStore, 'latest' | 'info'>
   #hardState: HardState = { term: 0 as Term, votedFor: null, commit: 0 as LogIndex }
@@ -48,7 +48,7 @@ export class MemoryLogDisk {
   #entries: readonly KeptEntry[] = []
   #writes = 0
 
-  /** `snapshots`: where installed snapshots and those behind a purge are looked up. */
+  /** `snapshots` is consulted when a batch installs a snapshot or compacts the log. */
   constructor(
     clusterId = '00'.repeat(32),
     snapshots: Pick<SnapshotStore, 'latest' | 'info'> = { latest: () => null, info: () => null },
@@ -69,7 +69,7 @@ export class MemoryLogDisk {
     return { writes: this.#writes, lastTerm: last.term, lastIndex: last.index }
   }
 
-  /** The disk as it was at this moment. */
+  /** Returns a copy of the disk as it is now. */
   copy(): MemoryLogDisk {
     const copy = new MemoryLogDisk('', this.#snapshots)
     copy.#hardState = this.#hardState
@@ -176,7 +176,7 @@ class MemoryLogStore implements LogStore {
   }
 }
 
-/** What survives a crash of a memory state store; `records` may be tampered with by tests. */
+/** The data of an in-memory state store that survives a crash. Tests may modify `records`. */
 export class MemoryStateDisk {
   readonly records = new Map<string, Uint8Array>()
   readonly derived = new Map<string, Uint8Array>()
@@ -185,7 +185,7 @@ export class MemoryStateDisk {
   settled: number | null = null
   isDistrusted = false
 
-  /** Where this key belongs. */
+  /** Returns the map in which this key is stored. */
   placeOf(key: string): Map<string, Uint8Array> {
     return isDerivedKey(key) ? this.derived : this.records
   }
@@ -197,9 +197,9 @@ export class MemoryStateDisk {
 
 class MemoryStateStore implements StateStore {
   readonly #disk: MemoryStateDisk
-  /** Of each open reader; with a copy once the store was cleared. */
+  /** One view per open reader. It gets a copy of the data when the store is cleared. */
   readonly #views = new Set<{ copy?: ReadonlyMap<string, Uint8Array> }>()
-  /** Since the newest reader was made. */
+  /** True if damage was reported since the newest reader was created. */
   #isDistrusted = false
 
   constructor(disk: MemoryStateDisk) {
@@ -274,7 +274,7 @@ class MemoryStateStore implements StateStore {
   }
 }
 
-/** What survives a crash of a memory snapshot store; `files` may be tampered with by tests. */
+/** The data of an in-memory snapshot store that survives a crash. Tests may modify `files`. */
 export class MemorySnapshotDisk {
   readonly files = new MemoryFiles()
   readonly #clusterId: string
@@ -297,7 +297,7 @@ export class MemorySnapshotDisk {
     return snapshots
   }
 
-  /** Of the store that was opened last, for a log store on the same disk. */
+  /** Delegates to the store that was opened last, for use by a log store on the same disk. */
   latest(atMost?: number): SnapshotInfo | null {
     return this.#opened?.latest(atMost) ?? null
   }
@@ -307,23 +307,20 @@ export class MemorySnapshotDisk {
   }
 }
 
-/**
- * An audit log as it survives a crash, over files in memory. What was not synced survives the process, and not the
- * power.
- */
+/** An audit log on in-memory files. Unsynced data survives a crash of the process, but not a power cut. */
 export class MemoryAuditLogDisk {
-  /** Below what is not synced; may be tampered with by tests. */
+  /** The synced data only. Tests may modify it. */
   readonly synced = new MemoryFiles()
   readonly #files = new PowerCutFiles(this.synced)
   readonly #parts = new Map<string, Uint8Array>()
 
-  /** Without `after` nothing is written for being idle: it waits until there is enough, or is asked for. */
+  /** Without `after` there is no idle flush, so leaves are flushed only at the threshold or on request. */
   open(after: (ms: number, callback: () => void) => () => void = never): AuditLogStore {
     const parts = new MemoryParts(this.#parts)
     return new StoredAuditLog({ directory: '/log/tlog', files: this.#files, parts, after })
   }
 
-  /** The power goes; what survives is said as in {@link PowerCutFiles.cut}. */
+  /** Simulates a power cut. See {@link PowerCutFiles.cut} for `survives`. */
   cut(survives: () => number): Promise<void> {
     return this.#files.cut(survives)
   }
@@ -356,7 +353,7 @@ class MemoryParts implements PartStore {
   }
 }
 
-/** The tree that a node has cosigned last, as it survives a crash, over files in memory. */
+/** The file of a node's last cosigned tree, on in-memory files. */
 export class MemorySignedTreeDisk {
   readonly #files = new PowerCutFiles(new MemoryFiles())
 
@@ -364,7 +361,7 @@ export class MemorySignedTreeDisk {
     return SignedTreeFile.open('/data/cosigned', this.#files)
   }
 
-  /** The power goes; what survives is said as in {@link PowerCutFiles.cut}. */
+  /** Simulates a power cut. See {@link PowerCutFiles.cut} for `survives`. */
   cut(survives: () => number): Promise<void> {
     return this.#files.cut(survives)
   }

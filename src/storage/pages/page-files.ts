@@ -1,14 +1,13 @@
 /**
- * The derived pages of a large state, in append-only files beside its LevelDB store
- * (docs/decisions/075-history-lies-on-the-disk.md). Each write appends one frame to the newest file and syncs it:
+ * Stores the derived pages of a large state in append-only files beside its LevelDB store
+ * (docs/decisions/075-history-lies-on-the-disk.md). Each write appends one frame to the newest file and syncs it. A
+ * frame is a u32 length, the SHA-256 of the content, and the content, which is the concatenated pages.
  *
- *   length u32, SHA-256 of the content, content (the pages, one after the other)
+ * The frame's listing (an f64 id and a u32 length for each page, where length 0 deletes) then goes into the write's
+ * LevelDB batch, keyed by the frame's position. So pages and records change atomically, and a frame without a listing
+ * is ignored. At startup the index is rebuilt from the listings.
  *
- * Then its listing (id f64 and length u32 of each page; length 0 deletes) goes into the LevelDB batch of that write,
- * under the frame's position. So pages and records change together, and a frame without a listing does not count. A
- * start reads the listings into the index.
- *
- * While more than half of the bytes are outdated, a write also carries what is current in the oldest file.
+ * While more than half of the bytes are garbage, each write also copies the live pages out of the oldest file.
  */
 import { join } from 'node:path'
 import { sha256 } from '../../signing/index.js'
@@ -20,48 +19,48 @@ import { PageIndex, type Place } from './page-index.js'
 
 export interface PageWrite {
   readonly id: number
-  /** Not empty. Null deletes. */
+  /** Must not be empty. Null deletes the page. */
   readonly value: Uint8Array | null
 }
 
 export interface AppendedFrame {
-  /** For the LevelDB batch. */
+  /** The operations to add to the LevelDB batch. */
   readonly operations: readonly BatchOperation[]
-  /** To be called when that batch is written, and before the next frame: readers get its pages from then on. */
+  /** Makes the frame's pages visible to readers. Call it after that batch is written, and before the next frame. */
   readonly listed: () => Promise<void>
 }
 
 export interface PageFolder {
   readonly files: Files
   readonly directory: string
-  /** A file takes no further frame once it has this size. */
+  /** A file gets no more frames once it has this size. */
   readonly fileBytes: number
 }
 
 interface PageFile {
   readonly number: number
   readonly file: OpenFile
-  /** Positions of its listed frames. */
+  /** The positions of the file's listed frames. */
   readonly frames: number[]
-  /** The bytes of those frames. */
+  /** The total size of those frames. */
   size: number
 }
 
-/** A position is the number of a file times this, plus the offset in it. */
+/** A position is the file's number times this, plus the offset in the file. */
 const fileSpan = 2 ** 32
 const frameHeadBytes = 4 + 32
 const listedBytes = 8 + 4
 const fileName = /^\d+\.pages$/
 /**
- * The batch that retires a file is not synced. If a power cut takes that batch and the file is gone, the next start
- * has to derive all pages again, so the last few retired files stay.
+ * The last few retired files are kept, because the batch that retires a file is not synced. If a power cut lost that
+ * batch and the file were gone, the next start would have to derive all pages again.
  */
 const retiredKept = 3
 
 export class PageFiles {
   readonly #folder: PageFolder
   readonly #index = new PageIndex()
-  /** By number, the oldest first. */
+  /** Keyed by file number, oldest first. */
   readonly #inUse = new Map<number, PageFile>()
   readonly #retired: number[] = []
   #newest: PageFile | null = null
@@ -71,7 +70,10 @@ export class PageFiles {
     this.#folder = folder
   }
 
-  /** The pages that `db` lists. All are dropped when they do not fit their listings, or `isKept` is false. */
+  /**
+   * Loads the pages that `db` lists. All pages are dropped if the files do not match the listings, or if `isKept` is
+   * false.
+   */
   static async open(db: BinaryLevel, folder: PageFolder, isKept: boolean): Promise<PageFiles> {
     const names = (await folder.files.list(folder.directory)).filter((name) => fileName.test(name))
     let pages = new PageFiles(folder)
@@ -96,7 +98,7 @@ export class PageFiles {
     return this.#newest === null
   }
 
-  /** Not checked: whoever names a page knows its checksum. */
+  /** Does not verify the page. The caller has its checksum. */
   get(id: number): Uint8Array | undefined {
     const place = this.#index.get(id)
     if (place === undefined) return undefined
@@ -122,7 +124,7 @@ export class PageFiles {
     }
   }
 
-  /** Checks every frame, beside the writer, with a `rest` after each file. Rejects with STORE_DAMAGED. */
+  /** Checks every frame without blocking the writer, and awaits `rest` after each file. Rejects with STORE_DAMAGED. */
   async verify(rest: () => Promise<void>): Promise<void> {
     for (const { number, file, size } of [...this.#inUse.values()]) {
       if (!this.#inUse.has(number)) continue
@@ -140,7 +142,7 @@ export class PageFiles {
     for (const { file } of open) await file.close()
   }
 
-  /** False when a listing or a file is missing, or a file is too short. */
+  /** Returns false if a listing or a file is missing, or a file is too short. */
   async #load(db: BinaryLevel, names: readonly string[]): Promise<boolean> {
     const range = { ...listingKeyRange, fillCache: false, highWaterMarkBytes: 1024 * 1024 }
     for await (const [key, listing] of db.iterator(range)) {
@@ -160,7 +162,7 @@ export class PageFiles {
     return true
   }
 
-  /** Takes the frame at the end of this file into the index. */
+  /** Adds the frame at the end of this file to the index. */
   #list(target: PageFile, listing: Buffer): void {
     const start = target.number * fileSpan + target.size
     let position = start + frameHeadBytes

@@ -1,10 +1,10 @@
 /**
- * Where the newest version of each page lies: a hash table with linear probing in typed arrays. A slot takes 20 bytes
- * outside of the heap, so the collector has no work with half a million pages.
+ * Maps each page to the location of its newest version. It is a hash table with linear probing in typed arrays. A slot
+ * takes 20 bytes outside the heap, so half a million pages give the garbage collector no work.
  */
 
 export interface Place {
-  /** As page-files.ts counts them. */
+  /** The file number and offset, combined as in page-files.ts. */
   readonly position: number
   readonly length: number
 }
@@ -16,13 +16,13 @@ export class PageIndex {
   /** 0 marks a free slot. */
   #ids = new Float64Array(slotsMin)
   #positions = new Float64Array(slotsMin)
-  /** 0: the page was deleted. Its slot is freed when the table is built again. */
+  /** 0 marks a deleted page, whose slot is freed at the next rebuild. */
   #lengths = new Uint32Array(slotsMin)
   #usedSlots = 0
   #pages = 0
   #bytes = 0
 
-  /** The size of all pages. */
+  /** The total size of all live pages. */
   get bytes(): number {
     return this.#bytes
   }
@@ -33,7 +33,7 @@ export class PageIndex {
     return length === 0 ? undefined : { position: this.#positions[slot] as number, length }
   }
 
-  /** `id`: a positive safe integer. A length of 0 deletes. */
+  /** `id` must be a positive safe integer. A length of 0 deletes the page. */
   set(id: number, position: number, length: number): void {
     const slot = this.#slotOf(id)
     const before = this.#lengths[slot] as number
@@ -46,7 +46,7 @@ export class PageIndex {
     if (this.#usedSlots > loadMax * this.#ids.length) this.#rebuild()
   }
 
-  /** Ids of the pages that begin at `from` or above, and below `to`. */
+  /** Returns the ids of the pages whose position is at least `from` and below `to`. */
   within(from: number, to: number): number[] {
     const found: number[] = []
     for (let slot = 0; slot < this.#ids.length; slot += 1) {
@@ -57,7 +57,7 @@ export class PageIndex {
     return found
   }
 
-  /** The slot of this id, or the free one where it belongs. */
+  /** Returns the slot that has this id, or the free slot where it would go. */
   #slotOf(id: number): number {
     const ids = this.#ids
     const mask = ids.length - 1

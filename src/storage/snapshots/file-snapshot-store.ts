@@ -1,9 +1,9 @@
 /**
- * Snapshots as files of one folder. A file is written under a name of its own, synced, read back
- * and verified, renamed to `<index>.snapshot`, and the folder synced: what has that name was whole
- * once. What has another name was interrupted, and is removed on opening.
+ * Stores snapshots as files in one folder. A file is written under a temporary name, synced, read back and verified,
+ * and renamed to `<index>.snapshot`; then the folder is synced. So a file with that name was once complete. Files with
+ * other names are from interrupted writes, and are removed on opening.
  *
- * A large one is not read through on opening, unless a file `damaged` says that an earlier reader has failed.
+ * A large snapshot is not fully verified on opening, unless the marker file `damaged` says that an earlier read failed.
  */
 import { dirname, join } from 'node:path'
 import { CountersignError } from '../../base/errors.js'
@@ -32,7 +32,9 @@ import type {
 
 const snapshotName = /^(\d{16})\.snapshot$/
 const damagedName = 'damaged'
-/** A peer that fetches reads every few seconds at the least; a slower one starts again. */
+/**
+ * A snapshot is kept for this long after a peer's last read. Peers read every few seconds; a slower one has to restart.
+ */
 const heldAfterReadMs = 60_000
 
 interface SnapshotDamage {
@@ -44,13 +46,13 @@ interface SnapshotFolder {
   readonly files: Files
   readonly directory: string
   readonly clusterId: string
-  /** Of a larger snapshot only the ends are checked on opening. Absent: no limit. */
+  /** On opening, only the first and last block of a larger snapshot are checked. The default is no limit. */
   readonly checkedBytesMax?: number
-  /** Monotonic. */
+  /** A monotonic clock. */
   readonly nowMs?: () => number
 }
 
-/** Verifies the snapshots in the folder. */
+/** Opens the folder and verifies its snapshots. */
 export async function openSnapshotStore(
   folder: SnapshotFolder,
 ): Promise<{ snapshots: FileSnapshotStore; damages: readonly SnapshotDamage[] }> {
@@ -60,7 +62,7 @@ export async function openSnapshotStore(
   let isUnchecked = false
   try {
     const names = await files.list(directory)
-    // A directory of before snapshots lacks the folder; its name must outlive what is cut for it.
+    // Older data directories lack this folder. Its name must be durable before the log is compacted.
     if (names.length === 0) {
       await files.makeDirectory(directory)
       await files.syncDirectory(dirname(directory))
@@ -87,7 +89,9 @@ export async function openSnapshotStore(
   return { snapshots: new FileSnapshotStore(folder, found, isUnchecked), damages }
 }
 
-/** Null when it is to be read through: it is small, or something is wrong with it. */
+/**
+ * Reads only the ends of a large snapshot. Returns null if it needs a full check, because it is small or looks damaged.
+ */
 async function glanceAtLarge(
   { files, clusterId, checkedBytesMax }: SnapshotFolder,
   path: string,
@@ -103,7 +107,7 @@ async function glanceAtLarge(
   }
 }
 
-/** What the file is, or what is wrong with it. */
+/** Reads the whole file, and returns its info or a description of the damage. */
 async function verifySnapshot(
   { files, clusterId }: SnapshotFolder,
   path: string,
@@ -130,7 +134,7 @@ function nameOf(index: number): string {
 }
 
 export class FileSnapshotStore implements SnapshotStore {
-  /** One was too large to be read through on opening. */
+  /** True if a snapshot was too large to be fully verified on opening. */
   readonly isUnchecked: boolean
   readonly #folder: SnapshotFolder
   readonly #nowMs: () => number
@@ -167,7 +171,7 @@ export class FileSnapshotStore implements SnapshotStore {
       return saved
     } catch (thrown) {
       await this.#folder.files.remove(draft).catch(() => undefined)
-      // An interruption is none of the disk's failures, which end the node.
+      // An error from the records' source, such as an interruption, must not be reported as a fatal disk failure.
       throw source.hasFailed ? thrown : writeFailure(draft, thrown)
     } finally {
       this.#isSaving = false
@@ -201,7 +205,7 @@ export class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** Read back, renamed, and only then known. Null when it does not pass the check. */
+  /** Verifies a draft, renames it and only then registers it. Returns null if `isState` rejects it. */
   async #putInPlace(draft: string, isState?: StateCheck): Promise<SnapshotInfo | null> {
     const { files, directory } = this.#folder
     const info = await verifySnapshot(this.#folder, draft)
@@ -239,7 +243,7 @@ export class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** If that fails too, the scrub after the next start finds it again. */
+  /** Writes the marker file. If that fails too, the scrub after the next start finds the damage again. */
   async #noteDamage(): Promise<void> {
     const { files, directory } = this.#folder
     await replaceFile(join(directory, damagedName), new Uint8Array(), files)
@@ -292,7 +296,7 @@ export class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** Removes this one, even while it is being read. */
+  /** Removes a snapshot, even while a peer is reading it. */
   async discard(index: number): Promise<void> {
     const path = this.#pathOf(index)
     this.#infos.delete(index)
@@ -324,7 +328,7 @@ async function* partContents(
   }
 }
 
-/** The records that are saved; whatever is thrown, it is known afterwards whether they threw it. */
+/** Wraps the records being saved, so that an error from them can be told from a disk error. */
 class Source implements AsyncIterable<SnapshotRecord> {
   hasFailed = false
   readonly #records: AsyncIterable<SnapshotRecord>

@@ -12,8 +12,8 @@
  * | end   | last + 1  | SHA-256("snapshot", digests of all blocks before)                   |
  *
  * The record stream is: key length u32, key as UTF-16 big-endian, value length u32, value; keys in
- * code-unit order. Equal states make equal files, so a transfer may go on from another peer. The
- * digest of the end block fixes every byte before it: it is the digest of the file.
+ * code-unit order. Equal states give equal files, so a transfer can resume from another peer. The
+ * digest of the end block covers every byte before it, and serves as the digest of the file.
  *
  * Why blocks: with a single digest at the end, damage would show only after the last byte, and a transfer could not
  * resume. A copy of the LevelDB files would differ between nodes.
@@ -25,7 +25,7 @@ import { textOfRecordKey } from '../keys.js'
 import type { SnapshotHead, SnapshotInfo } from './snapshot-store.js'
 
 const partBytesMax = 256 * 1024
-/** A configuration names at most some dozens of nodes. */
+/** Ample for a configuration, which names at most a few dozen nodes. */
 const headBytesMax = 64 * 1024
 const frameBytes = 13
 const digestBytes = 32
@@ -40,13 +40,13 @@ interface Block {
   readonly number: number
   readonly content: Buffer
   readonly digest: Buffer
-  /** Of the whole block. */
+  /** The whole encoded block. */
   readonly bytes: Buffer
 }
 
 export function encodeBlock(kind: BlockKind, number: number, content: Uint8Array): Block {
   const head = new FieldWriter().u8(blockKinds.indexOf(kind)).u64(number).u32(content.length).take()
-  // The content is copied once, to where it is both hashed and written.
+  // The content is copied only once, into a buffer that is both hashed and written.
   const digestAt = blockLabel.length + frameBytes + content.length
   const labelled = Buffer.concat([blockLabel, head, content], digestAt + digestBytes)
   const digest = Buffer.from(sha256(labelled.subarray(0, digestAt)))
@@ -57,11 +57,11 @@ export function encodeBlock(kind: BlockKind, number: number, content: Uint8Array
 
 type ReadBlock =
   | { readonly kind: 'block'; readonly block: Block }
-  /** So many more bytes are needed to see the whole block. */
+  /** The block is incomplete, and needs `missing` more bytes. */
   | { readonly kind: 'short'; readonly missing: number }
   | { readonly kind: 'bad'; readonly why: string }
 
-/** The block at the beginning of `bytes`; `number` is what it has to be. */
+/** Parses the block at the start of `bytes`, which must have the block number `number`. */
 function readBlock(bytes: Buffer, number: number): ReadBlock {
   if (bytes.length < frameBytes) return { kind: 'short', missing: frameBytes - bytes.length }
   const reader = new FieldReader(bytes.subarray(0, frameBytes))
@@ -94,7 +94,7 @@ function digestOf(frame: Uint8Array): Buffer {
   return Buffer.from(sha256(blockLabel, frame))
 }
 
-/** Content of the end block: what all blocks before it come to. */
+/** Returns the content of the end block: a digest over the digests of all earlier blocks. */
 export function totalOf(digests: readonly Uint8Array[]): Buffer {
   return Buffer.from(sha256(Buffer.from('snapshot'), ...digests))
 }
@@ -144,15 +144,18 @@ function writeIds(writer: FieldWriter, ids: readonly string[]): void {
 function readIds(reader: FieldReader): readonly string[] {
   const count = reader.u32()
   const ids: string[] = []
-  // An id is at least its length byte, so a wrong count ends with the content.
+  // Each id takes at least one byte, so the maximum size of the head bounds a corrupt count.
   for (let at = 0; at < Math.min(count, headBytesMax); at += 1) ids.push(reader.text())
   return ids
 }
 
-/** The record stream of a snapshot, cut into parts and put together again (snapshot-file.ts). */
+/** One record of a snapshot's record stream. */
 export type SnapshotRecord = readonly [key: string, value: Uint8Array]
 
-/** Parts of exactly {@link partBytesMax} bytes; the last may be shorter. None without records. A part is good until the next is asked for. */
+/**
+ * Splits records into parts of exactly {@link partBytesMax} bytes, except for a shorter last one. Each part is valid
+ * only until the next is requested.
+ */
 export async function* partsOf(records: AsyncIterable<SnapshotRecord>): AsyncIterable<Buffer> {
   let buffer = Buffer.allocUnsafeSlow(2 * partBytesMax)
   let used = 0
@@ -171,7 +174,7 @@ export async function* partsOf(records: AsyncIterable<SnapshotRecord>): AsyncIte
   if (used > 0) yield buffer.subarray(0, used)
 }
 
-/** As many at once as the parts hold. Null stands for a stream that ends in the middle of a record. */
+/** Yields the records in batches as their parts arrive. Yields null if the stream ends inside a record. */
 export async function* recordsOf(
   parts: AsyncIterable<Uint8Array>,
 ): AsyncIterable<readonly SnapshotRecord[] | null> {
@@ -182,7 +185,7 @@ export async function* recordsOf(
   for await (const part of parts) {
     pieces.push(part)
     pieceBytes += part.length
-    // A record of many parts is put together once, not once a part.
+    // Concatenate a record that spans many parts only once, when it is complete.
     if (rest.length + pieceBytes < needed) continue
     const taken = takeRecords(Buffer.concat([rest, ...pieces]))
     pieces = []
@@ -194,11 +197,11 @@ export async function* recordsOf(
   if (rest.length + pieceBytes > 0) yield null
 }
 
-/** The values lie in `bytes`, which nobody may change any more. */
+/** The returned values are views into `bytes`, which must not be modified afterwards. */
 function takeRecords(bytes: Buffer): {
   readonly records: readonly SnapshotRecord[]
   readonly rest: Buffer
-  /** Bytes that the next record takes, as far as its beginning tells. */
+  /** The bytes needed for the next record, as far as its length fields are known. */
   readonly needed: number
 } {
   const records: SnapshotRecord[] = []
@@ -220,27 +223,27 @@ function takeRecords(bytes: Buffer): {
   }
 }
 
-/** Reads the blocks of one snapshot in order and tells when they are a whole, sound file. */
+/** Verifies the blocks of one snapshot in order, and reports when they form a complete file. */
 export class SnapshotScan {
   #head: SnapshotHead | null = null
   #digests: Buffer[] = []
   #bytes = 0
   #digest: string | null = null
 
-  /** Bytes of the blocks that were taken. */
+  /** The total size of the accepted blocks. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** What the whole file is; null until its end block was taken. */
+  /** Null until the end block is accepted. */
   get info(): SnapshotInfo | null {
     if (this.#head === null || this.#digest === null) return null
     return { ...this.#head, size: this.#bytes, digest: this.#digest }
   }
 
   /**
-   * The next block, when `bytes` begins with it: taken, if it is sound and in its place. `missing`
-   * counts the bytes still needed.
+   * Accepts the block at the start of `bytes` if it is intact and comes next. Otherwise returns how many bytes are
+   * `missing`, or `why` it is invalid.
    */
   take(
     bytes: Buffer,
@@ -259,14 +262,14 @@ export class SnapshotScan {
         return { why: 'has lost or changed blocks' }
       this.#digest = block.digest.toString('hex')
     }
-    // A copy: it would keep the whole block.
+    // Copy the digest, because a view would keep the whole block in memory.
     this.#digests.push(Buffer.from(block.digest))
     this.#bytes += block.bytes.length
     return { block }
   }
 }
 
-/** What a file says of itself in its first and last block; those between are not read. Null when these are not sound. */
+/** Reads a snapshot's info from its first and last block only. Returns null if either is damaged. */
 export async function infoAtEnds(
   file: { read(position: number, length: number): Promise<Buffer> },
   size: number,
@@ -281,7 +284,10 @@ export async function infoAtEnds(
   return { ...head, size, digest: last.block.digest.toString('hex') }
 }
 
-/** Blocks of an open file, one read each; ends at the end block, at damage, or at a short file. */
+/**
+ * Yields the blocks of an open file, with one read for each. Stops at the end block, at damage, or at the end of the
+ * file.
+ */
 export async function* blocksOf(
   file: { read(position: number, length: number): Promise<Buffer> },
   scan: SnapshotScan,
@@ -303,5 +309,5 @@ export async function* blocksOf(
   }
 }
 
-/** A whole part with its frame. */
+/** The size of a full part with its framing. */
 const readAheadBytes = frameBytes + partBytesMax + digestBytes

@@ -1,7 +1,7 @@
 /**
- * Takes in a peer's snapshot. Bytes come cut anywhere; a block is verified when its last byte is
- * here and only then written. What was begun goes on while the process lives; a restarted process
- * begins again, as nothing of a draft was promised to be on the disk.
+ * Receives a peer's snapshot in chunks of any size. Each block is verified once it is complete, and only then written.
+ * An interrupted transfer can resume within the same process. After a restart it starts over, because the draft was
+ * never synced.
  */
 import { CountersignError } from '../../base/errors.js'
 import { writeFailure } from '../failure.js'
@@ -11,10 +11,10 @@ import type { SnapshotInfo, SnapshotReceiver, StateCheck } from './snapshot-stor
 
 interface ReceiverOptions {
   readonly files: Files
-  /** Path of the unfinished file. */
+  /** The path of the unfinished file. */
   readonly draft: string
   readonly info: SnapshotInfo
-  /** Null when it does not pass the check. */
+  /** Returns null if `isState` rejects the snapshot. */
   readonly putInPlace: (draft: string, isState?: StateCheck) => Promise<SnapshotInfo | null>
   readonly ended: () => void
 }
@@ -49,7 +49,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
     return this.#options.info.digest === info.digest && this.#options.info.index === info.index
   }
 
-  /** The transfer resumes at `storedBytes`: an unfinished block comes again. */
+  /** Drops the incomplete block, so that the transfer resumes at `storedBytes`. */
   goOn(): void {
     this.#rest = Buffer.alloc(0)
     this.#needed = 0
@@ -128,7 +128,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
   }
 }
 
-/** The digest covers everything but what the announcement says beside it. */
+/** The digest covers the file but not the announcement, so the announced fields are compared too. */
 function isSame(received: SnapshotInfo, announced: SnapshotInfo): boolean {
   return (
     received.digest === announced.digest &&

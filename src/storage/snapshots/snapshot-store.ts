@@ -1,68 +1,66 @@
 /**
- * Port: snapshots of the replicated state, as files that are complete or absent. A snapshot is
- * written beside, synced, read back against its digest, and renamed into place; only then may the
- * log be cut behind it.
+ * The interface to snapshots of the replicated state. A snapshot file is either complete or absent: it is written under
+ * a temporary name, synced, verified and renamed. Only then may the log be compacted up to it.
  */
 import type { SnapshotMeta } from '../../raft/index.js'
 
-/** What stands in the head of a snapshot. */
+/** The contents of a snapshot's head block. */
 export interface SnapshotHead extends SnapshotMeta {
-  /** 32 bytes hex: a snapshot of another cluster is refused. */
+  /** 32 bytes in hex. A snapshot of another cluster is refused. */
   readonly clusterId: string
-  /** Chain value of the Raft log at `index`, hex: where the log of the installer goes on. */
+  /** The hex chain value of the Raft log at `index`, from which the installing node's log continues. */
   readonly chain: string
-  /** State digest at `index`, hex. */
+  /** The hex state digest at `index`. */
   readonly stateDigest: string
 }
 
 export interface SnapshotInfo extends SnapshotHead {
-  /** Bytes of the whole file. */
+  /** The size of the whole file in bytes. */
   readonly size: number
-  /** SHA-256 over the digests of all blocks of the file (snapshot-file.ts), hex. */
+  /** The hex SHA-256 over the digests of all blocks (see snapshot-file.ts). */
   readonly digest: string
 }
 
-/** Do these records make the state whose digest the snapshot names? What it throws comes out as it is. */
+/** Returns true if the records give the state digest that the snapshot names. Its errors are passed on unchanged. */
 export type StateCheck = (
   info: SnapshotInfo,
   records: AsyncIterable<readonly (readonly [key: string, value: Uint8Array])[]>,
 ) => Promise<boolean>
 
-/** Takes in a peer's snapshot: its bytes in order, cut anywhere. */
+/** Receives the bytes of a peer's snapshot in order, in chunks of any size. */
 export interface SnapshotReceiver {
-  /** Bytes of whole blocks that are stored and sound; an interrupted transfer goes on from here. */
+  /** The size of the verified blocks stored so far. An interrupted transfer resumes at this offset. */
   readonly storedBytes: number
   /**
-   * Throws FETCHED_DAMAGED when a block does not fit its digest: nothing of it is kept, and the
-   * transfer may go on at `storedBytes`, from another peer too.
+   * Throws FETCHED_DAMAGED if a block does not match its digest. The block is dropped, and the transfer may resume at
+   * `storedBytes`, even from another peer.
    */
   write(part: Uint8Array): Promise<void>
   /**
-   * Syncs, verifies everything against `info`, asks `isState`, renames into place. Throws
-   * FETCHED_DAMAGED when it is not whole, another one, or not the state that it names; what was
-   * received is dropped then.
+   * Syncs the file, verifies it against `info` and `isState`, and renames it into place. If it is incomplete or does
+   * not match, it is discarded and FETCHED_DAMAGED is thrown.
    */
   finish(isState?: StateCheck): Promise<SnapshotInfo>
-  /** Drops what was received. */
+  /** Discards the received data. */
   abort(): Promise<void>
 }
 
 export interface SnapshotStore {
-  /** The newest complete one, at `atMost` or below when that is given; null when there is none. */
+  /** Returns the newest complete snapshot at or below `atMost`, or null. */
   latest(atMost?: number): SnapshotInfo | null
-  /** Records in code-unit order of their keys. What they throw comes out as it is. */
+  /** The records must be in code-unit order of their keys. Errors from them are passed on unchanged. */
   save(
     head: SnapshotHead,
     records: AsyncIterable<readonly [key: string, value: Uint8Array]>,
   ): Promise<SnapshotInfo>
-  /** Bytes of the file at this index, for a peer; null when it is gone. */
+  /** Reads bytes of the snapshot at this index for a peer. Returns null if the snapshot has been removed. */
   read(index: number, offset: number, length: number): Promise<Uint8Array | null>
   info(index: number): SnapshotInfo | null
-  /** Every record, in portions, each verified before it is handed out. Throws STORE_DAMAGED. */
+  /** Yields all records in batches, each verified first. Throws STORE_DAMAGED. */
   records(index: number): AsyncIterable<readonly (readonly [key: string, value: Uint8Array])[]>
-  /** One at a time: the same snapshot asked for again goes on, another one drops the first. */
+  /** Only one transfer runs at a time. Asking for the same snapshot resumes it, and asking for another aborts it. */
   receive(info: SnapshotInfo): Promise<SnapshotReceiver>
-  /** Removes those below `index`; one that a peer has read from lately stays for a while. */
+  /** Removes the snapshots below `index`, except those that a peer has read recently. */
   removeBelow(index: number): Promise<void>
   close(): Promise<void>
 }
