@@ -264,7 +264,7 @@ export interface ClockAnchor {
 }
 
 /** The tolerance, because some systems report uptime in whole seconds. */
-const sameMs = 2_000
+const uptimeToleranceMs = 2_000
 
 /** Both values count from boot, but only the uptime includes time spent in sleep. */
 const uptimes = () => ({
@@ -275,7 +275,7 @@ const uptimes = () => ({
 /** Returns Linux's boot id. On other systems it returns null, and no anchor is stored. */
 export async function bootId({ uptimeMs, awakeMs } = uptimes()): Promise<string | null> {
   // A container with its own uptime restarts it within one boot, which would invalidate the anchor.
-  if (uptimeMs + sameMs < awakeMs) return null
+  if (uptimeMs + uptimeToleranceMs < awakeMs) return null
   const text = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
   return text.trim() || null
 }

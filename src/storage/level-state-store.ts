@@ -68,14 +68,14 @@ export interface StateStoreSizes {
   readonly pageFileBytes: number
 }
 
-const usualSizes: StateStoreSizes = {
+const defaultSizes: StateStoreSizes = {
   checkedBytesMax: checkedAtStartBytes,
   smallBytesMax: 8 * 1024 * 1024,
   pageFileBytes: 8 * 1024 * 1024,
 }
 
 /** The location and settings of a store. */
-interface Site {
+interface StoreLocation {
   readonly file: string
   readonly disk: Disk
   readonly sizes: StateStoreSizes
@@ -92,27 +92,29 @@ export async function openLevelStateStore(
   disk = systemDisk,
   sizes: Partial<StateStoreSizes> = {},
 ): Promise<StateStore & VerifiableState> {
-  const store = await openOrRecreate({ file, disk, sizes: { ...usualSizes, ...sizes } })
+  const store = await openOrRecreate({ file, disk, sizes: { ...defaultSizes, ...sizes } })
   // Only now, with the store locked, is it certain that no other process reads these copies.
   await OutgoingState.removeLeftovers(disk, file)
   return store
 }
 
-async function openOrRecreate(site: Site): Promise<LevelStateStore> {
-  const { file, disk, sizes } = site
+async function openOrRecreate(location: StoreLocation): Promise<LevelStateStore> {
+  const { file, disk, sizes } = location
   try {
     const { ofTables } = await DoubtsFile.read(file, disk.files)
     const isUnchecked = !ofTables && (await tablesExceed(file, disk.files, sizes.checkedBytesMax))
     if (!isUnchecked) await checkTables(file, disk)
-    const opened = await open(site)
+    const opened = await open(location)
     if (isUnchecked) opened.doubts.tablesLeftUnchecked()
     else opened.doubts.tablesCleared()
-    return new LevelStateStore(site, opened, { isUnchecked: isUnchecked || !opened.pages.isEmpty })
+    return new LevelStateStore(location, opened, {
+      isUnchecked: isUnchecked || !opened.pages.isEmpty,
+    })
   } catch (thrown) {
     const failure = openFailure(file, thrown)
     if (failure.code !== 'STORE_DAMAGED') throw failure
     const found = { isUnchecked: false, thrownAway: failure.message }
-    return new LevelStateStore(site, await recreate(site), found)
+    return new LevelStateStore(location, await recreate(location), found)
   }
 }
 
@@ -121,7 +123,7 @@ async function checkTables(file: string, disk: Disk, rest?: () => Promise<void>)
   if (table !== undefined) throw damaged(table.file, 'the table', table.problem)
 }
 
-async function open({ file, disk, sizes }: Site): Promise<Opened> {
+async function open({ file, disk, sizes }: StoreLocation): Promise<Opened> {
   const db = await disk.openLevel(file, { createIfMissing: true, ...fewMappedTables })
   let pages: PageFiles | undefined
   try {
@@ -140,11 +142,11 @@ async function open({ file, disk, sizes }: Site): Promise<Opened> {
   }
 }
 
-async function recreate(site: Site): Promise<Opened> {
-  const { file, disk } = site
+async function recreate(location: StoreLocation): Promise<Opened> {
+  const { file, disk } = location
   try {
     await disk.files.remove(file)
-    return await open(site)
+    return await open(location)
   } catch (thrown) {
     throw openFailure(file, thrown)
   }
@@ -184,7 +186,7 @@ class LevelStateStore implements StateStore, VerifiableState {
   #onDistrusted: (error: CountersignError) => void = () => undefined
 
   constructor(
-    { file, disk, sizes }: Site,
+    { file, disk, sizes }: StoreLocation,
     { db, pages, doubts }: Opened,
     found: { readonly isUnchecked: boolean; readonly thrownAway?: string },
   ) {
@@ -322,7 +324,7 @@ class LevelStateStore implements StateStore, VerifiableState {
     const isStep = from !== null && applied.index > from
     const step = isStep ? encodeStep({ from, to: applied.index }) : null
     try {
-      const { operations, pages } = this.#divide(writes)
+      const { operations, pages } = this.#split(writes)
       const frame = pages.length === 0 ? null : await this.#pages.append(pages)
       await this.#db.batch([
         ...(step === null
@@ -340,7 +342,7 @@ class LevelStateStore implements StateStore, VerifiableState {
   }
 
   /** Splits writes between LevelDB and the page files. A page in the files shadows an older one in LevelDB. */
-  #divide(writes: readonly StateWrite[]): {
+  #split(writes: readonly StateWrite[]): {
     readonly operations: readonly BatchOperation[]
     readonly pages: readonly PageWrite[]
   } {
@@ -366,8 +368,8 @@ class LevelStateStore implements StateStore, VerifiableState {
     try {
       await this.#moveReadersToCopy()
       await this.#closeCurrent()
-      const site = { file: this.#file, disk: this.#disk, sizes: this.#sizes }
-      ;({ db: this.#db, pages: this.#pages, doubts: this.#doubts } = await recreate(site))
+      const location = { file: this.#file, disk: this.#disk, sizes: this.#sizes }
+      ;({ db: this.#db, pages: this.#pages, doubts: this.#doubts } = await recreate(location))
     } catch (thrown) {
       this.#failure = writeFailure(this.#file, thrown)
       throw this.#failure

@@ -139,7 +139,7 @@ export async function liveTables(
   if (edits === null) return null
   const live = new Set<number>()
   for (const edit of recordsIn(edits)) {
-    if (edit === null || !follow(edit, live)) return null
+    if (edit === null || !applyEdit(edit, live)) return null
   }
   return live
 }
@@ -175,7 +175,7 @@ function* recordsIn(log: Buffer): Generator<Buffer | null> {
 }
 
 /** Applies a version edit to `live`. Returns false for an edit that no known LevelDB writes. */
-function follow(edit: Buffer, live: Set<number>): boolean {
+function applyEdit(edit: Buffer, live: Set<number>): boolean {
   const reader = new VarintReader(edit)
   const skipBytes = (): void => {
     const length = reader.next()

@@ -180,7 +180,7 @@ async function examineAll(
     const surveyed = 'db' in store ? await surveyLog(store.db, file, newest.lastIndex) : store
     const checked = checkLog({ surveyed, file, guardFile, identity, guard: newest })
     const damages = [...checked.damages, ...opened.damages.map(damageOfSnapshot)]
-    if (checked.log !== null) await discardStrangers(opened.snapshots, checked)
+    if (checked.log !== null) await discardUninstalled(opened.snapshots, checked)
     damages.push(...uncovered(checked, opened.snapshots, folder))
     if (db === null || checked.log === null || damages.length > 0) {
       await db?.close()
@@ -244,7 +244,7 @@ function damageOfSnapshot({ file, problem }: { file: string; problem: string }):
 }
 
 /** Discards snapshots that were fetched but not installed. They do not match this log, and will be fetched again. */
-async function discardStrangers(
+async function discardUninstalled(
   snapshots: FileSnapshotStore,
   { remains }: LogCheck,
 ): Promise<void> {

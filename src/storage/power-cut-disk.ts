@@ -10,7 +10,7 @@ import { systemDisk, type BatchOperation, type BinaryLevel, type Disk } from './
 import type { Files, OpenFile } from './files.js'
 import type { AppliedPoint, StateStore, StateWrite } from './state-store.js'
 
-type Waiting =
+type BufferedOperation =
   | {
       readonly kind: 'write'
       path: string
@@ -22,7 +22,7 @@ type Waiting =
 
 export class PowerCutFiles implements Files {
   readonly #below: Files
-  #waiting: Waiting[] = []
+  #waiting: BufferedOperation[] = []
 
   constructor(below: Files) {
     this.#below = below
@@ -123,7 +123,7 @@ export class PowerCutFiles implements Files {
     await this.#below.syncDirectory(path)
   }
 
-  async #apply(operation: Waiting): Promise<void> {
+  async #apply(operation: BufferedOperation): Promise<void> {
     if (operation.kind === 'remove') {
       // Drop the buffered writes too, because a new file with the same name may be created.
       this.#waiting = this.#waiting.filter(
@@ -158,7 +158,7 @@ export class PowerCutFiles implements Files {
     return { exists, actual }
   }
 
-  #writesTo(path: string): readonly (Waiting & { kind: 'write' })[] {
+  #writesTo(path: string): readonly (BufferedOperation & { kind: 'write' })[] {
     return this.#waiting.filter((each) => each.kind === 'write' && each.path === path) as never
   }
 

@@ -54,7 +54,7 @@ export async function repairStores(
   disk: Disk = systemDisk,
 ): Promise<RepairOutcome> {
   const { remains, snapshots, identity } = report
-  const closed = await closeLog({ remains, clusterId: identity.clusterId, snapshots, sources })
+  const closed = await reassembleLog({ remains, clusterId: identity.clusterId, snapshots, sources })
   if (closed.kind === 'waiting') return closed
   await rebuildStore({ report, log: closed.log, disk })
   const { fetched, dropped, snapshot } = closed
@@ -62,16 +62,16 @@ export async function repairStores(
 }
 
 /** A log without holes. */
-export interface ClosedLog {
+export interface ReassembledLog {
   readonly anchor: Anchor
   readonly entries: readonly Entry[]
   readonly end: ChainPoint
 }
 
-type ClosingOutcome =
+type ReassemblyOutcome =
   | {
       readonly kind: 'closed'
-      readonly log: ClosedLog
+      readonly log: ReassembledLog
       /** The number of entries that came from peers. */
       readonly fetched: number
       readonly dropped: IndexRange | null
@@ -81,18 +81,18 @@ type ClosingOutcome =
   | { readonly kind: 'waiting'; readonly missing: IndexRange }
 
 /** Reassembles a damaged log from its intact parts and from peers. */
-export async function closeLog(options: {
+export async function reassembleLog(options: {
   readonly remains: LogRemains
   readonly clusterId: string
   readonly snapshots: SnapshotStore
   readonly sources: RepairSources
-}): Promise<ClosingOutcome> {
+}): Promise<ReassemblyOutcome> {
   const { remains, clusterId, snapshots, sources } = options
   let anchor = firstAnchor(remains, snapshots.latest(), clusterId)
   let snapshot: SnapshotInfo | null = null
   // The loop terminates because the anchor rises with each iteration.
   for (;;) {
-    const walk = new Walk(remains, anchor, sources)
+    const walk = new LogWalk(remains, anchor, sources)
     const missing = await walk.run()
     if (missing === null) {
       return { kind: 'closed', log: walk.log(), fetched: walk.fetched, dropped: null, snapshot }
@@ -148,7 +148,7 @@ async function mayDrop(
 }
 
 /** Walks from an anchor to the log's end, keeping the intact entries and fetching the others. */
-class Walk {
+class LogWalk {
   readonly #remains: LogRemains
   readonly #anchor: Anchor
   readonly #sources: RepairSources
@@ -164,7 +164,7 @@ class Walk {
     this.#points = [anchor]
   }
 
-  log(): ClosedLog {
+  log(): ReassembledLog {
     const { index, term, chain } = this.#at
     return { anchor: this.#anchor, entries: this.#entries, end: { index, term, chain } }
   }
@@ -299,7 +299,7 @@ const batchBytes = 4 * 1024 * 1024
  */
 async function rebuildStore(options: {
   readonly report: DamageReport
-  readonly log: ClosedLog
+  readonly log: ReassembledLog
   readonly disk: Disk
 }): Promise<void> {
   const { report, log, disk } = options
@@ -340,11 +340,16 @@ async function removeDamagedSnapshots(report: DamageReport, files: Files): Promi
   }
 }
 
-async function fill(path: string, report: DamageReport, log: ClosedLog, disk: Disk): Promise<void> {
+async function fill(
+  path: string,
+  report: DamageReport,
+  log: ReassembledLog,
+  disk: Disk,
+): Promise<void> {
   const { remains, guard, identity } = report
   const { anchor, entries, end } = log
   // A snapshot from a later term moves this node to that term, in which it has not voted.
-  const isNews = end.term > remains.term
+  const isLaterTerm = end.term > remains.term
   const db = await disk.openLevel(path, { createIfMissing: true })
   try {
     let chain: Uint8Array = anchor.chain
@@ -362,8 +367,8 @@ async function fill(path: string, report: DamageReport, log: ClosedLog, disk: Di
     }
     const hardState = encodeHardState({
       generation: guard.generation + 1,
-      term: isNews ? end.term : remains.term,
-      votedFor: isNews ? null : remains.votedFor,
+      term: isLaterTerm ? end.term : remains.term,
+      votedFor: isLaterTerm ? null : remains.votedFor,
       commit: Math.min(end.index, Math.max(remains.commit, anchor.index)),
       firstIndex: anchor.index + 1,
       lastIndex: end.index,

@@ -4,7 +4,7 @@ import { readConfiguration } from '../../src/formats/settings/configuration-file
 import { parseValues } from '../../src/formats/settings/read-values.js'
 import { valueAt } from '../../src/formats/settings/scalars.js'
 import { readSeries } from '../../src/formats/series/read-series.js'
-import { misfitOf } from '../../src/risk/values/forms.js'
+import { mismatchOf } from '../../src/risk/values/forms.js'
 import { run } from '../cli/terminal.js'
 
 await t.test('the name of a class of Scala ends in $', (t) => {
@@ -14,8 +14,8 @@ await t.test('the name of a class of Scala ends in $', (t) => {
 })
 
 await t.test('what is enabled may be a list of parts', (t) => {
-  t.equal(misfitOf('switch', 'traces,audit'), undefined)
-  for (const text of ['traces', 'true,false', '1,5']) t.ok(misfitOf('switch', text), text)
+  t.equal(mismatchOf('switch', 'traces,audit'), undefined)
+  for (const text of ['traces', 'true,false', '1,5']) t.ok(mismatchOf('switch', text), text)
   t.end()
 })
 

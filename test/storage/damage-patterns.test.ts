@@ -5,7 +5,7 @@
  */
 import t from 'tap'
 import { logIndex, term, type Entry } from '../../src/raft/index.js'
-import { closeLog } from '../../src/storage/repair.js'
+import { reassembleLog } from '../../src/storage/repair.js'
 import type { LogRemains, SoundEntry } from '../../src/storage/damage.js'
 import { chainAfter, chainStart, entryDigest } from '../../src/storage/record.js'
 import type { RepairSources } from '../../src/storage/index.js'
@@ -70,7 +70,7 @@ await t.test('4,096 patterns of damage', async (t) => {
   for (let pattern = 0; pattern < 1 << 12; pattern += 1) {
     const outcomes = await Promise.all(
       nodes.map((node) =>
-        closeLog({
+        reassembleLog({
           remains: remainsOf(pattern, node),
           clusterId,
           snapshots,
@@ -106,7 +106,8 @@ await t.test('a tail that no majority ever held is dropped, a committed one neve
     },
   }
   const withCommit = (commit: number): LogRemains => ({ ...remainsOf(0b1000, 0), commit })
-  const close = (remains: LogRemains) => closeLog({ remains, clusterId, snapshots, sources: never })
+  const close = (remains: LogRemains) =>
+    reassembleLog({ remains, clusterId, snapshots, sources: never })
   const dropped = await close(withCommit(3))
   t.match(dropped, { kind: 'closed', dropped: { from: 4, to: 4 }, log: { end: { index: 3 } } })
   t.same(asked, [[4, 2]], 'of the very last entry the term is known')
@@ -132,7 +133,9 @@ await t.test('entries of another history never close the chain', async (t) => {
   }
   for (const pattern of [0b0001, 0b0110, 0b1000, 0b1111]) {
     const remains = remainsOf(pattern, 0)
-    t.match(await closeLog({ remains, clusterId, snapshots, sources: forged }), { kind: 'waiting' })
+    t.match(await reassembleLog({ remains, clusterId, snapshots, sources: forged }), {
+      kind: 'waiting',
+    })
   }
 })
 
@@ -157,7 +160,7 @@ await t.test(
         [3, { entry: branch, digest, chain: chainAfter(before, digest) }] as const,
       ]),
     }
-    const closed = await closeLog({ remains, clusterId, snapshots, sources: othersOf(0, 0) })
+    const closed = await reassembleLog({ remains, clusterId, snapshots, sources: othersOf(0, 0) })
     t.ok(closed.kind === 'closed' && sameLog(closed.log.entries))
   },
 )

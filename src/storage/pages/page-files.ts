@@ -15,7 +15,7 @@ import type { BatchOperation, BinaryLevel } from '../disk.js'
 import { damaged } from '../failure.js'
 import type { Files, OpenFile } from '../files.js'
 import { listingKey, listingKeyRange, positionOfListing } from '../keys.js'
-import { PageIndex, type Place } from './page-index.js'
+import { PageIndex, type PageLocation } from './page-index.js'
 
 export interface PageWrite {
   readonly id: number
@@ -100,10 +100,10 @@ export class PageFiles {
 
   /** Does not verify the page. The caller has its checksum. */
   get(id: number): Uint8Array | undefined {
-    const place = this.#index.get(id)
-    if (place === undefined) return undefined
-    const { file } = this.#inUse.get(Math.floor(place.position / fileSpan)) as PageFile
-    return file.readSmall(place.position % fileSpan, place.length)
+    const location = this.#index.get(id)
+    if (location === undefined) return undefined
+    const { file } = this.#inUse.get(Math.floor(location.position / fileSpan)) as PageFile
+    return file.readSmall(location.position % fileSpan, location.length)
   }
 
   /** The frame is durable when this resolves. */
@@ -201,7 +201,7 @@ export class PageFiles {
     const bytes = await file.read(0, size)
     const start = number * fileSpan
     return this.#index.within(start, start + fileSpan).map((id) => {
-      const { position, length } = this.#index.get(id) as Place
+      const { position, length } = this.#index.get(id) as PageLocation
       return { id, value: bytes.subarray(position - start, position - start + length) }
     })
   }

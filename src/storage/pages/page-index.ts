@@ -3,7 +3,7 @@
  * takes 20 bytes outside the heap, so half a million pages give the garbage collector no work.
  */
 
-export interface Place {
+export interface PageLocation {
   /** The file number and offset, combined as in page-files.ts. */
   readonly position: number
   readonly length: number
@@ -27,7 +27,7 @@ export class PageIndex {
     return this.#bytes
   }
 
-  get(id: number): Place | undefined {
+  get(id: number): PageLocation | undefined {
     const slot = this.#slotOf(id)
     const length = this.#lengths[slot] as number
     return length === 0 ? undefined : { position: this.#positions[slot] as number, length }

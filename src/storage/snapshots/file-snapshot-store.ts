@@ -75,7 +75,7 @@ export async function openSnapshotStore(
         await files.remove(file)
         continue
       }
-      const unchecked = isSuspect ? null : await glanceAtLarge(folder, file)
+      const unchecked = isSuspect ? null : await infoOfLarge(folder, file)
       if (unchecked !== null) isUnchecked = true
       const verified = unchecked ?? (await verifySnapshot(folder, file))
       if (typeof verified === 'string') damages.push({ file, problem: verified })
@@ -92,7 +92,7 @@ export async function openSnapshotStore(
 /**
  * Reads only the ends of a large snapshot. Returns null if it needs a full check, because it is small or looks damaged.
  */
-async function glanceAtLarge(
+async function infoOfLarge(
   { files, clusterId, checkedBytesMax }: SnapshotFolder,
   path: string,
 ): Promise<SnapshotInfo | null> {
@@ -163,7 +163,7 @@ export class FileSnapshotStore implements SnapshotStore {
     invariant(!this.#isSaving, 'Snapshots are saved one by one.')
     this.#isSaving = true
     const draft = join(this.#folder.directory, `${nameOf(head.index)}.saving`)
-    const source = new Source(records)
+    const source = new TrackedRecords(records)
     try {
       await this.#write(draft, head, source)
       const saved = await this.#putInPlace(draft)
@@ -266,12 +266,12 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   async receive(info: SnapshotInfo): Promise<SnapshotReceiver> {
-    const going = this.#receiver
-    if (going?.isFor(info) === true) {
-      going.goOn()
-      return going
+    const current = this.#receiver
+    if (current?.isFor(info) === true) {
+      current.resume()
+      return current
     }
-    await going?.abort()
+    await current?.abort()
     const { files, directory, clusterId } = this.#folder
     if (info.clusterId !== clusterId) {
       throw new CountersignError('FETCHED_DAMAGED', 'The snapshot belongs to another cluster.')
@@ -329,7 +329,7 @@ async function* partContents(
 }
 
 /** Wraps the records being saved, so that an error from them can be told from a disk error. */
-class Source implements AsyncIterable<SnapshotRecord> {
+class TrackedRecords implements AsyncIterable<SnapshotRecord> {
   hasFailed = false
   readonly #records: AsyncIterable<SnapshotRecord>
 

@@ -50,7 +50,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
   }
 
   /** Drops the incomplete block, so that the transfer resumes at `storedBytes`. */
-  goOn(): void {
+  resume(): void {
     this.#rest = Buffer.alloc(0)
     this.#needed = 0
   }
@@ -64,7 +64,7 @@ export class FileSnapshotReceiver implements SnapshotReceiver {
       const position = this.#scan.bytes
       const taken = this.#scan.take(this.#rest)
       if ('why' in taken) {
-        this.goOn()
+        this.resume()
         throw this.#refusal(taken.why)
       }
       if ('missing' in taken) {

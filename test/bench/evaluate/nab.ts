@@ -2,7 +2,7 @@
  * The detector on the Numenta Anomaly Benchmark. There everybody chooses the threshold that is best on the
  * corpus itself; here it comes from the other half of the series, and that optimum stands apart.
  */
-import { AlarmBell, type Persistence } from '../../../src/incidents/detection/verdict.js'
+import { AlarmTrigger, type Persistence } from '../../../src/incidents/detection/verdict.js'
 import { Detector, settingsFor, usualSettings } from '../../../src/incidents/index.js'
 import { falseAlarms } from './healthy-signals.js'
 import { readSeries, type Series } from './nab-data.js'
@@ -138,7 +138,7 @@ function judged(
   { samples, windows, onceIn: rarities }: Watched,
   { onceIn, aloneOnceIn = Infinity, persistence }: Rule,
 ): Judged {
-  const alarm = new AlarmBell({ persistence, refractory: usualSettings.refractory })
+  const alarm = new AlarmTrigger({ persistence, refractory: usualSettings.refractory })
   const alerts = rarities.flatMap((each, row) =>
     alarm.next(row, each >= onceIn, each >= aloneOnceIn).alert ? [row] : [],
   )

@@ -13,11 +13,7 @@ import {
   rangeRoot,
 } from '../../../src/audit/index.js'
 import { MemoryFiles } from '../../support/memory-files.js'
-import {
-  checkTiles,
-  KnownHashes,
-  StoredTiles,
-} from '../../../src/storage/audit-log/stored-tiles.js'
+import { checkTiles, HashCache, StoredTiles } from '../../../src/storage/audit-log/stored-tiles.js'
 import { TileStore } from '../../../src/storage/audit-log/tile-store.js'
 import '../../support/property-seed.js'
 import { utf8 } from '../../support/example-log.js'
@@ -109,7 +105,7 @@ await t.test(
   'hashes that are known serve every size of the log, and an entry is checked',
   async (t) => {
     const files = await grown([1400])
-    const tiles = new StoredTiles('log', 1400n, files, { known: new KnownHashes() })
+    const tiles = new StoredTiles('log', 1400n, files, { known: new HashCache() })
     for (const tile of ['nothing', '0/002', '1/000.p/5']) {
       files.contents.delete(`log/tile/${tile}`)
       for (const size of [701, 768, 1000, 1024, 1400]) {

@@ -10,7 +10,7 @@ import type {
   RepairSources,
   SnapshotStore,
 } from '../../../../src/storage/index.js'
-import { closeLog, type ClosedLog } from '../../../../src/storage/repair.js'
+import { reassembleLog, type ReassembledLog } from '../../../../src/storage/repair.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimDisk } from './sim-disk.js'
 import { examined, rots, rotten, storedLogOf, type Rot, type StoredLog } from './stored-log.js'
@@ -61,7 +61,12 @@ export class DiskDamage {
   /** As repairStores, all or nothing. */
   async repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome> {
     const { remains, snapshots, identity } = report
-    const closed = await closeLog({ remains, clusterId: identity.clusterId, snapshots, sources })
+    const closed = await reassembleLog({
+      remains,
+      clusterId: identity.clusterId,
+      snapshots,
+      sources,
+    })
     if (closed.kind === 'waiting') return closed
     this.rebuild(report, closed.log)
     const { fetched, dropped, snapshot } = closed
@@ -83,7 +88,7 @@ export class DiskDamage {
     this.rebuild(report, { anchor, entries: kept, end })
   }
 
-  private rebuild(report: DamageReport, log: ClosedLog): void {
+  private rebuild(report: DamageReport, log: ReassembledLog): void {
     const { remains, snapshots } = report
     const { anchor, end } = log
     const isNews = end.term > remains.term

@@ -31,7 +31,7 @@ import {
   MemorySnapshotDisk,
   MemoryStateDisk,
 } from '../../../support/memory-stores.js'
-import type { ClosedLog } from '../../../../src/storage/repair.js'
+import type { ReassembledLog } from '../../../../src/storage/repair.js'
 import { LogView } from '../log-view.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimProcess } from './process.js'
@@ -214,7 +214,7 @@ export class SimDisk {
   }
 
   /** After a repair; no process writes meanwhile. */
-  replaceLog({ anchor, entries }: ClosedLog, hardState: HardState): void {
+  replaceLog({ anchor, entries }: ReassembledLog, hardState: HardState): void {
     const newest = this.snapshots.latest()
     const at = { index: anchor.index as LogIndex, term: anchor.term as Term }
     const cut =
