@@ -40,7 +40,7 @@ export {
   answerSubmission,
   parseSubmission,
   readReply,
-  renderQuestion,
+  renderWitnessRequest,
   treeSizeType,
   witnessedOf,
   type Submission,

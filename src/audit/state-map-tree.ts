@@ -154,7 +154,7 @@ export class MapTree {
   }
 
   /** Returns the nodes from the root down, and the leaf at the end. The steps are valid until the next change. */
-  wayTo(keyHash: Bytes): { readonly steps: readonly Step[]; readonly end: MapLeaf | null } {
+  pathTo(keyHash: Bytes): { readonly steps: readonly Step[]; readonly end: MapLeaf | null } {
     this.#trimIfFull()
     this.#refresh(this.#top)
     const steps: Step[] = []

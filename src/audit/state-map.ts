@@ -52,7 +52,7 @@ export class StateMap {
   readonly #tree: MapTree
   readonly #redoMax: number
   /** Pages returned by `takeWrites` that the store may not have yet. */
-  readonly #onTheirWay = new Map<string, MapWrite>()
+  readonly #pendingPages = new Map<string, MapWrite>()
   /** The mark of the last batch. */
   #mark: string | null = null
   /** The changes since the last batch. Null if there is no head yet, or if they are too many for the redo log. */
@@ -64,7 +64,7 @@ export class StateMap {
   /** Creates an empty map. Without `read`, all of it stays in memory. */
   constructor(read?: ReadPage, limits = usualLimits) {
     const readNewest = (name: string): Uint8Array | undefined => {
-      const write = this.#onTheirWay.get(name)
+      const write = this.#pendingPages.get(name)
       return write === undefined ? read?.(name) : (write.value ?? undefined)
     }
     this.#tree = new MapTree(read === undefined ? null : readNewest, limits)
@@ -106,7 +106,7 @@ export class StateMap {
   /** Returns the proof for a key against {@link root}. The caller adds the record. */
   prove(key: string): MapProof {
     const keyHash = sha256Latin1(key)
-    const { steps, end } = this.#tree.wayTo(keyHash)
+    const { steps, end } = this.#tree.pathTo(keyHash)
     const levels = steps.map((step, depth): MapLevel => {
       const hashes = hashesWithout(step, nibbleOf(keyHash, depth))
       const siblings = Array.from({ length: hashes.length / hashBytes }, (_, n) =>
@@ -122,14 +122,14 @@ export class StateMap {
   /** Reports whether the key has this record hash. Its path is checked against {@link root}. */
   has(key: string, recordHash: Uint8Array): boolean {
     const keyHash = sha256Latin1(key)
-    return this.#tree.wayTo(keyHash).end === keyHash + toLatin1(recordHash)
+    return this.#tree.pathTo(keyHash).end === keyHash + toLatin1(recordHash)
   }
 
   /** Returns the distinct inner nodes on the paths to these keys, for a `MapExtract`. */
   extract(keys: Iterable<string>): readonly Uint8Array[] {
     const nodes = new Set<Bytes>()
     for (const key of keys) {
-      const { steps } = this.#tree.wayTo(sha256Latin1(key))
+      const { steps } = this.#tree.pathTo(sha256Latin1(key))
       for (const { bitmap, hashes } of steps) nodes.add(uint16(bitmap) + hashes)
     }
     return [...nodes].map(copyOf)
@@ -141,12 +141,12 @@ export class StateMap {
    */
   takeWrites(mark: string, { isLast = false } = {}): MapBatch {
     const changes = this.#changes
-    const isNews = changes !== '' || mark !== this.#mark
+    const hasChanged = changes !== '' || mark !== this.#mark
     this.#changes = ''
     this.#mark = mark
-    if (changes === null || (isLast && (isNews || this.#redoSteps > 0)))
+    if (changes === null || (isLast && (hasChanged || this.#redoSteps > 0)))
       return this.#takePages(mark)
-    if (!isNews) return { writes: [], stored: nothingToKeep }
+    if (!hasChanged) return { writes: [], stored: nothingToKeep }
     if (this.#redoLength >= this.#redoMax) return this.#takePages(mark)
     const key = redoName(this.#redoSteps)
     this.#redoSteps += 1
@@ -158,12 +158,12 @@ export class StateMap {
   /** Old redo steps are overwritten and never deleted, because a replay stops at its mark. */
   #takePages(mark: string): MapBatch {
     const pages = this.#tree.takePages()
-    for (const page of pages) this.#onTheirWay.set(page.key, page)
+    for (const page of pages) this.#pendingPages.set(page.key, page)
     this.#redoSteps = 0
     this.#redoLength = 0
     const stored = (): void => {
       for (const page of pages) {
-        if (this.#onTheirWay.get(page.key) === page) this.#onTheirWay.delete(page.key)
+        if (this.#pendingPages.get(page.key) === page) this.#pendingPages.delete(page.key)
       }
     }
     return { writes: [...pages, headOf(this.#tree, mark)], stored }

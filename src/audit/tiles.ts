@@ -174,7 +174,7 @@ export function decodeBundle(bytes: Uint8Array, width: number): Parsed<readonly 
 export type TileReader = (tile: Tile) => Uint8Array
 
 /** The hashes in a tile that make up a subtree: `count` of them, starting at `at`. */
-export interface SubtreePlace {
+export interface SubtreeLocation {
   readonly tile: Tile
   readonly at: number
   readonly count: number
@@ -184,7 +184,7 @@ export interface SubtreePlace {
  * Tree level h is in tile level floor(h / 8), and a node there is computed from 2^(h mod 8) hashes of the tile. Throws
  * RangeError if a tree of `size` leaves lacks the subtree.
  */
-export function placeOf({ level, index }: Subtree, size: bigint): SubtreePlace {
+export function placeOf({ level, index }: Subtree, size: bigint): SubtreeLocation {
   const tileLevel = Math.floor(level / tileHeight)
   const count = 1 << (level % tileHeight)
   const first = index * BigInt(count)

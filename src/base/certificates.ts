@@ -101,7 +101,7 @@ function isKeyOf(certificate: X509Certificate, pem: string): boolean {
 }
 
 /** The files are polled, because a file watch misses changes to mounts and symbolic links. */
-const lookEveryMs = 3000
+const pollIntervalMs = 3000
 
 interface IdentityFiles {
   /** Absent for a port without client certificates. */
@@ -119,12 +119,12 @@ export interface LiveIdentity extends Identity {
   onRenewed(listener: () => void): () => void
 }
 
-export type Looked =
+export type ReloadResult =
   | { readonly kind: 'unchanged' | 'renewed' }
   /** `problem` says why the files were rejected. The previous identity stays in use. */
   | { readonly kind: 'refused'; readonly problem: string }
 
-interface FollowedIdentityOptions {
+interface ReloadingIdentityOptions {
   readonly files: IdentityFiles
   /** The files' content at startup. It is used without checks. */
   readonly first: Identity
@@ -136,19 +136,19 @@ interface FollowedIdentityOptions {
   }
 }
 
-export class FollowedIdentity implements LiveIdentity {
-  readonly #options: FollowedIdentityOptions
+export class ReloadingIdentity implements LiveIdentity {
+  readonly #options: ReloadingIdentityOptions
   readonly #listeners = new Set<() => void>()
   #current: Identity
   /** The problem found by the previous check, and the last problem that was logged. */
-  #seen: string | null = null
-  #said: string | null = null
+  #lastProblem: string | null = null
+  #loggedProblem: string | null = null
   /** The files' metadata when they last matched the identity in use. */
   #stamp: string | null = null
   #timer: NodeJS.Timeout | null = null
-  #looking: Promise<unknown> = Promise.resolve()
+  #reloading: Promise<unknown> = Promise.resolve()
 
-  constructor(options: FollowedIdentityOptions) {
+  constructor(options: ReloadingIdentityOptions) {
     this.#options = options
     this.#current = options.first
   }
@@ -172,10 +172,10 @@ export class FollowedIdentity implements LiveIdentity {
 
   start(): void {
     this.#timer = setTimeout(() => {
-      void this.#lookNext(false).finally(() => {
+      void this.#enqueueReload(false).finally(() => {
         if (this.#timer !== null) this.start()
       })
-    }, lookEveryMs).unref()
+    }, pollIntervalMs).unref()
   }
 
   stop(): void {
@@ -184,18 +184,18 @@ export class FollowedIdentity implements LiveIdentity {
   }
 
   /** Reloads the files now. The caller knows that all of them are completely written. */
-  look(): Promise<Looked> {
-    return this.#lookNext(true)
+  reload(): Promise<ReloadResult> {
+    return this.#enqueueReload(true)
   }
 
   /** Checks run one at a time, so that an older one cannot undo a newer one. */
-  #lookNext(isComplete: boolean): Promise<Looked> {
-    const look = this.#looking.then(() => this.#look(isComplete))
-    this.#looking = look
-    return look
+  #enqueueReload(isComplete: boolean): Promise<ReloadResult> {
+    const result = this.#reloading.then(() => this.#reload(isComplete))
+    this.#reloading = result
+    return result
   }
 
-  async #look(isComplete: boolean): Promise<Looked> {
+  async #reload(isComplete: boolean): Promise<ReloadResult> {
     const { files, name, wallMs, log } = this.#options
     const stamp = await stampOf(files)
     if (!isComplete && stamp !== null && stamp === this.#stamp) return { kind: 'unchanged' }
@@ -203,7 +203,7 @@ export class FollowedIdentity implements LiveIdentity {
     const found = await readIdentity(files)
     if (typeof found !== 'string' && isSame(found, this.#current)) {
       this.#stamp = stamp
-      this.#seen = this.#said = null
+      this.#lastProblem = this.#loggedProblem = null
       return { kind: 'unchanged' }
     }
     const anyIssuer = files.ca === undefined
@@ -216,26 +216,26 @@ export class FollowedIdentity implements LiveIdentity {
     const problem = typeof found === 'string' ? found : identityProblem(found, rules)
     if (problem === null && typeof found !== 'string') {
       this.#current = found
-      this.#seen = this.#said = null
+      this.#lastProblem = this.#loggedProblem = null
       log.info({ files }, 'certificate files have changed: new connections use them')
-      this.#report()
+      this.#notify()
       return { kind: 'renewed' }
     }
     const why = problem ?? ''
     // Files are replaced one by one, so a problem is logged only if the next check finds it too.
-    if ((isComplete || why === this.#seen) && why !== this.#said) {
-      this.#said = why
+    if ((isComplete || why === this.#lastProblem) && why !== this.#loggedProblem) {
+      this.#loggedProblem = why
       log.warn(
         { files, problem: why },
         'new certificate files are refused: the old ones stay in use',
       )
     }
-    this.#seen = why
+    this.#lastProblem = why
     return { kind: 'refused', problem: why }
   }
 
   /** Notifies the listeners. One that throws must not stop the others or the next check. */
-  #report(): void {
+  #notify(): void {
     for (const listener of this.#listeners) {
       try {
         listener()
@@ -290,7 +290,7 @@ export interface KnownCertificate extends CertificateSummary {
  * Adds to each certificate an expiry warning with the command to run, or null. If two CAs are trusted, the older one
  * may expire. A certificate that expires with its CA cannot be renewed first, so only the CA gets a warning.
  */
-export function checkEnds<Known extends KnownCertificate>(
+export function checkExpiry<Known extends KnownCertificate>(
   certificates: readonly Known[],
   nowMs: number,
 ): readonly (Known & { readonly problem: string | null })[] {

@@ -15,7 +15,7 @@ interface Job {
   readonly kept: Map<string, unknown>
 }
 
-class BrokenOff extends Error {}
+class AttemptAborted extends Error {}
 
 /** Set only during an attempt, which is synchronous. */
 let current: Job | null = null
@@ -28,7 +28,7 @@ export function* paced<T>(work: () => T): Steps<T> {
     try {
       return within(job, work)
     } catch (thrown) {
-      if (!(thrown instanceof BrokenOff)) throw thrown
+      if (!(thrown instanceof AttemptAborted)) throw thrown
     }
     yield 0
   }
@@ -49,7 +49,7 @@ export function spend(thing: string, bytes: number, result?: unknown): void {
   if (current.paid.has(thing)) return
   current.paid.add(thing)
   current.left -= bytes
-  if (current.left < 0) throw new BrokenOff()
+  if (current.left < 0) throw new AttemptAborted()
 }
 
 /** Returns a result from an earlier attempt. The state may have changed since. */

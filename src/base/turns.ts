@@ -96,9 +96,9 @@ export function afterEachTurn(ended: (ms: number) => void): () => void {
   const busyMs = (): number => performance.now() - performance.nodeTiming.idleTime
   let beforeMs = busyMs()
   // An unref'd immediate runs in every turn but causes none, so an idle node stays asleep.
-  let next = setImmediate(look).unref()
-  function look(): void {
-    next = setImmediate(look).unref()
+  let next = setImmediate(onTurn).unref()
+  function onTurn(): void {
+    next = setImmediate(onTurn).unref()
     const untilMs = busyMs()
     ended(untilMs - beforeMs)
     beforeMs = untilMs

@@ -147,7 +147,7 @@ export function verifyAssertion(
   verifyEd25519: VerifyEd25519,
 ): boolean {
   const decoded = decodeAssertion(signature)
-  if (decoded.kind === 'refused' || misfitOf(key, decoded.value) !== null) return false
+  if (decoded.kind === 'refused' || mismatchOf(key, decoded.value) !== null) return false
   const { core, authenticatorData, clientData } = decoded.value
   const digest = sha256(message)
   const isInBrowser = isWebAuthn(key.algorithm)
@@ -162,16 +162,16 @@ export function verifyAssertion(
  * Returns a clause that says why the key rejects this signature for any message. Returns null if the result depends on
  * the message, or for a plain key.
  */
-export function whyAssertionMisfits(
+export function whyAssertionRejected(
   key: AuthenticatorKey | Uint8Array,
   signature: Uint8Array,
 ): string | null {
   if (!('algorithm' in key)) return null
   const decoded = decodeAssertion(signature)
-  return decoded.kind === 'refused' ? decoded.why : misfitOf(key, decoded.value)
+  return decoded.kind === 'refused' ? decoded.why : mismatchOf(key, decoded.value)
 }
 
-function misfitOf(key: AuthenticatorKey, assertion: Assertion): string | null {
+function mismatchOf(key: AuthenticatorKey, assertion: Assertion): string | null {
   const { algorithm, authenticatorData, clientData } = assertion
   if (algorithm !== key.algorithm) {
     return `it is of kind ${algorithm}, and the key is of kind ${key.algorithm}`
@@ -184,7 +184,7 @@ function misfitOf(key: AuthenticatorKey, assertion: Assertion): string | null {
   if (key.isDeviceBound && isBackupEligible(authenticatorData)) {
     return 'the key is registered as device-bound, but its authenticator allows copies'
   }
-  return isWebAuthn(algorithm) ? clientDataMisfit(key, toLatin1(clientData)) : null
+  return isWebAuthn(algorithm) ? clientDataMismatch(key, toLatin1(clientData)) : null
 }
 
 const opening = '{"type":"webauthn.get","challenge":"'
@@ -196,7 +196,7 @@ const notFramed = ',"crossOrigin":false'
  * The client data is compared as bytes, because JSON parsers disagree. Browsers write these members first and in this
  * order (WebAuthn level 3, 5.8.1.2). Older browsers end after the origin.
  */
-function clientDataMisfit({ origins }: AuthenticatorKey, text: string): string | null {
+function clientDataMismatch({ origins }: AuthenticatorKey, text: string): string | null {
   if (!text.startsWith(opening)) return 'its client data is not that of a WebAuthn assertion'
   const originAt = opening.length + challengeLength
   const member = origins

@@ -49,7 +49,7 @@ export {
   isBackupEligible,
   isEs256,
   isWebAuthn,
-  whyAssertionMisfits,
+  whyAssertionRejected,
   type Authenticator,
   type AuthenticatorAlgorithm,
   type KeyAlgorithm,

@@ -76,7 +76,7 @@ export function strictVerifier(library: Ed25519Library): Verify {
     if (publicKey.length !== publicKeyBytes || signature.length !== signatureBytes) return false
     if (compareAt(signature, 32, order) >= 0) return false
     // R is the first half of the signature.
-    if (!isSoundPoint(signature) || !isSoundPoint(publicKey)) return false
+    if (!isAcceptablePoint(signature) || !isAcceptablePoint(publicKey)) return false
     if (!library.crypto_sign_verify_detached(signature, message, publicKey)) return false
     hasCofactor ??= library.crypto_sign_verify_detached(
       cofactorProbe.signature,
@@ -97,7 +97,7 @@ export function isPrimeOrderPoint(publicKey: Uint8Array): boolean {
 }
 
 /** Checks that the first 32 bytes are canonical and not a point of small order. The library checks the curve. */
-function isSoundPoint(encoded: Uint8Array): boolean {
+function isAcceptablePoint(encoded: Uint8Array): boolean {
   // The top bit is the sign of x.
   const yBits = 0x7f
   for (const small of smallOrderY) if (compareAt(encoded, 0, small, yBits) === 0) return false

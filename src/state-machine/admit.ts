@@ -24,7 +24,7 @@ import {
   detachedDigest,
   pae,
   sha256Hex,
-  whyAssertionMisfits,
+  whyAssertionRejected,
   type Envelope,
   type Json,
   type PublicKey,
@@ -84,7 +84,7 @@ export function admit(
   }
   const publicKey = state.governance.publicKey(keyId)
   if (!reading.isSignedBy(publicKey, verify)) {
-    const misfit = whyAssertionMisfits(publicKey, envelope.signature)
+    const misfit = whyAssertionRejected(publicKey, envelope.signature)
     const why = misfit === null ? 'does not verify over these bytes' : `is not valid: ${misfit}`
     return noise(
       refusal('BAD_SIGNATURE', `The signature of ${personId} ${why}.`, {

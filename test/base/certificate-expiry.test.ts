@@ -1,6 +1,6 @@
 /** Who is warned of which end, and what he is told to do. */
 import t from 'tap'
-import { checkEnds, type KnownCertificate } from '../../src/base/certificates.js'
+import { checkExpiry, type KnownCertificate } from '../../src/base/certificates.js'
 import { dayMs } from './certificate-pairs.js'
 
 const nowMs = Date.UTC(2030, 0, 1)
@@ -34,7 +34,7 @@ const cases: readonly (readonly [string, readonly KnownCertificate[], readonly R
   ],
 ]
 for (const [what, certificates, sentences] of cases) {
-  const problems = checkEnds(certificates, nowMs).flatMap(({ problem }) => problem ?? [])
+  const problems = checkExpiry(certificates, nowMs).flatMap(({ problem }) => problem ?? [])
   t.equal(problems.length, sentences.length, what)
   t.match(problems, sentences, what)
 }

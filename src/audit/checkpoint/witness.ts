@@ -154,7 +154,7 @@ function refused(status: 400 | 403 | 404 | 422, why: string): WitnessAnswer {
  * The request that a log sends to a witness. Two replies point to a problem with the log itself: a size that the log
  * does not have, and a tree that does not extend the cosigned one.
  */
-export interface WitnessQuestion {
+export interface WitnessRequest {
   /** The size that the witness is assumed to have cosigned last. */
   readonly old: number
   /** Consistency path from `old`. It is empty if `old` is 0 or the checkpoint's size. */
@@ -182,12 +182,12 @@ export type WitnessReply =
   /** Any other failure. It implies nothing about the log. */
   | { readonly kind: 'refused'; readonly why: string }
 
-export function renderQuestion({ old, path, checkpoint }: WitnessQuestion): string {
+export function renderWitnessRequest({ old, path, checkpoint }: WitnessRequest): string {
   return [`old ${old}`, ...path.map(toBase64), '', checkpoint.note].join('\n')
 }
 
 export function readReply(
-  { old, checkpoint }: WitnessQuestion,
+  { old, checkpoint }: WitnessRequest,
   reply: { readonly status: number; readonly body: string },
   witness: VerifierKey,
 ): WitnessReply {

@@ -84,8 +84,8 @@ export class TreeByProofs {
       known.set(nameOf(range), path[i] as Uint8Array)
     }
     const { size, root } = tree
-    const step = { size, root, isKept, way: wayBetween(known, before, tree) }
-    const moved = after && { ...after, way: wayBetween(known, tree, after) }
+    const step = { size, root, isKept, way: proofBetween(known, before, tree) }
+    const moved = after && { ...after, way: proofBetween(known, tree, after) }
     this.#steps.splice(place, moved ? 1 : 0, step, ...(moved ? [moved] : []))
     if (!isKept) {
       const behind = this.#passing.filter((one) => one > size)
@@ -110,7 +110,7 @@ export class TreeByProofs {
     const [before, after] = [this.#steps[at - 1], this.#steps[at + 1]]
     invariant(after !== undefined, 'The largest tree is never forgotten.')
     const around = rootsIn(this.#steps.slice(Math.max(0, at - 1), at + 2))
-    const joined = { ...after, way: wayBetween(around, before, after) }
+    const joined = { ...after, way: proofBetween(around, before, after) }
     this.#steps.splice(at, 2, joined)
     this.#passing = others
     return { written: [joined], gone: [oldest] }
@@ -154,7 +154,7 @@ function rootsIn(steps: readonly TreeStep[]): Map<string, Uint8Array> {
   return roots
 }
 
-function wayBetween(known: RangeRoots, from: SizedTree | undefined, to: SizedTree): RangeRoots {
+function proofBetween(known: RangeRoots, from: SizedTree | undefined, to: SizedTree): RangeRoots {
   if (from === undefined) return new Map()
   const path = proofOf(known, from.size, to.size)
   invariant(path !== null, 'Proofs between known sizes of a tree do not join.')

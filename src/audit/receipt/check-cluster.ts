@@ -23,15 +23,15 @@ import { isQuorum, shortOrigin, type SeenCosignature, type TrustPolicy } from '.
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
 import {
-  believesRestore,
+  trustsRestore,
   readRestore,
-  whyNotBelieved,
+  whyNotTrusted,
   type RestoreDocument,
   type RestoreTrust,
 } from './restores.js'
 
 /** The documents in a file that identify its cluster. */
-export interface Founding {
+export interface ClusterDocuments {
   readonly genesis: JsonObject
   /** The signed restore document, or null if the cluster was never restored. */
   readonly epoch: JsonObject | null
@@ -45,9 +45,9 @@ export interface Cluster {
   /** The nodes that this log started with. Empty after a restore that the verifier does not trust. */
   readonly nodes: readonly GenesisNode[]
   /** The restore that started this log, if the verifier trusts it. */
-  readonly begun: RecoverBody | null
+  readonly restore: RecoverBody | null
   /** The root of the state that this restore started from. */
-  readonly stood: Hex32 | null
+  readonly restoredRoot: Hex32 | null
   /** Set if the trust policy lists a restored log but not its restore document. It tells the user what to add. */
   readonly unnamed?: string
 }
@@ -59,33 +59,33 @@ interface ClusterCheck {
 }
 
 const lastRestore = new LastCheck<Trust, Parsed<RestoreDocument>>()
-const lastFounding = new LastCheck<Trust, ClusterCheck>()
+const lastGenesisCheck = new LastCheck<Trust, ClusterCheck>()
 
 /**
  * The cluster id is the hash of genesis, so the id is enough to verify genesis. A later epoch is accepted if the
  * verifier trusts its restore, or if the trust policy lists the keys of its log.
  */
-export function checkCluster({ genesis, epoch }: Founding, trust: Trust): ClusterCheck {
+export function checkCluster({ genesis, epoch }: ClusterDocuments, trust: Trust): ClusterCheck {
   const epochText = JSON.stringify(epoch)
   const read = epoch && lastRestore.of(trust, epochText, () => readRestore(epoch))
   if (read?.kind === 'refused') return refused(bad('cluster', `the restore document: ${read.why}`))
   const restore = read?.value ?? null
   // This is not cached, because an edge's knowledge of the signers changes.
-  const isBelieved =
+  const isTrusted =
     restore !== null &&
-    (believesRestore(trust, restore) ||
-      (trust.kind === 'policy' && believesRestore(trust.policy, restore)))
+    (trustsRestore(trust, restore) ||
+      (trust.kind === 'policy' && trustsRestore(trust.policy, restore)))
   const meant =
     trust.kind === 'genesis' ? trust.clusterId : trust.policy.logs.map(({ key }) => key.name)
-  const text = JSON.stringify([meant, genesis, epochText, isBelieved])
-  return lastFounding.of(trust, text, () => checkFounding(genesis, trust, restore, isBelieved))
+  const text = JSON.stringify([meant, genesis, epochText, isTrusted])
+  return lastGenesisCheck.of(trust, text, () => checkGenesis(genesis, trust, restore, isTrusted))
 }
 
-function checkFounding(
+function checkGenesis(
   json: JsonObject,
   trust: Trust,
   restore: RestoreDocument | null,
-  isBelieved: boolean,
+  isTrusted: boolean,
 ): ClusterCheck {
   const decoded = decodeGenesis(encodeCanonical(json))
   if (decoded.kind === 'refused') {
@@ -102,9 +102,16 @@ function checkFounding(
   if (trust.kind === 'genesis' && trust.clusterId !== clusterId) {
     return refused(bad('cluster', `it belongs to another cluster: ${name}`))
   }
-  const known = { genesis, clusterId, origin, nodes: genesis.nodes, begun: null, stood: null }
+  const known = {
+    genesis,
+    clusterId,
+    origin,
+    nodes: genesis.nodes,
+    restore: null,
+    restoredRoot: null,
+  }
   const namedIn = trust.kind === 'policy' ? 'policy' : trust.namedIn
-  const unnamed = restore === null || isBelieved ? null : whyNotBelieved(restore.name, namedIn)
+  const unnamed = restore === null || isTrusted ? null : whyNotTrusted(restore.name, namedIn)
   const isPractice = restore !== null && isDrill(restore.body)
   if (unnamed !== null && (trust.kind === 'genesis' || isPractice)) {
     return refused(missing('cluster', unnamed))
@@ -122,7 +129,7 @@ function checkFounding(
   const by = signed?.kind === 'ok' ? ` by ${signed.signers.join(', ')}` : ''
   return {
     finding: good('cluster', `${name}, restored${by}${isPractice ? ' as a DRILL' : ''}`),
-    cluster: { ...known, nodes: body.nodes, begun: body, stood: body.post },
+    cluster: { ...known, nodes: body.nodes, restore: body, restoredRoot: body.post },
   }
 }
 

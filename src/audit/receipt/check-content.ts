@@ -28,24 +28,24 @@ import {
 } from '../../signing/index.js'
 import { decodeLeaf, isIncluded, leafHash } from '../index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import type { PlacedLeaf, ProvenActivation, Receipt } from './receipt.js'
+import type { IncludedLeaf, ProvenActivation, Receipt } from './receipt.js'
 
-export type StandingContent =
+export type WrittenContent =
   | { readonly kind: 'value'; readonly value: Json }
   | { readonly kind: 'sealed'; readonly ciphertext: string; readonly keyReference: string }
   | { readonly kind: 'deleted' }
 
 /** The value that the activation wrote at a path. */
-export interface StandingValue {
+export interface WrittenValue {
   readonly path: Path
   readonly modRevision: number
-  readonly content: StandingContent
+  readonly content: WrittenContent
 }
 
 export interface ProvenContent {
   readonly facts: ActivationFacts
   readonly body: ProposeBody
-  readonly written: readonly StandingValue[]
+  readonly written: readonly WrittenValue[]
 }
 
 interface ContentCheck {
@@ -79,7 +79,7 @@ export function checkContent(
   const values = valuesOf(body.ops, parts)
   if (values === null)
     return without(bad('content', 'a detached part does not belong to the revision'))
-  const written: StandingValue[] = []
+  const written: WrittenValue[] = []
   for (const op of body.ops) {
     const content = contentOf(op, values)
     if (content === null) {
@@ -107,7 +107,7 @@ function valuesOf(
   return values
 }
 
-function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): StandingContent | null {
+function contentOf(op: Op, values: ReadonlyMap<Hex32, Json>): WrittenContent | null {
   if (op.action === 'delete') return { kind: 'deleted' }
   if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
   const value = 'value' in op ? op.value : values.get(op.detached.digest)
@@ -181,7 +181,7 @@ function isListOf(
 
 /** A restored value in the state machine's stored form. */
 type RestoredContent =
-  | StandingContent
+  | WrittenContent
   | {
       readonly kind: 'detached'
       readonly digest: Hex32
@@ -213,7 +213,7 @@ export type RollbackCheck =
  */
 export function checkRollback(
   { proof, state }: Receipt,
-  placed: PlacedLeaf,
+  placed: IncludedLeaf,
   { facts, body }: ProvenContent,
   rules: readonly EffectiveRule[],
 ): RollbackCheck {

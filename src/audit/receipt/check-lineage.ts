@@ -80,9 +80,9 @@ function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFin
   try {
     checkEpoch(body, cluster)
     const state = stateAfter(before, cluster)
-    takeChange(state, proposal, receipt, { floor, isVerified: true })
+    applyChange(state, proposal, receipt, { floor, isVerified: true })
     if (claims.takenBack !== null) proveRestored(claims.takenBack, proposal, salts, state)
-    takeSteps(state, after, cluster, before.length)
+    applySteps(state, after, cluster, before.length)
     if (claims.ratifiedBy.length === 0) return null
     const authority = { governed: state.governed, floor, isVerified: false }
     const proven = proveRatified(proposal, ratifications, authority)
@@ -109,7 +109,7 @@ function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageSta
   let state = known.get(name)
   if (state === undefined) {
     state = LineageState.of(cluster.genesis)
-    takeSteps(state, steps, cluster, 0)
+    applySteps(state, steps, cluster, 0)
     if (known.size >= knownStatesMax) known.clear()
     known.set(name, state)
   }
@@ -117,7 +117,7 @@ function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageSta
 }
 
 /** `earlier` is the number of steps before these, for error messages. */
-function takeSteps(
+function applySteps(
   state: LineageState,
   steps: readonly LineageStep[],
   cluster: Cluster,
@@ -126,8 +126,8 @@ function takeSteps(
   const { floor } = cluster.genesis
   for (const [at, step] of steps.entries()) {
     try {
-      if ('rollback' in step) state.takeRollback(step)
-      else takeChange(state, proposalIn(step, cluster), step, { floor, isVerified: false })
+      if ('rollback' in step) state.applyRollback(step)
+      else applyChange(state, proposalIn(step, cluster), step, { floor, isVerified: false })
     } catch (thrown) {
       if (!(thrown instanceof Unproven)) throw thrown
       throw new BrokenStep(`step ${earlier + at + 1}: ${thrown.message}`)
@@ -135,7 +135,7 @@ function takeSteps(
   }
 }
 
-function takeChange(
+function applyChange(
   state: LineageState,
   proposal: Proposal,
   step: ChangeStep,
@@ -145,7 +145,7 @@ function takeChange(
   const { body } = proposal
   // A rollback must not introduce new values, not even through its own rollback plan.
   const mayPlan = body.kind !== 'rollback' || body.rollback?.ops === undefined
-  state.takeChange(body, mayPlan && grantTermsOf(rules, body).kind === 'granted')
+  state.applyChange(body, mayPlan && grantTermsOf(rules, body).kind === 'granted')
 }
 
 function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {
@@ -163,9 +163,9 @@ function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {
  * Rejects changes approved in a restore drill. Their signatures are real, but their proposal asserts an epoch that this
  * log has not reached.
  */
-function checkEpoch({ asserts }: Proposal['body'], { begun, unnamed }: Cluster): void {
+function checkEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster): void {
   const signedIn = asserts?.find(({ path }) => path === epochPath)?.modRevision ?? 0
-  if (unnamed === undefined ? signedIn > (begun?.index ?? 0) : isInDrill(signedIn)) {
+  if (unnamed === undefined ? signedIn > (restore?.index ?? 0) : isInDrill(signedIn)) {
     throw new Unproven('the change was signed in a restore drill, or after a later restore')
   }
 }

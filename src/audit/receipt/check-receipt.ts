@@ -30,7 +30,7 @@ import {
   type ProvenContent,
   type ProvenRollback,
   type RollbackCheck,
-  type StandingValue,
+  type WrittenValue,
 } from './check-content.js'
 import {
   asksForWitnesses,
@@ -46,9 +46,13 @@ import type { ReceiptFile } from './decode-receipt.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
 import { PastState, type StageBegun, type UndoingChange } from './past-state.js'
-import { checkPromise, type PromisedPlace } from './promise.js'
+import { checkPromise, type PromisedPosition } from './promise.js'
 import { activationJson, type ProvenActivation, type Receipt } from './receipt.js'
-import { checkStood, type StoodEntry, type StoodFile } from './stood.js'
+import {
+  verifyRestoredState,
+  type RestoredEntry,
+  type RestoredStateProof,
+} from './restored-state.js'
 
 /** `certified`: cosigned by a majority of the nodes. `witnessed`: also by the policy's external witnesses. */
 export type ProvenLevel = 'certified' | 'witnessed'
@@ -68,7 +72,7 @@ export interface ProvenChange {
   /** Log index and log time of the activation. */
   readonly index: number
   readonly at: number
-  readonly written: readonly StandingValue[]
+  readonly written: readonly WrittenValue[]
   /** For a staged rollout, the start of each stage after the first. */
   readonly laterStages?: readonly StageBegun[]
   /** Set for an emergency change. `ratifiedBy` is empty until enough people have ratified it. */
@@ -103,14 +107,14 @@ export function checkReceipt(
   level: ProvenLevel = 'certified',
   { asHistory = false }: { readonly asHistory?: boolean } = {},
 ): ReceiptReport {
-  const { cluster, finding: founded } = checkCluster(receipt, trust)
-  if (cluster === null) return reportOf([founded])
+  const { cluster, finding: clusterFinding } = checkCluster(receipt, trust)
+  if (cluster === null) return reportOf([clusterFinding])
   if (receipt.proof.checkpoint.origin !== cluster.origin) {
     return reportOf([bad('cluster', 'its checkpoint belongs to another cluster')])
   }
-  const { policy, findings: handedOver } = trustedNow(receipt, trust, cluster)
+  const { policy, findings: memberFindings } = trustedNow(receipt, trust, cluster)
   const proven = checkProof(receipt.proof, policy, hashOfLeaf(receipt.leaf))
-  const findings = [founded, ...handedOver]
+  const findings = [clusterFinding, ...memberFindings]
   for (const { step, verdict, found } of proven.findings) {
     if (step !== 'leaf') findings.push({ step, verdict, found })
   }
@@ -165,7 +169,7 @@ export function checkReceipt(
  * Returns the log's signers at the time of this valid receipt, for checking later checkpoints. For a proof of restored
  * values, these are the nodes that the restore started with.
  */
-export function signersOf(file: Receipt | StoodFile, trust: Trust): TrustPolicy | null {
+export function signersOf(file: Receipt | RestoredStateProof, trust: Trust): TrustPolicy | null {
   const { cluster } = checkCluster(file, trust)
   const members = 'members' in file ? file.members : []
   return cluster === null ? null : trustedNow({ members }, trust, cluster).policy
@@ -202,13 +206,13 @@ function checkUndoing(
   return { finding: good('way-back', found), by }
 }
 
-const lastMembers = new LastCheck<Cluster, HandedOver>()
+const lastMembers = new LastCheck<Cluster, TrustedSigners>()
 
 function trustedNow(
   { members }: Pick<Receipt, 'members'>,
   trust: Trust,
   cluster: Cluster,
-): HandedOver {
+): TrustedSigners {
   // A trust policy already lists the current keys.
   if (trust.kind === 'policy') return { policy: trust.policy, findings: [] }
   const text = JSON.stringify(members.map(activationJson))
@@ -282,9 +286,9 @@ export type ReceiptLevel = 'promised' | ProvenLevel
 export interface FileReport extends Omit<ReceiptReport, 'level'> {
   readonly level: ReceiptLevel | null
   /** Set for a valid promise. */
-  readonly promised: PromisedPlace | null
+  readonly promised: PromisedPosition | null
   /** The values in a proof of restored state. Empty for other files. */
-  readonly stood: readonly StoodEntry[]
+  readonly stood: readonly RestoredEntry[]
 }
 
 /**
@@ -301,7 +305,7 @@ export function checkReceiptFile(
     return { ...checkReceipt(file.receipt, trust, least), promised: null, stood: [] }
   }
   if (file.kind === 'stood') {
-    const { findings, entries: stood } = checkStood(file.stood, trust)
+    const { findings, entries: stood } = verifyRestoredState(file.stood, trust)
     const verdict = worstOf(findings)
     if (verdict === 'valid' && level === 'witnessed' && !requiresWitnesses(file.stood, trust)) {
       const report = reportOf([...findings, noWitnessAsked])
@@ -341,14 +345,14 @@ export function checkReceiptFile(
 /**
  * Restored values have no checkpoint to cosign. If the policy requires witnesses, the trusted restore replaces them.
  */
-function requiresWitnesses(file: StoodFile, trust: Trust): boolean {
+function requiresWitnesses(file: RestoredStateProof, trust: Trust): boolean {
   const { cluster } = checkCluster(file, trust)
   return (
     cluster !== null && trust.kind === 'policy' && asksForWitnesses(trust.policy, cluster.origin)
   )
 }
 
-interface HandedOver {
+interface TrustedSigners {
   /** The policy of the nodes after the last valid step. */
   readonly policy: TrustPolicy
   /** Empty if the nodes have not changed since genesis. */
@@ -362,20 +366,20 @@ interface HandedOver {
 function followMembers(
   members: readonly ProvenActivation[],
   cluster: Pick<Cluster, 'nodes' | 'origin' | 'clusterId'>,
-): HandedOver {
-  const { nodes: founders, origin } = cluster
-  const nodes = new Map(founders.map((node) => [node.id, node]))
-  let before = founders
+): TrustedSigners {
+  const { nodes: initialNodes, origin } = cluster
+  const nodes = new Map(initialNodes.map((node) => [node.id, node]))
+  let before = initialNodes
   let last = -1n
   for (const [at, step] of members.entries()) {
     const policy = policyOfNodes(origin, before)
-    const stopped = (verdict: 'invalid' | 'undecided', found: string): HandedOver => ({
+    const stopped = (verdict: 'invalid' | 'undecided', found: string): TrustedSigners => ({
       policy,
       findings: [{ step: 'members', verdict, found: `step ${at + 1}: ${found}` }],
     })
     const { content, finding } = checkContent(step, cluster)
     if (content === null) return stopped('invalid', finding.found)
-    for (const op of content.body.ops) takeNode(nodes, op)
+    for (const op of content.body.ops) applyNodeOp(nodes, op)
     // A node that just joined may lead and sign as the log. Only the cosignatures need the previous nodes.
     const mayLead = [
       ...new Map([...before, ...nodes.values()].map((one) => [one.logKey, one])).values(),
@@ -398,7 +402,7 @@ function followMembers(
   return { policy, findings: [good('members', found)] }
 }
 
-function takeNode(nodes: Map<string, GenesisNode>, op: Op): void {
+function applyNodeOp(nodes: Map<string, GenesisNode>, op: Op): void {
   const decoded = decodeDocument(op)
   if (decoded.kind === 'refused' || decoded.document.kind !== 'node') return
   const { name, value } = decoded.document

@@ -25,23 +25,23 @@ import { promiseFormat, type NodePromise } from './promise.js'
 import {
   dense,
   receiptFormat,
-  type PlacedLeaf,
+  type IncludedLeaf,
   type ProvenActivation,
   type Receipt,
   type StateExtract,
 } from './receipt.js'
-import { stoodFormat, type StoodFile } from './stood.js'
+import { restoredStateFormat, type RestoredStateProof } from './restored-state.js'
 
 export type ReceiptFile =
   | { readonly kind: 'receipt'; readonly receipt: Receipt }
   | { readonly kind: 'promise'; readonly promise: NodePromise }
-  | { readonly kind: 'stood'; readonly stood: StoodFile }
+  | { readonly kind: 'stood'; readonly stood: RestoredStateProof }
 
 const activationFields = ['leaf', 'proof', 'revision', 'parts'] as const
 const receiptFields = [
   ...['format', ...activationFields, 'approvals', 'rules', 'state', 'genesis', 'members'],
 ] as const
-const stoodFields = ['format', 'genesis', 'records', 'nodes'] as const
+const restoredStateFields = ['format', 'genesis', 'records', 'nodes'] as const
 const promiseFields = ['format', 'leaf', 'promise', 'genesis'] as const
 
 /** Among the files that `audit verify` accepts, only a receipt is a JSON object. */
@@ -54,8 +54,8 @@ export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
     const { format } = plainIn(json, 'the receipt')
     if (format === promiseFormat) return { kind: 'promise', promise: promiseIn(json) }
     if (format === receiptFormat) return { kind: 'receipt', receipt: receiptIn(json) }
-    if (format === stoodFormat) return { kind: 'stood', stood: stoodIn(json) }
-    throw new Misfit(`its format is not ${receiptFormat}`)
+    if (format === restoredStateFormat) return { kind: 'stood', stood: restoredStateIn(json) }
+    throw new MalformedField(`its format is not ${receiptFormat}`)
   })
 }
 
@@ -74,9 +74,9 @@ export function pathsInLineage(bytes: Uint8Array): readonly Path[] {
   })
 }
 
-function stoodIn(json: Json): StoodFile {
+function restoredStateIn(json: Json): RestoredStateProof {
   const given = plainIn(json, 'the file')
-  const of = objectIn(json, 'the file', [...stoodFields, ...epochField(given)])
+  const of = objectIn(json, 'the file', [...restoredStateFields, ...epochField(given)])
   return {
     genesis: plainIn(of('genesis'), 'genesis'),
     epoch: epochIn(given),
@@ -151,7 +151,7 @@ function envelopesIn(json: Json, at: string): readonly Envelope[] {
 
 function textIn(json: Json, at: string): string {
   if (typeof json === 'string') return json
-  throw new Misfit(`${at} holds something that is not text`)
+  throw new MalformedField(`${at} holds something that is not text`)
 }
 
 /** Only the files of a restored cluster have this field. */
@@ -172,7 +172,7 @@ export function signedLeafIn(
 ): Omit<ProvenActivation, 'parts'> {
   const proof = of('proof')
   const file = typeof proof === 'string' ? parseProofFile(new TextEncoder().encode(proof)) : null
-  if (file?.kind !== 'ok') throw new Misfit(`${at}proof: ${file?.why ?? 'it is no text'}`)
+  if (file?.kind !== 'ok') throw new MalformedField(`${at}proof: ${file?.why ?? 'it is no text'}`)
   return {
     leaf: plainIn(of('leaf'), `${at}leaf`),
     proof: file.value,
@@ -189,26 +189,27 @@ export function stateIn(json: Json): StateExtract {
   }
 }
 
-function placedIn(json: Json): PlacedLeaf {
+function placedIn(json: Json): IncludedLeaf {
   return placeIn(objectIn(json, 'takenBack', ['leaf', 'index', 'path']), 'takenBack')
 }
 
-function placeIn(of: (name: string) => Json, at: string): PlacedLeaf {
+function placeIn(of: (name: string) => Json, at: string): IncludedLeaf {
   const index = of('index')
   if (typeof index !== 'number' || !Number.isSafeInteger(index) || index < 0) {
-    throw new Misfit(`${at}.index is no index of a leaf`)
+    throw new MalformedField(`${at}.index is no index of a leaf`)
   }
   const path = bytesIn(of('path'), `${at}.path`, inclusionPathMax)
-  if (path.some((hash) => hash.length !== 32)) throw new Misfit(`${at}.path holds no hashes`)
+  if (path.some((hash) => hash.length !== 32))
+    throw new MalformedField(`${at}.path holds no hashes`)
   return { leaf: plainIn(of('leaf'), `${at}.leaf`), index, path }
 }
 
 /** Thrown for the first malformed field. Its message becomes the result of decoding. */
-export class Misfit extends Error {}
+export class MalformedField extends Error {}
 
 const encoder = new TextEncoder()
 
-/** Decodes JSON that is canonical except for white space. `read` may throw {@link Misfit}. */
+/** Decodes JSON that is canonical except for white space. `read` may throw {@link MalformedField}. */
 function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed<Read> {
   if (bytes.length > receiptBytesMax) return malformed('it is larger than 4 MiB')
   const text = utf8Of(bytes)
@@ -218,7 +219,7 @@ function decodeFile<Read>(bytes: Uint8Array, read: (json: Json) => Read): Parsed
   try {
     return parsed(read(decoded.value))
   } catch (thrown) {
-    if (!(thrown instanceof Misfit)) throw thrown
+    if (!(thrown instanceof MalformedField)) throw thrown
     return malformed(thrown.message)
   }
 }
@@ -228,26 +229,26 @@ export function objectIn(json: Json, at: string, names: readonly string[]): (nam
   const object = plainIn(json, at)
   const found = Object.keys(object)
   const other = found.find((name) => !names.includes(name))
-  if (other !== undefined) throw new Misfit(`${at} has a field ${other}`)
+  if (other !== undefined) throw new MalformedField(`${at} has a field ${other}`)
   const missing = names.find((name) => !found.includes(name))
-  if (missing !== undefined) throw new Misfit(`${at} lacks the field ${missing}`)
+  if (missing !== undefined) throw new MalformedField(`${at} lacks the field ${missing}`)
   return (name) => object[name] ?? null
 }
 
 function plainIn(json: Json, at: string): JsonObject {
   if (typeof json === 'object' && json !== null && !Array.isArray(json)) return json as JsonObject
-  throw new Misfit(`${at} is no object`)
+  throw new MalformedField(`${at} is no object`)
 }
 
 export function listIn(json: Json, at: string, most = Infinity): readonly Json[] {
   if (Array.isArray(json) && json.length <= most) return json as readonly Json[]
-  throw new Misfit(`${at} is no list, or too long`)
+  throw new MalformedField(`${at} is no list, or too long`)
 }
 
 function bytesIn(json: Json, at: string, most = Infinity): readonly Uint8Array[] {
   return listIn(json, at, most).map((each) => {
     const bytes = typeof each === 'string' ? fromBase64(each) : null
-    if (bytes === null) throw new Misfit(`${at} holds something that is not base64`)
+    if (bytes === null) throw new MalformedField(`${at} holds something that is not base64`)
     return bytes
   })
 }
@@ -255,5 +256,5 @@ function bytesIn(json: Json, at: string, most = Infinity): readonly Uint8Array[]
 export function envelopeIn(json: Json, at: string, forms?: SignatureForms): Envelope {
   const decoded = envelopeFromJson(json, forms)
   if (decoded.kind === 'ok') return decoded.envelope
-  throw new Misfit(`${at}: ${decoded.refusal.message}`)
+  throw new MalformedField(`${at}: ${decoded.refusal.message}`)
 }

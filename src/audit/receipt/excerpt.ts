@@ -15,7 +15,14 @@ import {
   type Parsed,
   type SignatureForms,
 } from '../../signing/index.js'
-import { envelopeIn, listIn, Misfit, objectIn, signedLeafIn, stateIn } from './decode-receipt.js'
+import {
+  envelopeIn,
+  listIn,
+  MalformedField,
+  objectIn,
+  signedLeafIn,
+  stateIn,
+} from './decode-receipt.js'
 import {
   signedLeafJson,
   stateJson,
@@ -42,7 +49,7 @@ export function excerptOf(
   const { post } = state.leaf
   const root = (typeof post === 'string' ? fromHex(post) : null) ?? new Uint8Array()
   const hash = recordHashHex(key, encodeCanonical(record))
-  const isOnTheWay = (node: Uint8Array): boolean =>
+  const isOnPath = (node: Uint8Array): boolean =>
     !new MapExtract(
       root,
       state.nodes.filter((other) => other !== node),
@@ -52,7 +59,7 @@ export function excerptOf(
     proof,
     revision,
     approvals: approvals.filter(keep),
-    state: { ...state, records: { [key]: record }, nodes: state.nodes.filter(isOnTheWay) },
+    state: { ...state, records: { [key]: record }, nodes: state.nodes.filter(isOnPath) },
   }
 }
 
@@ -75,7 +82,7 @@ export function decodeExcerpt(json: Json, forms?: SignatureForms): Parsed<Receip
       state: stateIn(of('state')),
     })
   } catch (thrown) {
-    if (!(thrown instanceof Misfit)) throw thrown
+    if (!(thrown instanceof MalformedField)) throw thrown
     return malformed(thrown.message)
   }
 }

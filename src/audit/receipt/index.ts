@@ -13,7 +13,7 @@ export {
   pathsInLineage,
   type ReceiptFile,
 } from './decode-receipt.js'
-export { renderPromise, signPromise, type PromisedPlace } from './promise.js'
+export { renderPromise, signPromise, type PromisedPosition } from './promise.js'
 export { checkCluster, policyOfNodes, type Trust } from './check-cluster.js'
 export {
   checkReceipt,
@@ -25,8 +25,12 @@ export {
   type ReceiptLevel,
   type ReceiptReport,
 } from './check-receipt.js'
-export { readRestore, whyNotBelieved, type RestoreDocument, type RestoreTrust } from './restores.js'
+export { readRestore, whyNotTrusted, type RestoreDocument, type RestoreTrust } from './restores.js'
 export { asksForLineage, requiresLineage, type KeysFrom } from './check-lineage.js'
 export { isGoverning, type Lineage, type LineageStep } from './lineage.js'
 export { receiptBytesMax } from './limits.js'
-export { renderStood, type StoodEntry, type StoodFile } from './stood.js'
+export {
+  renderRestoredState,
+  type RestoredEntry,
+  type RestoredStateProof,
+} from './restored-state.js'

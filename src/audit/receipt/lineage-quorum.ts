@@ -67,7 +67,7 @@ export function proveApproved(
     ...(body.sponsor !== undefined && { sponsor: body.sponsor }),
   })
   if (refused !== null) throw new Unproven(refused.message)
-  const asked: Asked = { word: 'approve', rules, rulesDigest: rulesDigest(rules) }
+  const asked: ExpectedDecision = { word: 'approve', rules, rulesDigest: rulesDigest(rules) }
   const decisions = approvals.map((each) => decisionIn(each, proposal, asked, authority))
   const floorNeed = floorOf(authority.floor, { kind: body.kind, paths }, author.kind)
   checkQuorum(decisions, { rules, tier: tierOf(risk, decisions), governed, floorNeed })
@@ -83,7 +83,7 @@ export function proveRatified(
   const { governed, floor } = authority
   const binding = rulesOf(proposal.body, governed)
   const rules = ratifyingRules(binding)
-  const asked: Asked = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
+  const asked: ExpectedDecision = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
   const decisions = ratifications.map((each) => decisionIn(each, proposal, asked, authority))
   const paths = proposal.body.ops.map(({ path }) => path)
   checkQuorum(decisions, { rules, tier: 'low', governed, floorNeed: ratifyFloorOf(floor, paths) })
@@ -115,7 +115,7 @@ function checkSigner(envelope: Envelope, person: Id, { governed, isVerified }: A
   }
 }
 
-interface Asked {
+interface ExpectedDecision {
   readonly word: 'approve' | 'ratify'
   readonly rules: readonly EffectiveRule[]
   readonly rulesDigest: Hex32
@@ -124,7 +124,7 @@ interface Asked {
 function decisionIn(
   envelope: Envelope,
   { body, contentDigest }: Proposal,
-  { word, rules, rulesDigest }: Asked,
+  { word, rules, rulesDigest }: ExpectedDecision,
   authority: Authority,
 ): DecisionBody {
   const { governed } = authority

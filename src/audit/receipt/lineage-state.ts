@@ -18,13 +18,13 @@ import { isGoverning, type RollbackStep } from './lineage.js'
 /** Thrown when a lineage fails. The message becomes the finding. */
 export class Unproven extends Error {}
 
-interface TakenChange {
+interface AppliedChange {
   readonly isGranted: boolean
   /** The ops that a rollback of the change would write, by governing path. */
   readonly undo: ReadonlyMap<Path, Op>
 }
 
-interface Standing {
+interface PathState {
   readonly op: Op
   /** The change that wrote the value. Null for genesis and for a rollback, which cannot be rolled back. */
   readonly writer: Hex16 | null
@@ -34,24 +34,24 @@ interface Standing {
 
 /** The state that the steps have added to genesis. Its values are immutable, so a shallow copy is enough. */
 interface Added {
-  readonly standing: Map<Path, Standing>
+  readonly states: Map<Path, PathState>
   /** Path and content of each op that people have signed. */
   readonly signed: Set<string>
-  readonly changes: Map<Hex16, TakenChange>
+  readonly changes: Map<Hex16, AppliedChange>
 }
 
 export class LineageState {
-  readonly #founded: ReadonlyMap<Path, Json>
+  readonly #genesis: ReadonlyMap<Path, Json>
   readonly #added: Added
   #governed: Governed
 
   static of(genesis: Genesis): LineageState {
-    const added: Added = { standing: new Map(), signed: new Set(), changes: new Map() }
+    const added: Added = { states: new Map(), signed: new Set(), changes: new Map() }
     return new LineageState(new Map(genesisDocuments(genesis)), governedBy(genesis), added)
   }
 
-  private constructor(founded: ReadonlyMap<Path, Json>, governed: Governed, added: Added) {
-    this.#founded = founded
+  private constructor(initial: ReadonlyMap<Path, Json>, governed: Governed, added: Added) {
+    this.#genesis = initial
     this.#governed = governed
     this.#added = added
   }
@@ -61,9 +61,9 @@ export class LineageState {
   }
 
   copy(): LineageState {
-    const { standing, signed, changes } = this.#added
-    return new LineageState(this.#founded, this.#governed, {
-      standing: new Map(standing),
+    const { states, signed, changes } = this.#added
+    return new LineageState(this.#genesis, this.#governed, {
+      states: new Map(states),
       signed: new Set(signed),
       changes: new Map(changes),
     })
@@ -73,30 +73,30 @@ export class LineageState {
   wasSigned(op: Op): boolean {
     const text = textOf(op)
     if (this.#added.signed.has(text)) return true
-    const value = this.#founded.get(op.path)
+    const value = this.#genesis.get(op.path)
     return value !== undefined && textOf({ action: 'put', path: op.path, value }) === text
   }
 
   /** Applies an approved change. `isGranted` says whether its rules allow a rollback. Throws {@link Unproven}. */
-  takeChange(body: ProposeBody, isGranted: boolean): void {
+  applyChange(body: ProposeBody, isGranted: boolean): void {
     const { changeId, ops, base, rollback } = body
-    const { standing, signed, changes } = this.#added
+    const { states, signed, changes } = this.#added
     if (changes.has(changeId)) throw new Unproven('the change is there twice')
     const governing = ops.filter(({ path }) => isGoverning(path))
     const bases = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
-    const previous = governing.map(({ path }) => this.#standingAt(path).op)
+    const previous = governing.map(({ path }) => this.#stateAt(path).op)
     for (const op of governing) {
-      const { op: stood, base: last } = this.#standingAt(op.path)
+      const { op: current, base: last } = this.#stateAt(op.path)
       const named = bases.get(op.path) ?? 0
       // The signed base orders the changes of a path, so no node can replay an older one after a newer one.
-      if (named === 0 ? stood.action !== 'delete' : named <= last) {
+      if (named === 0 ? current.action !== 'delete' : named <= last) {
         throw new Unproven(`the change is out of order at ${op.path}`)
       }
       // A rollback may be approved by other people than governing changes are, so it must not introduce new values.
-      if (body.kind === 'rollback' && !this.#stoodBefore(op)) {
+      if (body.kind === 'rollback' && !this.#existedBefore(op)) {
         throw new Unproven(`the rollback writes what never stood at ${op.path}`)
       }
-      standing.set(op.path, { op, writer: changeId, base: Math.max(last, named) })
+      states.set(op.path, { op, writer: changeId, base: Math.max(last, named) })
     }
     this.#write(governing)
     const plan = isGranted ? rollback?.ops : undefined
@@ -106,29 +106,29 @@ export class LineageState {
   }
 
   /** Throws {@link Unproven}. */
-  takeRollback({ rollback: changeId, paths }: RollbackStep): void {
+  applyRollback({ rollback: changeId, paths }: RollbackStep): void {
     const change = this.#added.changes.get(changeId)
     if (change?.isGranted !== true) throw new Unproven('no earlier step allows this rollback')
     const ops = paths.map((path) => {
       const op = change.undo.get(path)
-      const { writer, base } = this.#standingAt(path)
+      const { writer, base } = this.#stateAt(path)
       if (op === undefined || writer !== changeId) {
         throw new Unproven(`the rollback cannot write ${path}`)
       }
-      this.#added.standing.set(path, { op, writer: null, base })
+      this.#added.states.set(path, { op, writer: null, base })
       return op
     })
     this.#write(ops)
   }
 
-  #stoodBefore(op: Op): boolean {
-    return this.wasSigned(op) || (op.action === 'delete' && !this.#founded.has(op.path))
+  #existedBefore(op: Op): boolean {
+    return this.wasSigned(op) || (op.action === 'delete' && !this.#genesis.has(op.path))
   }
 
-  #standingAt(path: Path): Standing {
-    const standing = this.#added.standing.get(path)
-    if (standing !== undefined) return standing
-    const value = this.#founded.get(path)
+  #stateAt(path: Path): PathState {
+    const state = this.#added.states.get(path)
+    if (state !== undefined) return state
+    const value = this.#genesis.get(path)
     const op: Op = value === undefined ? { action: 'delete', path } : { action: 'put', path, value }
     return { op, writer: null, base: 0 }
   }

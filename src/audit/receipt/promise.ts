@@ -17,19 +17,19 @@ import {
 } from '../../signing/index.js'
 import { hashOfLeaf } from './check-content.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import { checkCluster, type Founding, type Trust } from './check-cluster.js'
+import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
 import { spaced } from './receipt.js'
 
 export const promiseFormat = 'countersign.promise.v1'
 
-export interface NodePromise extends Founding {
+export interface NodePromise extends ClusterDocuments {
   /** The activation's leaf. */
   readonly leaf: JsonObject
   /** Signed with the node key, which also signs time stamps. The log's keys are never used for this. */
   readonly promise: Envelope
 }
 
-export interface PromisedPlace {
+export interface PromisedPosition {
   readonly clusterId: string
   readonly node: string
   /** Log index and term of the entry. */
@@ -45,10 +45,10 @@ export interface PromisedPlace {
 interface PromiseReport {
   readonly findings: readonly ReceiptFinding[]
   /** Null unless every finding is valid. */
-  readonly place: PromisedPlace | null
+  readonly place: PromisedPosition | null
 }
 
-export function signPromise(place: PromisedPlace, signer: Signer): Envelope {
+export function signPromise(place: PromisedPosition, signer: Signer): Envelope {
   return signBody(payloadType('promise'), { v: 1, keyId: signer.keyId, ...place }, signer)
 }
 
@@ -59,13 +59,13 @@ export function renderPromise({ leaf, promise, genesis, epoch }: NodePromise): s
 
 export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
   const { leaf, promise } = file
-  const founded = checkCluster(file, trust)
+  const clusterCheck = checkCluster(file, trust)
   const failed = (finding: ReceiptFinding): PromiseReport => ({
-    findings: [founded.finding, finding],
+    findings: [clusterCheck.finding, finding],
     place: null,
   })
-  if (founded.cluster === null) return { findings: [founded.finding], place: null }
-  const { clusterId, nodes, unnamed } = founded.cluster
+  if (clusterCheck.cluster === null) return { findings: [clusterCheck.finding], place: null }
+  const { clusterId, nodes, unnamed } = clusterCheck.cluster
   if (unnamed !== undefined) return failed(missing('promise', unnamed))
   const place = placeIn(promise)
   if (place?.clusterId !== clusterId || place.leafHash !== toHex(hashOfLeaf(leaf))) {
@@ -80,18 +80,18 @@ export function checkPromise(file: NodePromise, trust: Trust): PromiseReport {
   const isSigned = key.kind === 'ok' && verifyEnvelope(promise, key.publicKey)
   if (!isSigned) return failed(bad('promise', `${place.node} has not signed it`))
   const found = `${place.node} promises it as entry ${place.leaf} of the log`
-  return { findings: [founded.finding, good('promise', found)], place }
+  return { findings: [clusterCheck.finding, good('promise', found)], place }
 }
 
 const numbers = ['index', 'term', 'leaf', 'dueBy'] as const
 const texts = ['clusterId', 'node', 'leafHash'] as const
 
-function placeIn({ type, body }: Envelope): PromisedPlace | null {
+function placeIn({ type, body }: Envelope): PromisedPosition | null {
   const decoded = decodeCanonical(body)
   if (type !== payloadType('promise') || decoded.kind === 'refused') return null
   const fields = decoded.value as JsonObject | null
   const isWhole =
     numbers.every((name) => typeof fields?.[name] === 'number') &&
     texts.every((name) => typeof fields?.[name] === 'string')
-  return isWhole ? (fields as unknown as PromisedPlace) : null
+  return isWhole ? (fields as unknown as PromisedPosition) : null
 }

@@ -11,7 +11,7 @@ import {
   type JsonObject,
 } from '../../signing/index.js'
 import { renderProofFile, type ProofFile } from '../index.js'
-import type { Founding } from './check-cluster.js'
+import type { ClusterDocuments } from './check-cluster.js'
 import { lineageJson, type Lineage } from './lineage.js'
 
 export const receiptFormat = 'countersign.receipt.v1'
@@ -30,14 +30,14 @@ export interface ProvenActivation extends SignedContent {
 }
 
 /** A leaf with its inclusion path in the tree of the receipt's checkpoint. */
-export interface PlacedLeaf {
+export interface IncludedLeaf {
   readonly leaf: JsonObject
   readonly index: number
   readonly path: readonly Uint8Array[]
 }
 
 /** Records of the replicated state, proven against the `post` root of the leaf. */
-export interface StateExtract extends PlacedLeaf {
+export interface StateExtract extends IncludedLeaf {
   /** The stored records, by key. */
   readonly records: JsonObject
   /** The state map's nodes on the paths to the records. */
@@ -45,7 +45,7 @@ export interface StateExtract extends PlacedLeaf {
 }
 
 /** `genesis` has the immutable settings: name, minimum approvals and cool-off. Its digest is the cluster id. */
-export interface Receipt extends ProvenActivation, Founding {
+export interface Receipt extends ProvenActivation, ClusterDocuments {
   /** The approvals that were counted. */
   readonly approvals: readonly Envelope[]
   /** The effective rules, whose digest the leaf and each approval name. */
@@ -55,7 +55,7 @@ export interface Receipt extends ProvenActivation, Founding {
   /** The people, keys and groups at the time of the activation. */
   readonly state: StateExtract
   /** The rollback's leaf, if the change was rolled back. */
-  readonly takenBack: PlacedLeaf | null
+  readonly takenBack: IncludedLeaf | null
   /** Changes of the nodes since the log began, in order, each certified by the nodes before it. */
   readonly members: readonly ProvenActivation[]
   /** Absent if genesis is enough, or if the cluster is older and the caller did not request it. */
@@ -84,7 +84,7 @@ export function stateJson(state: StateExtract): JsonObject {
   return { ...placeJson(state), records: state.records, nodes: state.nodes.map(toBase64) }
 }
 
-function placeJson({ leaf, index, path }: PlacedLeaf): JsonObject {
+function placeJson({ leaf, index, path }: IncludedLeaf): JsonObject {
   return { leaf, index, path: path.map(toBase64) }
 }
 

@@ -43,14 +43,14 @@ export function readRestore(json: Json): Parsed<RestoreDocument> {
   return parsed({ signed: signed.value, body, name: restoreName(signed.value, body) })
 }
 
-export function believesRestore(trust: RestoreTrust, restore: RestoreDocument): boolean {
+export function trustsRestore(trust: RestoreTrust, restore: RestoreDocument): boolean {
   const { name } = restore
   if (trust.restores?.includes(name)) return true
   return !isDrillName(name) && trust.accepts?.(restore) === true
 }
 
 /** The message for a drill suggests no line to add, because an operator might add it in production. */
-export function whyNotBelieved(name: string, namedIn: RestoreTrust['namedIn'] = 'file'): string {
+export function whyNotTrusted(name: string, namedIn: RestoreTrust['namedIn'] = 'file'): string {
   return isDrillName(name)
     ? 'it comes from a restore drill, which counts only in the folder of that drill'
     : `it comes from a restore that is not confirmed here. If the cluster's operators give you the same name, add ${additions[namedIn](name)}`

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { shortOrigin } from '../../audit/index.js'
-import { whyNotBelieved } from '../../audit/receipt/index.js'
+import { whyNotTrusted } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { LogReplay } from '../../state-machine/index.js'
 import { toHex } from '../../signing/index.js'
@@ -65,7 +65,7 @@ Exit codes:
 /** The people who restore a cluster can put anything into its state. */
 function whyUnfounded({ epoch }: LogReplay, restores: readonly string[]): string | null {
   if (epoch === null || restores.includes(epoch.name)) return null
-  return whyNotBelieved(epoch.name, 'option')
+  return whyNotTrusted(epoch.name, 'option')
 }
 
 /** Sizes are uint64, which no JSON number holds: they are texts. */

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { parseAddress } from '../../base/address.js'
-import { FollowedIdentity } from '../../base/certificates.js'
+import { ReloadingIdentity } from '../../base/certificates.js'
 import { listIn } from '../../base/text.js'
 import { currentCa } from '../../client/index.js'
 import type { CopyOptions } from '../../daemons/edge/index.js'
@@ -119,10 +119,10 @@ export async function followCertificate(
   session: Session,
   certificate: string,
   certificateKey: string,
-): Promise<FollowedIdentity> {
+): Promise<ReloadingIdentity> {
   const files = { certificate: session.resolve(certificate), key: session.resolve(certificateKey) }
   const [own, key] = await Promise.all([readTextFile(files.certificate), readTextFile(files.key)])
-  const followed = new FollowedIdentity({
+  const followed = new ReloadingIdentity({
     files,
     first: { ca: '', certificate: own, key },
     wallMs: () => session.environment.wallMs(),

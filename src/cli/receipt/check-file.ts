@@ -9,7 +9,7 @@ import {
   decodeReceiptFile,
   checkReceiptFile,
   type FileReport,
-  type PromisedPlace,
+  type PromisedPosition,
   type ProvenChange,
   type ReceiptFile,
   type ReceiptLevel,
@@ -110,7 +110,7 @@ function placeOf(file: ReceiptFile) {
   return { origin, size: String(size), root: toHex(root), index: String(index) }
 }
 
-function promiseLine({ dueBy, leaf }: PromisedPlace): string {
+function promiseLine({ dueBy, leaf }: PromisedPosition): string {
   return `  the node must have it certified as entry ${leaf} by ${timeText(dueBy)}`
 }
 

@@ -4,8 +4,8 @@ import type { TreeChange, TreeStep } from '../../audit/index.js'
 import {
   decodeReceiptFile,
   type Receipt,
-  type StoodEntry,
-  type StoodFile,
+  type RestoredEntry,
+  type RestoredStateProof,
 } from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { WatchBatch } from '../../node/ports/index.js'
@@ -102,7 +102,7 @@ function digits(revision: number): string {
 }
 
 /** Decodes a receipt that was verified when it arrived. */
-export function receiptIn(bytes: Uint8Array): Receipt | StoodFile {
+export function receiptIn(bytes: Uint8Array): Receipt | RestoredStateProof {
   const decoded = decodeReceiptFile(bytes)
   invariant(
     decoded.kind === 'ok' && decoded.value.kind !== 'promise',
@@ -112,12 +112,12 @@ export function receiptIn(bytes: Uint8Array): Receipt | StoodFile {
 }
 
 /** Returns all paths that the receipt reveals. A reader needs access to each of them to get the receipt. */
-export function pathsIn(file: Receipt | StoodFile): readonly Path[] {
+export function pathsIn(file: Receipt | RestoredStateProof): readonly Path[] {
   if ('members' in file) {
     const body = JSON.parse(new TextDecoder().decode(file.revision.body)) as ProposeBody
     return body.ops.map(({ path }) => path)
   }
-  return Object.values(file.records).map((record) => (record as unknown as StoodEntry).path)
+  return Object.values(file.records).map((record) => (record as unknown as RestoredEntry).path)
 }
 
 /** Returns the id of the latest activated change, or an empty string if there is none. */

@@ -255,7 +255,7 @@ export class Replica {
     return this.#enqueue(async () => {
       const proof = receipts?.get(restoreProofId) ?? receipts?.get(restoreId)
       const restore = restoreIn(proof)
-      const begun = proof && restore && checkCluster(receiptIn(proof), this.#trust).cluster?.begun
+      const begun = proof && restore && checkCluster(receiptIn(proof), this.#trust).cluster?.restore
       if (!receipts || !begun || begun.index <= beginningOf(this.view.revision)) throw reason
       const proofs = new Map([...receipts, [restoreProofId, proof]])
       const told = [...proofs].map(([id, file]) => [id, pathsIn(receiptIn(file))] as const)

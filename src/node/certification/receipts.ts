@@ -13,7 +13,7 @@ import {
   receiptBytesMax,
   renderPromise,
   renderReceipt,
-  renderStood,
+  renderRestoredState,
   signPromise,
   type ProvenActivation,
 } from '../../audit/receipt/index.js'
@@ -281,7 +281,7 @@ export class PreviousValues {
     })
     const founding = { genesis: genesis as unknown as JsonObject, epoch }
     return new TextEncoder().encode(
-      renderStood({ ...founding, ...state.writtenBy(changeId, undone) }),
+      renderRestoredState({ ...founding, ...state.writtenBy(changeId, undone) }),
     )
   }
 

@@ -9,7 +9,7 @@ import {
   isSameHash,
   parseCheckpoint,
   readReply,
-  renderQuestion,
+  renderWitnessRequest,
   verifyConsistency,
   type Checkpoint,
   type WitnessReply,
@@ -123,7 +123,7 @@ export class WitnessClient {
         return
       }
       const question = { old, path, checkpoint }
-      const answer = await link.submit(renderQuestion(question), this.#stop.signal)
+      const answer = await link.submit(renderWitnessRequest(question), this.#stop.signal)
       const reply = readReply(question, answer, link.key)
       if (reply.kind !== 'otherSize') {
         await this.#heard(checkpoint, reply)

@@ -5,15 +5,15 @@ import type { Logger } from 'pino'
 import { decodeGenesis, type Genesis } from '../../approval/index.js'
 import {
   certificatesIn,
-  checkEnds,
+  checkExpiry,
   dayMs,
-  FollowedIdentity,
+  ReloadingIdentity,
   issuerOf,
   summaryOf,
   type Identity,
   type KnownCertificate,
   type LiveIdentity,
-  type Looked,
+  type ReloadResult,
 } from '../../base/certificates.js'
 import { CountersignError } from '../../base/errors.js'
 import { jsonBytes, textIn } from '../../base/text.js'
@@ -193,7 +193,7 @@ interface OwnCertificatesOptions {
 /** Reloads this node's TLS files while it runs, and warns before its own or its peers' certificates expire. */
 export class OwnCertificates {
   readonly #options: OwnCertificatesOptions
-  readonly #followed: FollowedIdentity
+  readonly #followed: ReloadingIdentity
   /** Caches the parsed files, because status is requested often. */
   #own: { readonly of: string; readonly known: readonly KnownCertificate[] } = { of: '', known: [] }
   #links: () => readonly PeerLink[] = () => []
@@ -204,7 +204,7 @@ export class OwnCertificates {
     const { config, first, clock, log } = options
     const { caFile, certificateFile, keyFile } = config.tls
     this.#options = options
-    this.#followed = new FollowedIdentity({
+    this.#followed = new ReloadingIdentity({
       first,
       log,
       name: `${config.nodeId}.node`,
@@ -234,8 +234,8 @@ export class OwnCertificates {
   }
 
   /** Reloads the files at once. */
-  reload(): Promise<Looked> {
-    return this.#followed.look()
+  reload(): Promise<ReloadResult> {
+    return this.#followed.reload()
   }
 
   facts(links: readonly PeerLink[]): readonly CertificateFacts[] {
@@ -245,7 +245,7 @@ export class OwnCertificates {
     if (this.#own.of !== of) {
       this.#own = { of, known: ownCertificates(config.nodeId, this.#followed) }
     }
-    return checkEnds([...this.#own.known, ...peersOf(links)], clock.wallMs())
+    return checkExpiry([...this.#own.known, ...peersOf(links)], clock.wallMs())
   }
 
   /** Logs one warning a day for all expiring certificates, and another when that set changes. */

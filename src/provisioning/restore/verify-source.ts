@@ -1,6 +1,6 @@
 /** Checks that the state to restore leads back to genesis, or to a restore that the cluster folder names. */
 import { isDrillName } from '../../approval/index.js'
-import { whyNotBelieved } from '../../audit/receipt/index.js'
+import { whyNotTrusted } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import type { Survivor } from '../../server/index.js'
@@ -19,7 +19,7 @@ export function refuseUnnamed(
     : 'Then run the command again.'
   throw new CountersignError(
     'REPLAY_UNDECIDED',
-    `${source} cannot be used: ${whyNotBelieved(epoch.name)}.`,
+    `${source} cannot be used: ${whyNotTrusted(epoch.name)}.`,
     {
       details: { next },
     },

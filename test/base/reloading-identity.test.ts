@@ -2,7 +2,7 @@
 import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'
-import { FollowedIdentity, identityProblem, type Identity } from '../../src/base/certificates.js'
+import { ReloadingIdentity, identityProblem, type Identity } from '../../src/base/certificates.js'
 import { authorityOf, identityOf } from './certificate-pairs.js'
 
 const nowMs = Date.now()
@@ -55,7 +55,7 @@ await t.test('new files are taken together, bad ones are refused with one line',
   const lines: string[] = []
   const hear = (_facts: object, line: string): void => void lines.push(line)
   const log = { info: hear, warn: hear }
-  const followed = new FollowedIdentity({ files, first, name, wallMs: () => nowMs, log })
+  const followed = new ReloadingIdentity({ files, first, name, wallMs: () => nowMs, log })
   followed.onRenewed(() => {
     throw new Error('no port')
   })
@@ -65,27 +65,27 @@ await t.test('new files are taken together, bad ones are refused with one line',
   })
 
   await put(first)
-  t.same(await followed.look(), { kind: 'unchanged' })
+  t.same(await followed.reload(), { kind: 'unchanged' })
   await put({ certificate: next.certificate })
-  t.match(await followed.look(), { kind: 'refused', problem: /key does not match/ })
-  await followed.look()
+  t.match(await followed.reload(), { kind: 'refused', problem: /key does not match/ })
+  await followed.reload()
   t.match(lines, [/refused: the old ones stay in use/], 'said once')
   t.equal(followed.certificate, first.certificate)
   await put({ key: next.key })
-  t.same(await followed.look(), { kind: 'renewed' })
+  t.same(await followed.reload(), { kind: 'renewed' })
   t.same({ renewals, lines: lines.length }, { renewals: 1, lines: 3 })
   t.equal(followed.certificate, next.certificate)
 
   const ca = `${next.ca}${ofComing.ca}`
   await put({ ca })
-  t.same(await followed.look(), { kind: 'renewed' }, 'another CA beside it')
+  t.same(await followed.reload(), { kind: 'renewed' }, 'another CA beside it')
   t.equal(followed.ca, ca)
 
   await rm(files.key)
-  t.match(await followed.look(), { kind: 'refused', problem: /ENOENT/ })
+  t.match(await followed.reload(), { kind: 'refused', problem: /ENOENT/ })
   t.equal(followed.key, next.key)
   end()
   await put(first)
-  t.same(await followed.look(), { kind: 'renewed' })
+  t.same(await followed.reload(), { kind: 'renewed' })
   t.equal(renewals, 2, 'who has stopped listening hears nothing')
 })

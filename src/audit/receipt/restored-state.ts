@@ -6,35 +6,40 @@ import type { Hex16, Path } from '../../approval/index.js'
 import { MapExtract } from '../index.js'
 import { fromHex, toBase64, type JsonObject } from '../../signing/index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
-import { checkCluster, type Founding, type Trust } from './check-cluster.js'
-import type { StandingContent } from './check-content.js'
+import { checkCluster, type ClusterDocuments, type Trust } from './check-cluster.js'
+import type { WrittenContent } from './check-content.js'
 import { spaced } from './receipt.js'
 
-export const stoodFormat = 'countersign.stood.v1'
+export const restoredStateFormat = 'countersign.stood.v1'
 
-export interface StoodFile extends Founding {
+export interface RestoredStateProof extends ClusterDocuments {
   /** The stored records of the configuration tree, by key. */
   readonly records: JsonObject
   /** The state map's nodes on the paths to the records. */
   readonly nodes: readonly Uint8Array[]
 }
 
-export interface StoodEntry {
+export interface RestoredEntry {
   readonly path: Path
   readonly changeId: Hex16
   readonly modRevision: number
-  readonly content: StandingContent
+  readonly content: WrittenContent
 }
 
-interface StoodReport {
+interface RestoredStateReport {
   readonly findings: readonly ReceiptFinding[]
   /** Empty unless every finding is valid. */
-  readonly entries: readonly StoodEntry[]
+  readonly entries: readonly RestoredEntry[]
 }
 
-export function renderStood({ genesis, epoch, records, nodes }: StoodFile): string {
+export function renderRestoredState({
+  genesis,
+  epoch,
+  records,
+  nodes,
+}: RestoredStateProof): string {
   return spaced({
-    format: stoodFormat,
+    format: restoredStateFormat,
     genesis,
     records,
     nodes: nodes.map(toBase64),
@@ -42,18 +47,21 @@ export function renderStood({ genesis, epoch, records, nodes }: StoodFile): stri
   })
 }
 
-export function checkStood(file: StoodFile, trust: Trust): StoodReport {
+export function verifyRestoredState(file: RestoredStateProof, trust: Trust): RestoredStateReport {
   const { cluster, finding } = checkCluster(file, trust)
   if (cluster === null) return { findings: [finding], entries: [] }
-  const failed = (why: ReceiptFinding): StoodReport => ({ findings: [finding, why], entries: [] })
-  const root = cluster.stood === null ? null : fromHex(cluster.stood)
+  const failed = (why: ReceiptFinding): RestoredStateReport => ({
+    findings: [finding, why],
+    entries: [],
+  })
+  const root = cluster.restoredRoot === null ? null : fromHex(cluster.restoredRoot)
   if (root === null)
     return failed(missing('state', cluster.unnamed ?? 'the file has no restore document'))
   const extract = new MapExtract(root, file.nodes)
   const other = extract.missingOf(file.records)
   if (other !== null) return failed(bad('state', `${other} is not in the restored state`))
   const entries = Object.entries(file.records).flatMap(([key, value]) =>
-    key.startsWith('entry/') ? [value as unknown as StoodEntry] : [],
+    key.startsWith('entry/') ? [value as unknown as RestoredEntry] : [],
   )
   const paths = entries.map(({ path }) => path).join(', ')
   const found = `the signed restore includes ${paths}`
