@@ -1,26 +1,26 @@
 import { defineConfig } from 'eslint/config'
 import tseslint from 'typescript-eslint'
 
-/** Folders that any history must replay in: same input, same output, on every node and version. */
+/** Folders whose code must be deterministic: the same input gives the same output on every node and version. */
 const pureFolders = [
   ...['raft', 'approval', 'audit', 'risk', 'incidents', 'state-machine'],
   ...['client/deployments', 'client/review'],
 ]
 const pureFiles = [
   ...pureFolders.map((folder) => `src/${folder}/**/*.ts`),
-  // What signing/index.ts offers runs inside apply; its side doors do I/O and are left out.
+  // Everything that signing/index.ts exports runs inside apply. Only the files in the next list may do I/O.
   'src/signing/**/*.ts',
 ]
-const signingDoors = [
+const signingWithIo = [
   ...['src/signing/key-file.ts', 'src/signing/sealed-key.ts', 'src/signing/ssh/*.ts'],
   'src/signing/async-signer.ts',
-  // In a browser it stands for a module of Node that gives randomness too.
+  // This stands in for node:crypto in a browser, so it also provides randomness.
   'src/signing/in-browser/crypto.ts',
 ]
 
 const handedIn = 'Time, randomness and effects are handed to a pure folder as data or as a port.'
 
-/** Globals that reach the world, or differ from machine to machine. */
+/** Globals that do I/O, or that differ between machines. */
 const bannedGlobals = [
   ...['Date', 'setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask', 'process', 'console'],
   ...['performance', 'crypto', 'fetch', 'Promise', 'Intl'],
@@ -82,7 +82,7 @@ export default defineConfig(
     },
     linterOptions: { reportUnusedDisableDirectives: 'error' },
     rules: {
-      // A new kind of command, event or message must be handled wherever kinds are told apart.
+      // A new kind of command, event or message must be handled in every switch over those kinds.
       '@typescript-eslint/switch-exhaustiveness-check': [
         'error',
         { considerDefaultExhaustiveForUnions: true },
@@ -92,7 +92,7 @@ export default defineConfig(
         'error',
         { argsIgnorePattern: '^_', varsIgnorePattern: '^_' },
       ],
-      // Numbers and booleans in a message need no ceremony; objects and undefined are faults.
+      // Numbers and booleans need no `String()` in a template. An object or undefined there is a bug.
       '@typescript-eslint/restrict-template-expressions': [
         'error',
         { allowNumber: true, allowBoolean: true },
@@ -102,19 +102,19 @@ export default defineConfig(
         'error',
         { allowConstantLoopConditions: 'only-allowed-literals' },
       ],
-      // An arrow that hands on a void result is easier to read than a block around it.
+      // An arrow function that returns a void call is easier to read than a block around the call.
       '@typescript-eslint/no-confusing-void-expression': [
         'error',
         { ignoreArrowShorthand: true, ignoreVoidReturningFunctions: true },
       ],
-      // `Hex32 | 'none'` tells the reader of the word, though the compiler sees only a string.
+      // `Hex32 | 'none'` documents the special value, although the compiler sees only a string.
       '@typescript-eslint/no-redundant-type-constituents': 'off',
       // `== null` is the short form of "null or undefined".
       eqeqeq: ['error', 'always', { null: 'ignore' }],
     },
   },
   {
-    // Set-up and tools: plain JavaScript that runs before anything is installed or built.
+    // The scripts and configuration files are plain JavaScript, because they run before anything is built.
     files: ['**/*.js', '**/*.cjs'],
     rules: {
       eqeqeq: 'error',
@@ -125,7 +125,7 @@ export default defineConfig(
   },
   {
     files: pureFiles,
-    ignores: signingDoors,
+    ignores: signingWithIo,
     rules: {
       'no-restricted-globals': ['error', ...bannedGlobals],
       'no-restricted-properties': ['error', ...bannedProperties],
@@ -137,7 +137,7 @@ export default defineConfig(
     files: ['state-machine', 'approval', 'audit', 'signing'].map(
       (folder) => `src/${folder}/**/*.ts`,
     ),
-    ignores: signingDoors,
+    ignores: signingWithIo,
     rules: {
       'no-restricted-properties': ['error', ...bannedProperties, ...bannedInexact],
     },
@@ -145,9 +145,9 @@ export default defineConfig(
   {
     files: ['test/**/*.ts'],
     rules: {
-      // tap's `t.rejects` and friends return promises that a test awaits; fakes need not wait.
+      // Fakes implement asynchronous interfaces without awaiting anything.
       '@typescript-eslint/require-await': 'off',
-      // In a test a missing element fails the test at once, which is what one wants.
+      // In a test, a wrong `!` fails the test, which is the desired result.
       '@typescript-eslint/no-non-null-assertion': 'off',
     },
   },

@@ -17,15 +17,15 @@ FROM node:20-bookworm-slim
 ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=build /app/package.json ./
-# The program is bundled: these need no packages.
+# The program is bundled, so the image needs no node_modules.
 COPY --from=build /app/dist/bundle dist/bundle
 COPY --from=build /app/dist/commit dist/commit
 COPY --from=build /app/dist/src dist/src
 COPY --from=build /app/dist/cluster/health.js dist/cluster/health.js
-# The reflection service shows these files.
+# The gRPC reflection service reads these files.
 COPY --from=build /app/proto proto
 COPY LICENSE ./
-# Errors name entries of the runbook.
+# Error messages refer to pages of the manual.
 COPY docs docs
 # A new volume takes the owner of the folder that it is mounted on.
 RUN cd /var/lib && mkdir -p countersign/operator countersign/node-1 countersign/node-2 \

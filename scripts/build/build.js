@@ -1,6 +1,6 @@
 /**
- * Makes dist/: compiled TypeScript, and whatever else lies in src/ (messages made from proto/, the page).
- * Built-ins only until the compiler itself is called. `npm run build` runs this file.
+ * Builds dist/: the compiled TypeScript, the other files of src/, and the bundles. `npm run build` runs this file. It
+ * imports only built-in modules, because setup.js loads it before any package is installed.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -21,8 +21,8 @@ import { makeWire } from './wire.js'
 
 const stampName = '.countersign-build'
 
-/** All files below a folder, relative to the root, sorted. */
-function filesBelow(root, folder) {
+/** Returns all files under a folder, sorted and relative to the root. */
+function filesUnder(root, folder) {
   if (!existsSync(path.join(root, folder))) return []
   return readdirSync(path.join(root, folder), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -34,7 +34,7 @@ function sourceDigest(root) {
   const hash = createHash('sha256')
   const single = ['package-lock.json', 'tsconfig.json']
   const sources = ['proto', 'src', 'cluster', 'test', 'scripts/build']
-    .flatMap((folder) => filesBelow(root, folder))
+    .flatMap((folder) => filesUnder(root, folder))
     .filter((file) => !/^(proto\/clients|test\/fixtures|src\/wire\/generated)\//.test(file))
   for (const file of [...single, ...sources]) {
     hash.update(`${file}\0`)
@@ -44,12 +44,12 @@ function sourceDigest(root) {
   return hash.digest('hex')
 }
 
-/** `git archive` puts the commit here. */
+/** `git archive` replaces this with the commit (`export-subst` in .gitattributes). */
 const archivedCommit = '$Format:%H$'
 
 /**
- * The commit of the sources, with `-dirty` after edits. Sources that do not come with one, as in a Docker build
- * without COUNTERSIGN_COMMIT, are named by their digest: two different builds never say the same.
+ * Returns the commit of the sources, with `-dirty` after edits. Sources without a commit, as in a Docker build without
+ * COUNTERSIGN_COMMIT, are named by their digest, so that different builds never report the same name.
  */
 function commitOf(root, digest) {
   const git = (...words) =>
@@ -61,7 +61,7 @@ function commitOf(root, digest) {
   return archivedCommit.startsWith('$') ? `sources-${digest.slice(0, 12)}` : archivedCommit
 }
 
-/** Writes `commit` into a build. A new commit of the same sources needs only this, and no new build. */
+/** Writes the file `commit` into a build. A new commit of unchanged sources needs only this, not a new build. */
 export function nameBuild(root, dist = path.join(root, 'dist')) {
   const file = path.join(dist, 'commit')
   const text = `${commitOf(root, readFileSync(path.join(dist, stampName), 'utf8'))}\n`
@@ -76,10 +76,7 @@ export function isBuilt(root) {
   return existsSync(stamp) && readFileSync(stamp, 'utf8') === sourceDigest(root)
 }
 
-/**
- * Builds beside dist/ and swaps at the end: a program that is starting from the old dist/ meets
- * either all of the old files or all of the new ones.
- */
+/** Builds into dist.next/ and renames it at the end, so that dist/ never holds a partial build. */
 export function build(root) {
   console.error('Building ...')
   const digest = sourceDigest(root)
@@ -87,14 +84,14 @@ export function build(root) {
   rmSync(next, { recursive: true, force: true })
   makeWire(root)
   run(root, [path.join(import.meta.dirname, 'compile.js'), next])
-  for (const file of filesBelow(root, 'src')) {
-    // The page is bundled.
+  for (const file of filesUnder(root, 'src')) {
+    // The files of the web page are bundled instead.
     if (file.endsWith('.ts') || file.startsWith(path.join('src', 'web'))) continue
     mkdirSync(path.dirname(path.join(next, file)), { recursive: true })
     copyFileSync(path.join(root, file), path.join(next, file))
   }
   run(root, [path.join(import.meta.dirname, 'bundle.js'), next])
-  // The compiler does not make it executable, and `npx countersign` needs that.
+  // `npx countersign` needs the entry point to be executable.
   chmodSync(path.join(next, 'src', 'cli', 'main.js'), 0o755)
   writeFileSync(path.join(next, stampName), digest)
   nameBuild(root, next)

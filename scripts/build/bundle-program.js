@@ -1,7 +1,7 @@
 /**
- * Makes the command line and the library into a few files that need no other package: dist/bundle/
- * (docs/decisions/074-one-package.md). A command starts several times faster so, and installing Countersign
- * installs one package. What only some commands need is in files that they load. Called by bundle.js.
+ * Bundles the command line and the library into dist/bundle/, which needs no other package
+ * (docs/decisions/074-one-package.md). Commands start several times faster, and users install a single package. Code
+ * that only some commands need is in chunks that load on demand.
  */
 import { renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -11,7 +11,7 @@ import { libraries } from './libraries.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-/** Programs that are started by their path: a line there loads the bundled one. */
+/** Programs that are started by path. At that path the build writes a short script that loads the bundled program. */
 const programs = {
   countersign: 'src/cli/main.ts',
   'analysis-worker': 'src/node/analysis/analysis-worker.ts',
@@ -19,30 +19,31 @@ const programs = {
 }
 
 /**
- * Each of these is one file with all that it needs and no earlier one has. Left alone, the bundler makes a file for
- * every set of commands that share something: `get` loaded forty, and opening them took longer than running them.
+ * Each group becomes one chunk, with all its dependencies that no earlier group has. By default the bundler makes a
+ * chunk for every set of commands that share code. `get` would load forty, and opening them takes longer than running
+ * them.
  */
-const together = [
+const chunkGroups = [
   { name: 'command-line', test: /[\\/]src[\\/]cli[\\/]program\.ts$/ },
   { name: 'client', test: /[\\/]src[\\/]client[\\/]index\.ts$/ },
   { name: 'presentation', test: /[\\/]src[\\/]cli[\\/]present[\\/]/ },
 ].map((group, i, all) => ({ ...group, priority: all.length - i }))
 
-const isOfPackage = (file) => file.includes('node_modules')
+const isInPackage = (file) => file.includes('node_modules')
 
-/** The only files of ours that do something when they are loaded; the others are left out when nothing uses them. */
-const actWhenLoaded = /[\\/]wire[\\/](protobuf|without-long)\.ts$/
+/** Our only files with side effects on import. Any other file is dropped if nothing uses its exports. */
+const hasSideEffects = /[\\/]wire[\\/](protobuf|without-long)\.ts$/
 
 /**
- * Code that opens files beside itself still finds them: ours is told where it was compiled one by one, and packages
- * find their own in dist/bundle/packages/.
+ * Keeps paths relative to a source file working in the bundle. Our `import.meta.url` points to the file's unbundled
+ * copy in dist/src/, and a package's `__dirname` points into dist/bundle/packages/.
  */
-const ownPlace = {
-  name: 'own-place',
+const relocatePaths = {
+  name: 'relocate-paths',
   transform: {
     filter: { code: /\b(import\.meta\.url|__dirname)\b/ },
     handler(code, file) {
-      if (!isOfPackage(file)) {
+      if (!isInPackage(file)) {
         const compiled = `../${slashed(path.relative(root, file)).replace(/\.ts$/, '.js')}`
         const url = `new URL(${JSON.stringify(compiled)}, import.meta.url).href`
         return { code: code.replaceAll('import.meta.url', url), map: null }
@@ -59,8 +60,8 @@ const ownPlace = {
 }
 
 /**
- * libsodium is opened by the first signature that is checked: most commands check none. The package's own loader
- * brings a dozen others, for a platform that is not Node.
+ * Loads libsodium when the first signature is checked, because most commands check none. It also replaces the package's
+ * own loader, which pulls in a dozen packages for another runtime.
  */
 const sodiumOnDemand = {
   name: 'sodium-on-demand',
@@ -138,7 +139,7 @@ function slashed(name) {
   return name.split(path.sep).join('/')
 }
 
-/** Returns the files that it was made from. */
+/** Writes the bundles, and returns the source files that they contain. */
 export async function bundleProgram(dist) {
   const dir = path.join(dist, 'bundle')
   // V8 takes compiled code only for scripts, so the programs are CommonJS (src/cli/loader/).
@@ -150,16 +151,16 @@ export async function bundleProgram(dist) {
     bundle(programs, {
       ...script,
       banner: "'use strict';const bundleFolder = __dirname;",
-      codeSplitting: { groups: together },
+      codeSplitting: { groups: chunkGroups },
     }),
     bundle({ loader: 'src/cli/loader/load-bundle.ts' }, { ...script, strict: true }),
     bundle(libraries, {
       ...{ dir, format: 'esm', chunkFileNames: '[name]-[hash].js' },
       banner: 'const bundleFolder = import.meta.dirname',
-      codeSplitting: { groups: together.filter(({ name }) => name === 'client') },
+      codeSplitting: { groups: chunkGroups.filter(({ name }) => name === 'client') },
     }),
   ])
-  // For `npm run chaos`, which edits compiled files.
+  // `npm run chaos -- --without-sync` edits compiled files, and runs them through this entry point.
   const main = path.join(dist, 'src', 'cli', 'main')
   renameSync(`${main}.js`, `${main}.unbundled.js`)
   for (const [name, source] of Object.entries(programs)) {
@@ -175,23 +176,23 @@ async function bundle(input, how) {
     input,
     platform: 'node',
     external: (name, importer) =>
-      // Whoever uses our provider has it.
+      // A peer dependency, which users of the OpenFeature provider install themselves.
       name === '@openfeature/server-sdk' ||
-      // For services of gRPC about itself, which nobody here offers.
+      // grpc-js needs this only for its own introspection services, which we do not offer.
       (name === '@grpc/proto-loader' && importer?.includes('grpc-js') === true),
     treeshake: {
-      moduleSideEffects: (file) => (isOfPackage(file) ? undefined : actWhenLoaded.test(file)),
+      moduleSideEffects: (file) => (isInPackage(file) ? undefined : hasSideEffects.test(file)),
     },
-    // It says that it could not save a file or two.
+    // Silences a warning that one or two chunks could not be merged.
     checks: { ineffectiveChunkOptimization: false },
-    plugins: [sodiumOnDemand, widthsOnDemand, ownPlace, constantExports],
+    plugins: [sodiumOnDemand, widthsOnDemand, relocatePaths, constantExports],
   })
   const { output } = await made.write({
     ...how,
     comments: false,
-    // Names stay, for the sake of stack traces. Blanks would be read at each start.
+    // Names are kept for stack traces. White space is removed because it would be parsed at every start.
     minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
-    // One other character makes V8 keep, and read, all of its file in two bytes a character.
+    // A single non-ASCII character makes V8 store the whole file with two bytes per character.
     charset: 'ascii',
     sourcemap: true,
   })
@@ -199,7 +200,10 @@ async function bundle(input, how) {
   return output.flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
-/** A thread is ended from outside, so its loader keeps what was compiled as soon as it is loaded. */
+/**
+ * Returns the script that loads a bundled program. A worker thread is terminated from outside, so it saves its code
+ * cache right after loading.
+ */
 function starterOf(name, folder) {
   const job = name.endsWith('-worker') ? `, '${name}'` : ''
   return `#!/usr/bin/env node

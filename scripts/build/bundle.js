@@ -1,6 +1,6 @@
 /**
- * Makes the verifier of receipts that needs no installation out of the very sources that the command line
- * uses, the page that nodes show, and the program itself. Called by build.js with the folder that it writes.
+ * Bundles the standalone receipt verifier, the web page and the program itself. The verifier is made from the same
+ * sources as the command line. build.js runs this file with the output folder as its argument.
  */
 import { appendFileSync, copyFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -11,7 +11,7 @@ import { copyOpenedFiles, licencesOf } from './bundled-packages.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-/** A folder is entered by its index, which names more than the verifier asks for. */
+/** Marks all modules as free of side effects, so that importing an index.ts pulls in only the exports that are used. */
 const onlyWhatIsUsed = {
   name: 'only-what-is-used',
   setup({ onResolve, resolve }) {
@@ -36,7 +36,7 @@ const common = {
 }
 
 const verifier = path.join(out, 'cli', 'receipt', 'verify.mjs')
-const ofVerifier = await build({
+const verifierBuild = await build({
   ...common,
   metafile: true,
   entryPoints: [path.join('src', 'cli', 'receipt', 'verifier.ts')],
@@ -46,8 +46,8 @@ const ofVerifier = await build({
   alias: { 'sodium-native': path.join(signing, 'ed25519-without-sodium.ts') },
   banner: { js: '// Countersign: verifies receipts. `node verify.mjs` says how. Apache-2.0.' },
 })
-// It is handed on alone, so the licences of what it contains go with it.
-appendFileSync(verifier, `\n/*\n${licencesOf(filesOf(ofVerifier))}*/\n`)
+// The verifier is distributed as a single file, so it must carry the licences of the packages in it.
+appendFileSync(verifier, `\n/*\n${licencesOf(filesOf(verifierBuild))}*/\n`)
 
 const inBrowser = {
   ...common,
@@ -62,8 +62,8 @@ const inBrowser = {
 
 const page = path.join('src', 'web')
 const web = path.join(out, 'web')
-// Each by itself: the page would wait for what only a worker needs.
-const ofWorkersAndStyles = await build({
+// Workers are bundled separately, so that the page does not load code that only a worker needs.
+const workersAndStyles = await build({
   ...inBrowser,
   metafile: true,
   entryPoints: [
@@ -77,21 +77,21 @@ const ofWorkersAndStyles = await build({
   minify: true,
   sourcemap: true,
 })
-const ofPage = [...filesOf(ofWorkersAndStyles), ...(await bundleViews())]
+const pageSources = [...filesOf(workersAndStyles), ...(await bundleViews())]
 for (const name of ['index.html', 'icon.svg']) {
   copyFileSync(path.join(root, page, name), path.join(web, name))
 }
 
-const ofProgram = await bundleProgram(dist)
-copyOpenedFiles(ofProgram, path.join(dist, 'bundle', 'packages'))
+const programSources = await bundleProgram(dist)
+copyOpenedFiles(programSources, path.join(dist, 'bundle', 'packages'))
 writeFileSync(
   path.join(dist, 'bundle', 'third-party-licences.txt'),
-  licencesOf([...ofProgram, ...ofPage], [path.join(root, page, 'fonts', 'LICENSE')]),
+  licencesOf([...programSources, ...pageSources], [path.join(root, page, 'fonts', 'LICENSE')]),
 )
 
 /**
- * main.js is one file with only what the first view needs. esbuild splits by imports and not by use, and made some twenty
- * files of it. Returns the files that it was made from.
+ * Bundles the page so that main.js holds only what the first view needs. This uses rolldown, because esbuild splits by
+ * import instead of by use and makes about twenty files. Returns the source files in the bundle.
  */
 async function bundleViews() {
   const made = await rolldown({
@@ -112,7 +112,7 @@ async function bundleViews() {
   return output.flatMap(({ moduleIds = [] }) => moduleIds)
 }
 
-/** The files of which something is left in what was written. */
+/** Returns the source files that contributed to esbuild's output. */
 function filesOf({ metafile }) {
   const written = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.entries(inputs))
   return written

@@ -1,11 +1,11 @@
-/** What comes with the packages that the build puts into our files: their licences, and files that they open. */
+/** Collects what bundled packages need besides their code: their licences, and the files that they open at run time. */
 import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
-/** The binaries that every native package has; some have more, which are of no use alone. */
+/** The platforms for which every native package has a binary. Others are useless, because some package lacks them. */
 const platforms = /^(linux-x64|linux-arm64|darwin-x64|darwin-arm64|darwin-x64\+arm64|win32-x64)$/
 
-/** libsodium is inside the binaries of sodium-native, which comes with its own licence only. */
+/** The binaries of sodium-native contain libsodium, but the package includes only its own licence. */
 const libsodium = `ISC License
 
 Copyright (c) 2013-2025 Frank Denis <j at pureftpd dot org>
@@ -22,19 +22,19 @@ WHATSOEVER RESULTING FROM LOSS OF USE, DATA OR PROFITS, WHETHER IN AN
 ACTION OF CONTRACT, NEGLIGENCE OR OTHER TORTIOUS ACTION, ARISING OUT OF
 OR IN CONNECTION WITH THE USE OR PERFORMANCE OF THIS SOFTWARE.`
 
-/** Folder and name of the package that a file below node_modules/ belongs to. */
+/** Returns the folder and name of the package that a file under node_modules/ belongs to. */
 export function packageOf(file) {
   const [, folder, name] = /^(.*[\\/]node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+))/.exec(file)
   return { folder, name: name.replace('\\', '/') }
 }
 
-/** The packages of these files, by their folders. */
+/** Returns the names of the packages that these files belong to, by folder. */
 function packagesOf(files) {
   const packages = files.filter((file) => file.includes('node_modules')).map(packageOf)
   return new Map(packages.map(({ folder, name }) => [folder, name]))
 }
 
-/** Descriptions of gRPC services, and binaries: they are opened, not imported. */
+/** Copies the packages' .proto files and native binaries. They are opened at run time, so the bundler misses them. */
 export function copyOpenedFiles(files, out) {
   for (const [folder, name] of packagesOf(files)) {
     for (const inner of ['proto', 'build/proto', 'prebuilds']) {
@@ -52,7 +52,7 @@ export function copyOpenedFiles(files, out) {
   }
 }
 
-/** One text with the licence of every package that these files belong to, and those in the files `others`. */
+/** Returns one text with the licences of all packages that these files belong to, plus the licence files `others`. */
 export function licencesOf(files, others = []) {
   const sections = [...packagesOf(files).keys()].map((folder) => {
     const manifest = JSON.parse(readFileSync(path.join(folder, 'package.json'), 'utf8'))
@@ -68,7 +68,7 @@ export function licencesOf(files, others = []) {
 }
 
 function licencesIn(folder) {
-  // Native ones carry the sources of a library, with its licence.
+  // Native packages include the sources of a library, with its own licence file.
   const recursive = existsSync(path.join(folder, 'binding.gyp'))
   return readdirSync(folder, { recursive })
     .filter((name) => /^(licen[cs]e|copying|notice)\b/i.test(path.basename(name)))

@@ -1,6 +1,6 @@
 /**
- * Compiles each TypeScript file of src/, cluster/ and test/ by itself, as `isolatedModules` allows. Types are
- * the business of `npm run check`. Called by build.js with the folder that it writes.
+ * Compiles each TypeScript file of src/, cluster/ and test/ separately, as `isolatedModules` allows. It checks no
+ * types: `npm run check` does. build.js runs this file with the output folder as its argument.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { build } from 'esbuild'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-// An image is built without the tests.
+// The Docker build has no test/ folder.
 const folders = ['src', 'cluster', 'test'].filter((name) => existsSync(path.join(root, name)))
 const sources = folders.flatMap((folder) =>
   readdirSync(path.join(root, folder), { recursive: true }).map((name) => path.join(folder, name)),

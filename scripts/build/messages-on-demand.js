@@ -13,7 +13,7 @@ export function madeOnDemand(code) {
     if (line === block?.end) return blocks.pop().written
     if (name === undefined) return line
     const end = `${indent}})();`
-    // A namespace only holds messages. It begins so, after a comment.
+    // A namespace only holds messages and must stay eager. It is recognised by its first statement.
     const isNamespace = all.slice(i, i + 12).some((next) => next.trim() === `const ${name} = {};`)
     blocks.push({ end, written: isNamespace ? end : `${indent}});` })
     return isNamespace ? line : `${indent}$onDemand(${place}, "${name}", function() {`

@@ -1,9 +1,10 @@
 /**
- * Builds after `npm install` and `npm ci` in a clone. For a git URL, npm makes a clone of its own, runs `npm install`
- * in it and packs what is there afterwards, so the types are made as well.
+ * Builds after `npm install` and `npm ci` in a clone. To install from a git URL, npm makes its own clone, runs `npm
+ * install` there and packs the result, so this also writes the types.
  *
- * With `--global`, that inner `npm install` is global too (npm 10 and 11). It installs no package for the build, and
- * links the temporary clone into the global folder. `prepare` is the only script that runs then, and it mends both.
+ * With `--global`, that inner `npm install` is global too (npm 10 and 11). It then installs none of the build's
+ * packages, and links the temporary clone into the global folder. `prepare` is the only script that runs in that case,
+ * so it repairs both.
  */
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import path from 'node:path'
@@ -12,10 +13,12 @@ import { setUp } from './setup.js'
 const root = realpathSync(path.resolve(import.meta.dirname, '..', '..'))
 const { env } = process
 const isGlobal = env['npm_config_global'] === 'true' || env['npm_config_location'] === 'global'
-/** In somebody's own clone, `npm install --global .` and `npm link` are meant to leave a link. */
+/**
+ * Only npm's temporary clone loses its link. In a user's clone, `npm install --global .` and `npm link` must keep it.
+ */
 const isTemporary = path.dirname(root).endsWith(path.join('_cacache', 'tmp'))
 
-/** npm would unpack the package through that link into the clone, and then delete the clone. */
+/** Otherwise npm would unpack the package through the link into the clone, and then delete the clone. */
 function replaceLinkWithFolder() {
   const lib = process.platform === 'win32' ? '' : 'lib'
   const place = path.join(env['npm_config_global_prefix'], lib, 'node_modules', 'countersign')

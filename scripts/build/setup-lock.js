@@ -1,11 +1,11 @@
 /**
- * One set-up at a time: `npm start` in one terminal and `npm test` in another would otherwise
- * install and build over each other. The lock is a file that holds the owner's process id.
+ * A lock that allows one set-up at a time. Without it, `npm start` in one terminal and `npm test` in another would
+ * install and build over each other. The lock is a file that holds its owner's process id.
  */
 import { readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { setTimeout as delay } from 'node:timers/promises'
 
-/** No set-up takes this long: the owner's process id belongs to another program by now. */
+/** No set-up takes this long, so the process id in an older lock belongs to another program. */
 const abandonedAfterMs = 20 * 60 * 1000
 
 function isAlive(pid) {
@@ -27,17 +27,17 @@ function take(file) {
   }
 }
 
-/** Removes the lock of an owner that is gone; moved aside first, so that only one does it. */
+/** Removes the lock if its owner has exited. The file is renamed first, so that only one process removes it. */
 function dropAbandoned(file) {
   try {
     const owner = Number(readFileSync(file, 'utf8'))
     const age = Date.now() - statSync(file).mtimeMs
-    // An empty file is a lock whose owner has not written its id yet; give it a second.
+    // An empty file means that the owner has not written its id yet. It gets one second for that.
     const gone = owner === 0 ? age > 1000 : !isAlive(owner) || age > abandonedAfterMs
     if (!gone) return
     const aside = `${file}.${process.pid}`
     renameSync(file, aside)
-    // Another one was faster, and what was moved is its fresh lock: give it back.
+    // Another process was faster, and the renamed file is its new lock. Put it back.
     if (Number(readFileSync(aside, 'utf8')) !== owner) renameSync(aside, file)
     rmSync(aside, { force: true })
   } catch (error) {
@@ -45,7 +45,7 @@ function dropAbandoned(file) {
   }
 }
 
-/** Runs `job` while holding `file`; waits for another owner that is alive. */
+/** Runs `job` while holding the lock `file`. Waits as long as a living process holds it. */
 export async function withLock(file, job) {
   for (let round = 0; !take(file); round += 1) {
     dropAbandoned(file)

@@ -1,10 +1,9 @@
 /**
- * What `npm start`, `npm test` and the other scripts run first: install the packages and build,
- * each only when needed. Plain JavaScript with built-ins only, because in a fresh clone nothing
- * else is there yet.
+ * Installs the packages and builds, each only when needed. This file imports only built-in modules, because a fresh
+ * clone has nothing else.
  *
- * A stamp in node_modules/ and one in dist/ say from what each was made. A stamp is written last,
- * so an interrupted run starts anew and a finished one costs a few milliseconds.
+ * Stamp files in node_modules/ and dist/ record the inputs that each was made from. A stamp is written last, so an
+ * interrupted step runs again and a finished one is skipped.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -18,7 +17,7 @@ import { withLock } from './setup-lock.js'
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const installStamp = path.join(root, 'node_modules', '.countersign-setup')
 
-/** What an installation is made from; another platform needs other binaries. */
+/** Returns a digest of the inputs of an installation. The platform is one, because it selects the binaries. */
 function installDigest() {
   const hash = createHash('sha256')
   for (const name of ['package.json', 'package-lock.json', '.npmrc']) {
@@ -37,10 +36,7 @@ function readOr(file, fallback) {
   }
 }
 
-/**
- * npm notes at the end of an installation what it put there. If that is all that the lock file
- * asks for, somebody ran `npm ci` by hand and it need not run again.
- */
+/** Returns true if npm's own record of the installed packages covers the lock file, as after a manual `npm ci`. */
 function installedByHand() {
   const noted = readOr(path.join(root, 'node_modules', '.package-lock.json'), '')
   if (noted === '') return false
@@ -64,9 +60,9 @@ function install() {
     return
   }
   console.error('Installing packages (npm ci), about half a minute ...')
-  // Scripts of packages are not run: nothing here needs one, the binaries come prebuilt.
+  // No package needs its install script, because all binaries come prebuilt.
   const parts = ['ci', '--ignore-scripts', '--include=dev', '--no-audit', '--no-fund']
-  // `npm install --global` hands that setting down to its scripts.
+  // These override the setting that `npm install --global` passes on to its scripts.
   parts.push('--global=false', '--location=project')
   const npm = process.env['npm_execpath']
   const result =

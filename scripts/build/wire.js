@@ -1,6 +1,6 @@
 /**
- * Makes src/wire/generated/ out of proto/: the classes of the messages and their types. The build calls it, and it
- * does nothing while neither proto/ nor the generator has changed.
+ * Generates the message classes and their types in src/wire/generated/ from proto/. The build calls this. It does
+ * nothing if neither proto/ nor the generator has changed.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -18,7 +18,7 @@ import { madeOnDemand } from './messages-on-demand.js'
 const folder = path.join('src', 'wire', 'generated')
 const generator = path.join('node_modules', 'protobufjs-cli')
 
-/** They keep out what nothing here uses. Why this generator: src/wire/protobuf.ts. */
+/** The `--no-*` flags leave out code that we do not use. src/wire/protobuf.ts explains the choice of generator. */
 const flags = [
   ...['-t', 'static-module', '-w', 'esm', '--dts', '--force-number'],
   ...['--no-verify', '--no-convert', '--no-delimited', '--no-typeurl', '--no-service'],
@@ -48,6 +48,6 @@ export function makeWire(root) {
   })
   writeFileSync(`${next}.js`, note + madeOnDemand(readFileSync(`${next}.js`, 'utf8')))
   renameSync(`${next}.d.ts`, `${made}.d.ts`)
-  // Last, since its note says that both are there.
+  // Renamed last, because the digest in its first line marks both files as current.
   renameSync(`${next}.js`, `${made}.js`)
 }

@@ -1,6 +1,6 @@
 /**
- * The generated parts of docs/cli.md, made from the same definitions as the help. The rest of the page is written by
- * hand, and stays as it is.
+ * Generates the command reference in docs/cli.md from the same definitions as the help. The hand-written parts of the
+ * page are left alone.
  */
 import { Command } from 'commander'
 
@@ -24,7 +24,7 @@ function withPart(page, name, text) {
   return `${page.slice(0, from)}${start}\n\n${text}\n\n${page.slice(to)}`
 }
 
-/** `firstSeen`: for each row of an option, the first command that has it. */
+/** `firstSeen` maps each option row to the first command that has it. */
 async function sectionsOf(rows, parent, firstSeen) {
   const sections = []
   for (const [word, row] of Object.entries(rows)) {
@@ -51,13 +51,13 @@ async function sectionOf(name, { summary, examples, load }, firstSeen) {
     .join('\n\n')
 }
 
-/** The first one that shows more than the name. */
+/** Returns the first example that shows more than the command's name. */
 function exampleOf(name, examples) {
   const example = examples.find((line) => line !== name)
   return example === undefined ? '' : ` Example: \`countersign ${example}\``
 }
 
-/** Options that a command shares with an earlier one become one row that links there. A single one is repeated. */
+/** Replaces options shared with an earlier command by one row that links there. A single shared option is repeated. */
 function withoutRepeats(name, rows, firstSeen) {
   const firstOf = (row) => firstSeen.get(row.join())
   for (const row of rows) if (firstOf(row) === undefined) firstSeen.set(row.join(), name)
@@ -107,7 +107,9 @@ function termOf(argument) {
 
 const cell = (text) => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 
-/** Help is plain text. Options, and words that Markdown would take for markup (`<dir>`, `/prod/**`), become code. */
+/**
+ * Converts help text to Markdown. Options, and words that would be taken for markup (`<dir>`, `/prod/**`), become code.
+ */
 function markdown(text) {
   return text.replace(/`[^`]*`|[^\s`]+/g, (word) => {
     if (word.startsWith('`')) return word

@@ -1,6 +1,6 @@
 /**
- * Makes every committed file that is made from another one. `npm run generate` writes them;
- * `npm run check:generated` makes them again, compares byte by byte, and names what differs.
+ * Generates the pages of docs/ that are derived from the code. `npm run generate` writes them. `npm run
+ * check:generated` compares them byte by byte with the committed files, and names those that differ.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -12,7 +12,7 @@ import { errorsPage, metricsPage } from './pages.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-/** These describe tables of the program, so they are made from the built program. */
+/** The pages describe tables in the program, so they are generated from the build. */
 async function makePages() {
   if (!isBuilt(root)) build(root)
   const built = (name) => import(pathToFileURL(path.join(root, 'dist', 'src', name)).href)

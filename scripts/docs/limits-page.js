@@ -10,8 +10,8 @@ const waits = 'the sender waits'
 const closed = 'the connection is closed'
 
 /**
- * `rows`: name -> [what, above]. `same`: names that repeat a number of another folder, because the
- * folders may not import each other; they must be equal and are not shown twice.
+ * `rows` maps a limit's name to [what it applies to, what happens when it is exceeded]. `same` lists limits that repeat
+ * one from src/approval/limits.ts, because their folder may not import it. They must be equal, and are shown once.
  */
 const sections = [
   {

@@ -1,4 +1,4 @@
-/** Pages of docs/ that mirror a table of the program. */
+/** Generates the pages of docs/ that each mirror one table of the program. */
 
 /** docs/errors.md from the tables of src/base/errors.ts. */
 export function errorsPage({ errorTable, exitCodes }) {

@@ -1,8 +1,7 @@
 /**
- * `npm run docs`: the pages of docs/ and the API of the package as one site, in site/. Pages stay plain Markdown
- * that reads well where the sources are; what the site needs beside it is added to copies of them here:
- * front matter in the pages themselves would show as a table above each title. typedoc makes all of it, since it
- * links and searches pages and API together.
+ * `npm run docs`: builds the manual and the package's API reference as one site, in site/. It uses typedoc, which links
+ * and searches both together. Front matter is added to temporary copies of the pages, because in the pages themselves
+ * it would show as a table above each title.
  */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import os from 'node:os'
@@ -14,7 +13,7 @@ const root = path.resolve(import.meta.dirname, '..', '..')
 const copies = mkdtempSync(path.join(os.tmpdir(), 'countersign-pages-'))
 const site = path.join(root, 'site')
 
-/** In the order of the menu. A page that no chapter names comes under the last one. */
+/** The chapters in menu order. A page that is not listed goes into the last chapter. */
 const chapters = {
   Using: ['cli', 'policies', 'deployments', 'reading-configuration', 'risk', 'rollback'],
   Operating: ['operating', 'kubernetes-admission', 'runbook', 'security', 'audit'],
@@ -31,14 +30,14 @@ function chapterOf(name) {
   return found?.[0] ?? 'More pages'
 }
 
-/** Links to what is no page (sources, folders) lead nowhere on the site: their words stay. */
+/** Replaces links to anything but a page, such as source files, by their text. They would be broken on the site. */
 function withoutOutsideLinks(text, isPage) {
   return text.replace(/\[([^\]]*)\]\((?!https?:|#)([^)]+)\)/g, (link, words, to) =>
     isPage(to.split('#', 1)[0]) ? link : words,
   )
 }
 
-/** The site names a heading after its words, and leaves out what is marked as code. */
+/** Removes code marks from headings, because typedoc would leave that text out of the heading's anchor. */
 function plainHeadings(text) {
   return text
     .split(/(^```[^]*?^```$)/m)
@@ -64,7 +63,7 @@ function copyPages() {
     .map((name) => name.split(path.sep).join('/'))
     .filter((name) => name.endsWith('.md'))
     .map((name) => name.slice(0, -3))
-    // The line that a moved page leaves behind is for addresses in the repository.
+    // The stub of a moved page only serves old links into the repository.
     .filter((name) => !readFileSync(path.join(docs, `${name}.md`), 'utf8').startsWith('Moved to '))
   const order = Object.values(chapters).flat()
   const rank = (name) => (order.indexOf(name) + order.length + 1) % (order.length + 1)
@@ -78,7 +77,7 @@ function copyPages() {
       text: withoutOutsideLinks(text, isPageFrom(path.posix.dirname(name))),
     })
   })
-  // The site has its own heading there.
+  // The site adds its own title to the start page.
   const start = readFileSync(path.join(root, 'README.md'), 'utf8')
     .replace(/^# .+$/m, '')
     .replaceAll('](docs/', '](')
@@ -94,7 +93,7 @@ class PageRouter extends KindRouter {
   }
 }
 
-/** Links between pages that lead to no page, or to no place in it. */
+/** Returns the links of the site whose page or anchor does not exist. */
 function brokenLinks() {
   const files = readdirSync(site, { recursive: true }).filter((name) => name.endsWith('.html'))
   const read = (name) => readFileSync(path.join(site, name), 'utf8')
@@ -118,7 +117,7 @@ function brokenLinks() {
   )
 }
 
-/** What a service imports, by the source behind it. */
+/** `entries` maps the source file of each entry point to the name that users import. */
 const { name: packageName, exports } = JSON.parse(
   readFileSync(path.join(root, 'package.json'), 'utf8'),
 )
@@ -139,7 +138,7 @@ try {
     tsconfig: path.join(root, 'tsconfig.json'),
     projectDocuments: copyPages(),
     readme: path.join(copies, 'README.md'),
-    // The types are the business of `npm run check`.
+    // `npm run check` checks the types.
     skipErrorChecking: true,
     excludeInternal: true,
     excludePrivate: true,
