@@ -19,13 +19,4 @@ export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
 export { recipientsOf, sealValue } from './sealing.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
-export {
-  diffOps,
-  diffWayBack,
-  openComment,
-  openReport,
-  openRevision,
-  openRisk,
-  readCurrent,
-  type OpenedRevision,
-} from './raw.js'
+export { diffWayBack, openComment, openRevision, readCurrent, type OpenedRevision } from './raw.js'

@@ -4,7 +4,6 @@ import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
-  diffOps,
   diffWayBack,
   earlierObjections,
   openRevision,
@@ -14,7 +13,9 @@ import {
 } from '../../client/index.js'
 import {
   compareRevisions,
+  compareWithCurrent,
   differenceText,
+  openChange as openSigned,
   type Objection,
   type RollbackWrites,
 } from '../../client/review/index.js'
@@ -28,7 +29,6 @@ import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { isOpenState } from '../present/state.js'
 
 export interface OpenChange {
   readonly change: ChangeView
@@ -66,21 +66,16 @@ export async function openChange(
     ...read,
     ...definedFields({ asker: options.asker }),
   })
-  const opened = openRevision(change, {
+  const found = openSigned(change, {
+    changeId,
     clusterId,
     ...definedFields({ revision: options.revision }),
   })
+  const { opened } = found
   const { body } = opened
-  const current = await readCurrent(
-    client,
-    body.ops.map((op) => op.path),
-    read,
-  )
-  const isOpen = isOpenState(change.state)
-  const now = new Map(current.base.map((item) => [item.path, item.modRevision]))
-  const writers = new Map([...current.entries].map(([path, entry]) => [path, entry.changeId]))
-  const diff = diffOps({ ops: body.ops, values: opened.values }, current)
-  const claimed = { diff, base: body.base, writers }
+  const paths = body.ops.map((op) => op.path)
+  const { entries } = await readCurrent(client, paths, read)
+  const { claimed, moved } = compareWithCurrent(found, entries)
   const checked = async () =>
     options.showsDiff === false ? unasked(claimed) : verifiedDiff(session, claimed, read)
   return {
@@ -90,16 +85,14 @@ export async function openChange(
     reviewed: {
       body,
       contentDigest: opened.contentDigest,
-      diff: isShownAsDiff(change.state, body.kind) ? await checked() : diff,
+      diff: isShownAsDiff(change.state, body.kind) ? await checked() : claimed.diff,
       rollbackDiff: diffWayBack(opened),
       missing: opened.missing,
       ...(await targetOf(client, body, read)),
       ...definedFields({ rationale: opened.rationale }),
     },
-    moved: body.base.flatMap(({ path, modRevision }) =>
-      !isOpen || now.get(path) === modRevision ? [] : [path],
-    ),
-    writers,
+    moved,
+    writers: claimed.writers,
     objections: await earlierObjections(client, change, body, read),
   }
 }

@@ -4,6 +4,7 @@ import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import type { questions } from './moved-since.js'
+import { isOpen } from './open-change.js'
 
 export type Word = keyof typeof questions
 
@@ -19,7 +20,7 @@ export interface Standing {
 export function wordsFor({ change, opened }: Standing, person: Id): readonly Word[] {
   const { state, explanation, author, review, wayBack } = change
   const offered = (word: Word, isPossible: boolean): readonly Word[] => (isPossible ? [word] : [])
-  if (state === 'OPEN' || state === 'APPROVED') {
+  if (isOpen(change)) {
     const isReady = state === 'APPROVED' && explanation.blocked.length === 0
     return [
       ...offered('activate', isReady && opened.body.activate === 'manual'),

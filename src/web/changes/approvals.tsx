@@ -6,8 +6,9 @@ import {
   awaitedChanges,
   escapeLine,
   groupSeats,
-  lacksApprovals,
+  isOpen,
   lackingText,
+  lacksApprovals,
   obstacleText,
   plainWords,
   rejectersOf,
@@ -17,7 +18,6 @@ import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { Age, Time, useNow } from '../parts/time.js'
 import { ChangeLinks } from './conditions.js'
-import { isOpen } from './open-answer.js'
 
 export function Approvals({ change }: { readonly change: ChangeView }) {
   const { explanation, activation, review } = change

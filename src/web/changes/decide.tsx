@@ -1,12 +1,12 @@
 /** The buttons for the actions that the user can sign, and the result of signing. */
 import { useEffect, useState } from 'preact/hooks'
-import { consequenceOf, wordsFor, type Word } from '../../client/review/index.js'
+import { consequenceOf, isOpen, wordsFor, type Word } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/text.js'
 import { linkTo } from '../routes.js'
 import { Confirm } from './confirm.js'
-import { isOpen, type OpenedChange } from './open-answer.js'
+import type { OpenedChange } from './open-answer.js'
 import { namesOf } from './sign-shown.js'
 
 export interface DecideProps {

@@ -5,6 +5,7 @@ import { openComment } from '../../client/in-browser.js'
 import {
   differenceText,
   escapeLine,
+  isOpen,
   isSameContent,
   plainWords,
   stageText,
@@ -14,7 +15,7 @@ import type { ActionView, ChangeView, DecisionView } from '../../state-machine/i
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { UserProse } from '../parts/user-text.js'
-import { betweenRevisions, isOpen, type OpenedChange } from './open-answer.js'
+import { betweenRevisions, type OpenedChange } from './open-answer.js'
 
 interface Step {
   readonly index: number

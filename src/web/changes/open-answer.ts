@@ -1,21 +1,13 @@
-/**
- * A change as its signed bytes say. The node hands over the bytes and what it makes of them; all that is
- * shown here, and the digest that a person signs, is computed from the bytes, and a node that claims
- * something else is refused.
- */
-import {
-  diffOps,
-  diffWayBack,
-  openReport,
-  openRevision,
-  openRisk,
-  type OpenedRevision,
-} from '../../client/in-browser.js'
+/** Decodes the node's HTTP answer about a change, and opens it with the checks of `openChange`. */
+import { diffWayBack, openRevision, type OpenedRevision } from '../../client/in-browser.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   compareRevisions,
+  compareWithCurrent,
+  openChange,
   rollbackWrites,
   withoutProof,
+  type RequestedChange,
   type RollbackWrites,
   type RevisionDifference,
   type ShownDiff,
@@ -34,10 +26,10 @@ export interface OpenedChange {
   readonly diff: readonly ShownDiff[]
   /** Paths that others have written since this was proposed. */
   readonly moved: readonly string[]
-  /** Null while there is none, or its reasons are not at hand. */
+  /** Null if there is no report, or the node did not send its findings. */
   readonly report: RiskReport | null
   readonly groups: ChangeAnswer['groups']
-  /** By path: the change that wrote the value that the difference starts from. */
+  /** The change that wrote each old value of the diff. */
   readonly writers: ReadonlyMap<string, string>
 }
 
@@ -50,13 +42,9 @@ export function changePath(changeId: string, asker: string | undefined): string 
   return `/changes/${changeId}${asker === undefined ? '' : `?asker=${asker}`}`
 }
 
-/** `asked`: what the node was asked for, and the cluster that it has to be of. */
-export function openAnswer(
-  answer: ChangeAnswer,
-  asked: { readonly changeId: string; readonly clusterId: string },
-): OpenedAnswer {
+export function openAnswer(answer: ChangeAnswer, requested: RequestedChange): OpenedAnswer {
   try {
-    return { kind: 'opened', value: opened(answer, asked) }
+    return { kind: 'opened', value: opened(answer, requested) }
   } catch (thrown) {
     const { code, message } = CountersignError.from(thrown)
     return { kind: 'refused', failure: { code, message, retryable: false } }
@@ -65,27 +53,19 @@ export function openAnswer(
 
 function opened(
   { change: json, before, groups }: ChangeAnswer,
-  { changeId, clusterId }: { readonly changeId: string; readonly clusterId: string },
+  requested: RequestedChange,
 ): OpenedChange {
-  const change = changeIn(json)
-  if (change.changeId !== changeId) {
-    throw new CountersignError('CONTENT_MISMATCH', 'The node sent a different change.')
-  }
-  const opened = openRevision(change, { clusterId })
+  const found = openChange(changeIn(json), requested)
   const entries = new Map(before.map((entry) => [entry.path, entry as EntryView]))
-  const { body, values } = opened
-  const diff = diffOps({ ops: body.ops, values }, { entries })
-  const risk = openRisk(change, opened) ?? latestReport(change)
+  const { claimed, moved } = compareWithCurrent(found, entries)
   return {
-    change,
-    opened,
-    diff: withoutProof({ diff, base: body.base }, 'its proof has not arrived yet'),
-    moved: body.base.flatMap(({ path, modRevision }) =>
-      !isOpen(change) || (entries.get(path)?.modRevision ?? 0) === modRevision ? [] : [path],
-    ),
-    report: readReport(risk?.report),
+    change: found.change,
+    opened: found.opened,
+    diff: withoutProof(claimed, 'its proof has not arrived yet'),
+    moved,
+    report: readReport(found.risk?.report),
     groups,
-    writers: new Map(before.map(({ path, changeId: writer }) => [path, writer])),
+    writers: claimed.writers,
   }
 }
 
@@ -97,11 +77,6 @@ export function changeIn(json: ChangeAnswer['change']): ChangeView {
     actions: json.actions.map(withBytes),
     reports: json.reports.map(withBytes),
   }
-}
-
-/** Still to be decided about, or to be activated. */
-export function isOpen({ state }: Pick<ChangeView, 'state'>): boolean {
-  return state === 'OPEN' || state === 'APPROVED'
 }
 
 /** Returns the writes of the change's rollback. */
@@ -121,12 +96,6 @@ export function betweenRevisions(
   } catch {
     return null
   }
-}
-
-/** One that came too late, and asks for nothing. */
-function latestReport({ reports, revision }: ChangeView) {
-  const view = reports.findLast((report) => report.revision === revision)
-  return view === undefined ? null : openReport(view)
 }
 
 function withBytes<T extends { readonly envelope: Json; readonly detached: readonly string[] }>(

@@ -2,13 +2,14 @@
 import { useMemo } from 'preact/hooks'
 import {
   earlierDecision,
+  isOpen,
   isSameContent,
   type TermDifference,
   type WriteDifference,
 } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { ValueDiff } from '../parts/value-diff.js'
-import { betweenRevisions, isOpen, type OpenedChange } from './open-answer.js'
+import { betweenRevisions, type OpenedChange } from './open-answer.js'
 
 /** Starts expanded for a person who decided on an earlier revision and may have to decide again. */
 export function SinceRevision({ shown }: { readonly shown: OpenedChange }) {

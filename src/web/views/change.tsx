@@ -1,6 +1,6 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { contentMove, escapeLine, shownReport } from '../../client/review/index.js'
+import { contentMove, escapeLine, isOpen, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -12,7 +12,7 @@ import { Differences } from '../changes/differences.js'
 import { Discussion } from '../changes/discussion.js'
 import { useVerified } from '../changes/old-values.js'
 import { Objections } from '../changes/objections.js'
-import { changePath, isOpen, openAnswer, type OpenedChange } from '../changes/open-answer.js'
+import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { Outcome } from '../changes/outcome.js'
 import { RiskSummary } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
@@ -50,8 +50,7 @@ function Asking({ id }: { readonly id: string }) {
     path,
     [updated, snapshot, followed.current.logTimeMs].join(),
   )
-  followed.current.isOpen =
-    answer.kind !== 'ready' || ['OPEN', 'APPROVED'].includes(answer.value.change.state)
+  followed.current.isOpen = answer.kind !== 'ready' || isOpen(answer.value.change)
   if (clusterId === undefined) return null
   if (answer.kind === 'failed') return <NotFound given={id} failure={answer.failure} />
   const asked = { changeId: id, clusterId: signer?.clusterId ?? clusterId }

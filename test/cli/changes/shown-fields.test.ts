@@ -185,6 +185,22 @@ await t.test('the risk that is shown is that of the report that an approval name
   t.match(stderr, 'Risk: high (by analyser)')
 })
 
+await t.test('a change that the node misrepresents is not shown', async (t) => {
+  const { harness } = setup
+  const [asked, other] = [harness.propose({ by: 'alice' }), harness.propose({ by: 'alice' })]
+  harness.report('analyser', asked.changeId, 'high')
+  const show = async (value: ChangeView): Promise<string> => {
+    const getChange = () => Promise.resolve({ value, revision: 1 })
+    const { stdout, stderr } = await cs(['show', asked.changeId], {
+      client: { ...client, getChange },
+    })
+    return stdout === '' ? stderr : 'shown'
+  }
+  t.equal(await show(harness.change(asked.changeId)), 'shown')
+  t.match(await show(harness.change(other.changeId)), 'The node sent a different change.')
+  t.match(await show({ ...harness.change(asked.changeId), reports: [] }), 'RISK_CHANGED')
+})
+
 await t.test("an author's own key, cluster and expiry", async (t) => {
   const argv = ['propose', '--set', '/prod/mine=1', '--title', 'Mine']
   const { stderr } = await cs(argv, { answers: ['n'] })
