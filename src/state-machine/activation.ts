@@ -36,10 +36,10 @@ import { markRolledBack, reevaluate, transition } from './lifecycle.js'
 import { evaluateApprovals } from './counted-approvals.js'
 import { activationRowId, takenRowId, type ChangeRow } from './state/records.js'
 import { grantOf } from './rollback/plan.js'
-import { pauseWrittenOver, rolloutOf } from './stages/rollout.js'
+import { pauseOverwritten, rolloutOf } from './stages/rollout.js'
 import type { State } from './state/state.js'
 
-type Written = Pick<ChangeRow, 'kind' | 'paths'>
+type WriteScope = Pick<ChangeRow, 'kind' | 'paths'>
 
 /**
  * Activates every candidate that is ready, and then the changes that waited for it. The order is (index at which
@@ -68,7 +68,7 @@ export function activateReady(
 }
 
 /** Activates a change on request, and then the changes that waited for it. */
-export function activateByHand(context: ApplyContext, change: ChangeRow): void {
+export function activateManually(context: ApplyContext, change: ChangeRow): void {
   activate(context, change, 'manual')
   activateReady(context, waitingFor(context, change), 'auto')
 }
@@ -95,7 +95,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     }),
   )
   noteIsolatedByPeople(context, body.ops)
-  noteTaken(context, change)
+  recordOriginIndex(context, change)
   const activation: Activation = {
     changeId: change.changeId,
     revision: change.revision,
@@ -112,8 +112,8 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
     ...(stages && { stages }),
   }
-  const id = keepActivation(context, activation)
-  if (state.isAudited) keepRules(context, rules, digest)
+  const id = storeActivation(context, activation)
+  if (state.isAudited) storeRules(context, rules, digest)
   const { bakeMs } = terms
   // With several stages, the bake starts only when the last stage is reached.
   const isForAll = stages === undefined || stages.length === 1
@@ -128,8 +128,8 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   context.events.push({ kind: 'activated', activation, written })
   const target = body.target && state.changes.get(body.target.changeId)
   if (target !== undefined) markRolledBack(context, target, id)
-  if (change.kind === 'emergency') pauseWrittenOver(context, change)
-  settle(context, change, body.ops)
+  if (change.kind === 'emergency') pauseOverwritten(context, change)
+  propagateWrites(context, change, body.ops)
   const [op] = body.ops
   if (setsClock(change) && op !== undefined && 'value' in op) setBack(context, Number(op.value))
 }
@@ -172,18 +172,18 @@ export function writeFor(
     ...what,
     written: written.map(revisionsOf),
   }
-  const id = keepActivation(context, activation)
+  const id = storeActivation(context, activation)
   return { id, activation, written, ops: writes.map(({ op }) => op) }
 }
 
 /** Emits the activation event and applies the consequences of the writes. */
-export function announce(
+export function emitLaterWrites(
   context: ApplyContext,
   kind: ChangeKind,
   { activation, written, ops }: LaterWrites,
 ): void {
   context.events.push({ kind: 'activated', activation, written })
-  settle(context, { kind, paths: ops.map(({ path }) => path) }, ops)
+  propagateWrites(context, { kind, paths: ops.map(({ path }) => path) }, ops)
 }
 
 function revisionsOf({
@@ -195,7 +195,7 @@ function revisionsOf({
 }
 
 /** Stores the activation under its index and its position within the entry. */
-function keepActivation(context: ApplyContext, activation: Activation): string {
+function storeActivation(context: ApplyContext, activation: Activation): string {
   const id = activationRowId(context.index, context.activated)
   context.activated++
   context.state.activations.put(id, activation)
@@ -203,19 +203,19 @@ function keepActivation(context: ApplyContext, activation: Activation): string {
 }
 
 /** Applies the consequences of these writes to people, nodes and other changes, at the same index. */
-function settle(context: ApplyContext, written: Written, ops: readonly Op[]): void {
+function propagateWrites(context: ApplyContext, written: WriteScope, ops: readonly Op[]): void {
   applyGovernanceOps(context, ops)
   requireKnownLevel(context.state.governance.featureLevel)
-  checkOthers(context, written)
+  recheckOpenChanges(context, written)
 }
 
 /** Stores the rules for receipts, because the policies may change later. */
-function keepRules({ state }: ApplyContext, rules: readonly EffectiveRule[], digest: Hex32): void {
+function storeRules({ state }: ApplyContext, rules: readonly EffectiveRule[], digest: Hex32): void {
   if (!state.rules.has(digest)) state.rules.put(digest, { text: rulesText(rules) })
 }
 
 /** Marks overlapping open changes STALE. After a governance change, evaluates all other open changes again. */
-function checkOthers(context: ApplyContext, written: Written): void {
+function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
   const again = changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
@@ -325,7 +325,7 @@ function registerKey({ state }: ApplyContext, keyId: Hex32): void {
 /**
  * Records the origin's index for each path, so that an older change from that cluster is refused whatever its proof.
  */
-function noteTaken({ state }: ApplyContext, { kind, origin, paths }: ChangeRow): void {
+function recordOriginIndex({ state }: ApplyContext, { kind, origin, paths }: ChangeRow): void {
   if (origin === undefined || kind === 'rollback') return
   const { from, index } = origin
   for (const path of paths) state.taken.put(takenRowId(from, path), { index })

@@ -55,12 +55,12 @@ type Admission =
 export function admit(
   constants: ClusterConstants,
   state: State,
-  read: Read,
+  read: ParseResult,
   verify: Verify,
 ): Admission {
   if (read.kind === 'refused') return noise(read.refusal)
-  const { reading } = read
-  const { message, messageDigest, envelope, detached, parts } = reading
+  const { parsed } = read
+  const { message, messageDigest, envelope, detached, parts } = parsed
   const { clusterId, person: personId, keyId } = message.body
   if (clusterId !== constants.clusterId) {
     return noise(
@@ -83,9 +83,9 @@ export function admit(
     )
   }
   const publicKey = state.governance.publicKey(keyId)
-  if (!reading.isSignedBy(publicKey, verify)) {
-    const misfit = whyAssertionRejected(publicKey, envelope.signature)
-    const why = misfit === null ? 'does not verify over these bytes' : `is not valid: ${misfit}`
+  if (!parsed.isSignedBy(publicKey, verify)) {
+    const fault = whyAssertionRejected(publicKey, envelope.signature)
+    const why = fault === null ? 'does not verify over these bytes' : `is not valid: ${fault}`
     return noise(
       refusal('BAD_SIGNATURE', `The signature of ${personId} ${why}.`, {
         field: 'signature',
@@ -114,7 +114,7 @@ export type Message =
   | { readonly word: 'detect'; readonly body: DetectBody | NodeDetectBody }
   | { readonly word: 'ack'; readonly body: AckBody }
 
-type Read = { readonly kind: 'ok'; readonly reading: ParsedMessage } | Refused
+type ParseResult = { readonly kind: 'ok'; readonly parsed: ParsedMessage } | Refused
 
 /**
  * A decoded message with its detached parts and digest. All of it follows from the bytes and the feature level, without
@@ -131,7 +131,7 @@ class ParsedMessage {
   /** The values of the detached parts, by digest. */
   readonly parts: ReadonlyMap<Hex32, Json>
   private readonly signedBytes: Uint8Array
-  private asked: {
+  private lastCheck: {
     readonly publicKey: PublicKey
     readonly verify: Verify
     readonly isSigned: boolean
@@ -149,12 +149,12 @@ class ParsedMessage {
 
   /** Verifies the signature, and caches the result for the last key. */
   isSignedBy(publicKey: PublicKey, verify: Verify): boolean {
-    const { asked } = this
-    if (asked !== null && asked.publicKey === publicKey && asked.verify === verify) {
-      return asked.isSigned
+    const { lastCheck } = this
+    if (lastCheck !== null && lastCheck.publicKey === publicKey && lastCheck.verify === verify) {
+      return lastCheck.isSigned
     }
     const isSigned = verify(publicKey, this.signedBytes, this.envelope.signature)
-    this.asked = { publicKey, verify, isSigned }
+    this.lastCheck = { publicKey, verify, isSigned }
     return isSigned
   }
 }
@@ -164,30 +164,33 @@ class ParsedMessage {
  * when it applies it, so the result is cached by command object. A follower needs it only at apply.
  */
 export class ParseCache {
-  private readonly kept = new WeakMap<Submit, { readonly level: number; readonly read: Read }>()
+  private readonly kept = new WeakMap<
+    Submit,
+    { readonly level: number; readonly read: ParseResult }
+  >()
 
   /** Parses the command and caches the result for {@link take}. */
-  keep(command: Submit, level: number): Read {
+  keep(command: Submit, level: number): ParseResult {
     const read = readMessage(command, level)
     this.kept.set(command, { level, read })
     return read
   }
 
   /** Returns the cached result for this command object and feature level, or parses the command. */
-  take(command: Submit, level: number): Read {
+  take(command: Submit, level: number): ParseResult {
     const kept = this.kept.get(command)
     if (kept?.level === level) return kept.read
     return readMessage(command, level)
   }
 }
 
-function readMessage(command: Submit, level: number): Read {
+function readMessage(command: Submit, level: number): ParseResult {
   const { envelope, detached } = command
   const decoded = decodeMessage(envelope, level)
   if (decoded.kind === 'refused') return decoded
   const parts = decodeParts(decoded.message, envelope, detached)
   if (parts.kind === 'refused') return parts
-  return { kind: 'ok', reading: new ParsedMessage(command, decoded.message, parts.values) }
+  return { kind: 'ok', parsed: new ParsedMessage(command, decoded.message, parts.values) }
 }
 
 type DecodedMessage = { readonly kind: 'ok'; readonly message: Message } | Refused

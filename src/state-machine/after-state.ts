@@ -37,7 +37,7 @@ import type { State } from './state/state.js'
 export function checkAfterState(
   { constants, state }: Pick<ReadContext, 'constants' | 'state'>,
   body: Pick<ProposeBody, 'kind' | 'ops'> & Partial<ProposeBody>,
-  verify: Verify = provedAlready,
+  verify: Verify = skipVerification,
 ): Refusal | null {
   const kind = kindWritten({ kind: body.kind, paths: body.ops.map(({ path }) => path) })
   if (kind === 'config') return null
@@ -73,13 +73,13 @@ export function checkAfterState(
   const used = (): Iterable<NodeRow> => [...state.nodes.entries()].map(([, row]) => row)
   const membership = checkMembership({ before, after, documents, used })
   if (membership !== null) return membership
-  const standing = isolatedOf(state).filter(({ node }) => after.node(node) !== undefined)
+  const isolated = isolatedOf(state).filter(({ node }) => after.node(node) !== undefined)
   const hasList = documents.some((document) => document.kind === 'isolated')
-  const tooFew = hasList ? null : checkIsolated(standing, after)
+  const tooFew = hasList ? null : checkIsolated(isolated, after)
   if (tooFew !== null) return tooFew
   const raised = documents.find((document) => document.kind === 'featureLevel')
   // A higher level may demand more of the policies, and they must comply before it takes effect.
-  if (raised === undefined || raised.value < 2) return null
+  if (raised === undefined || !hasFeature(raised.value, 'nodeChanges')) return null
   return checkReachable(after, floor, 'policy', raised.value)
 }
 
@@ -113,8 +113,8 @@ export function weakens(
 ): boolean {
   const { governance } = state
   const written = kindWritten({ kind, paths: ops.map(({ path }) => path) })
-  const isWatchGuarded = hasFeature(governance, 'guardedMonitoring')
-  if (!changesGovernance(written) && !(isWatchGuarded && written === 'node')) return false
+  const isMonitoringGuarded = hasFeature(governance, 'guardedMonitoring')
+  if (!changesGovernance(written) && !(isMonitoringGuarded && written === 'node')) return false
   const decoded = decodeDocuments(ops, governance.featureLevel)
   if (decoded.kind === 'refused') return true
   return documentsWeaken({
@@ -122,7 +122,7 @@ export function weakens(
     documents: decoded.documents,
     defaults: constants.genesis.defaults,
     readers: governance.readers,
-    ...(isWatchGuarded && { watch: governance }),
+    ...(isMonitoringGuarded && { watch: governance }),
   })
 }
 
@@ -141,7 +141,7 @@ function checkFeatureLevel(
   return null
 }
 
-const provedAlready: Verify = () => true
+const skipVerification: Verify = () => true
 
 /**
  * Reports whether a change sets log time back. Such a change must take effect while log time is stopped or wrong, so

@@ -28,7 +28,7 @@ import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits, type Json, type Verify } from '../signing/index.js'
 import { decodePart } from './decode-part.js'
-import { isGoingOut, isOpen } from './state/change-index.js'
+import { isRollingOut, isOpen } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
 import type { MachineEvent } from './events.js'
 import { revisionRowId, type ChangeRow, type RevisionRow } from './state/records.js'
@@ -91,19 +91,19 @@ export interface BindingRules {
   readonly groups: readonly Id[]
 }
 
-interface Kept {
+interface CachedRevision {
   readonly contentDigest: Hex32
   readonly body: ProposeBody
-  binding?: KeptBinding
-  values?: KeptVerdict
+  binding?: CachedBinding
+  values?: CachedSchemaCheck
 }
 
-interface KeptVerdict {
+interface CachedSchemaCheck {
   readonly schemasVersion: number
   readonly fault: Refusal | null
 }
 
-interface KeptBinding {
+interface CachedBinding {
   readonly policiesVersion: number
   readonly reported: Tier | undefined
   readonly matched: MatchedPolicies
@@ -117,7 +117,7 @@ interface KeptBinding {
 export class ChangeReader {
   private readonly state: State
   private readonly constants: ClusterConstants
-  private readonly kept = new Map<Hex16, Kept>()
+  private readonly kept = new Map<Hex16, CachedRevision>()
   private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
   /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
   private shared = { policiesVersion: -1, byName: new Map<string, BindingRules>() }
@@ -126,7 +126,7 @@ export class ChangeReader {
     this.state = state
     this.constants = constants
     state.changes.listen((changeId, _before, after) => {
-      if (after === undefined || !isMoving(after)) this.kept.delete(changeId)
+      if (after === undefined || !isInProgress(after)) this.kept.delete(changeId)
     })
   }
 
@@ -187,7 +187,7 @@ export class ChangeReader {
   }
 
   /** Returns the same object if no policy written since the last match affects the change. */
-  private matchAgain({ body, binding }: Kept): MatchedPolicies {
+  private matchAgain({ body, binding }: CachedRevision): MatchedPolicies {
     const { governance } = this.state
     const scope = scopeOf(body)
     const written =
@@ -207,18 +207,22 @@ export class ChangeReader {
 
   private rulesOf(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
     const hasOwnTerms = (body.origin ?? body.open ?? body.use ?? body.stages) !== undefined
-    if (hasOwnTerms) return this.workOut(body, matched, reported)
+    if (hasOwnTerms) return this.computeBinding(body, matched, reported)
     const { policiesVersion } = this.state.governance
     if (this.shared.policiesVersion !== policiesVersion || this.shared.byName.size >= sharedMax) {
       this.shared = { policiesVersion, byName: new Map() }
     }
-    const name = nameOf(body, matched, reported)
-    const binding = this.shared.byName.get(name) ?? this.workOut(body, matched, reported)
+    const name = bindingKey(body, matched, reported)
+    const binding = this.shared.byName.get(name) ?? this.computeBinding(body, matched, reported)
     this.shared.byName.set(name, binding)
     return binding
   }
 
-  private workOut(body: ProposeBody, matched: MatchedPolicies, reported?: Tier): BindingRules {
+  private computeBinding(
+    body: ProposeBody,
+    matched: MatchedPolicies,
+    reported?: Tier,
+  ): BindingRules {
     const rules = rulesThatBind(body.kind, matched).map((one) => boundBy(one, body.origin))
     const terms = termsOf(rules, this.constants.genesis.defaults, body)
     const tier = terms.asksRisk ? (reported ?? 'high') : 'low'
@@ -239,12 +243,12 @@ export class ChangeReader {
     return partsOf(this.revision(change.changeId, change.revision).detached)
   }
 
-  private keep(change: ChangeRow): Kept {
+  private keep(change: ChangeRow): CachedRevision {
     const known = this.kept.get(change.changeId)
     if (known?.contentDigest === change.contentDigest) return known
     const body = bodyOf(this.revision(change.changeId, change.revision))
-    const kept: Kept = { contentDigest: change.contentDigest, body }
-    if (isMoving(change)) this.kept.set(change.changeId, kept)
+    const kept: CachedRevision = { contentDigest: change.contentDigest, body }
+    if (isInProgress(change)) this.kept.set(change.changeId, kept)
     return kept
   }
 }
@@ -253,7 +257,7 @@ const sharedMax = 64
 const knownTermsMax = 4096
 
 /** The cache key of the binding rules for a change without terms of its own. Ids contain no space or slash. */
-function nameOf({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier): string {
+function bindingKey({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier): string {
   let name = `${kind} ${reported ?? 'none'}`
   for (const rules of matched.values()) {
     for (const { policy, rule } of rules) name += ` ${policy}/${rule.id}`
@@ -262,8 +266,8 @@ function nameOf({ kind }: ProposeBody, matched: MatchedPolicies, reported?: Tier
 }
 
 /** Such a change is checked repeatedly, for activation or for its next stage. */
-function isMoving(change: ChangeRow): boolean {
-  return isOpen(change) || isGoingOut(change)
+function isInProgress(change: ChangeRow): boolean {
+  return isOpen(change) || isRollingOut(change)
 }
 
 /** Returns the same rules as they apply at the highest risk tier. */

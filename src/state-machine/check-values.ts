@@ -24,7 +24,7 @@ import type { EntryRow } from './state/records.js'
 import type { State } from './state/state.js'
 
 /** A path with its new content, which is undefined for a deletion. */
-interface Written {
+interface PendingValue {
   readonly path: Path
   readonly content: EntryContent | undefined
 }
@@ -49,7 +49,7 @@ const noParts: Parts = new Map()
 
 export function checkWritten(
   { state }: { readonly state: State },
-  written: readonly Written[],
+  written: readonly PendingValue[],
 ): Refusal | null {
   const work = workOfEntry()
   const documents = written.flatMap(schemaIn)
@@ -69,7 +69,7 @@ const folder = '/sys/schemas/'
 
 const isSchema = (path: Path): boolean => path.startsWith(folder)
 
-function schemaIn({ path, content }: Written): readonly NamedSchema[] {
+function schemaIn({ path, content }: PendingValue): readonly NamedSchema[] {
   // The document was validated by an earlier check.
   return isSchema(path) && content?.kind === 'value'
     ? [[path.slice(folder.length), content.value as unknown as SchemaDocument]]
@@ -101,7 +101,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
       // Skipping a sealed or deleted value counts as work too.
       if (--work.left < 0) return tooMuchWork(path)
       const fault = checkContent(only, path, row?.content, work)
-      return fault && standing(fault)
+      return fault && aboutExistingValue(fault)
     }
     const digest = sha256Hex(encodeCanonical(document as unknown as Json))
     for (const glob of document.paths) {
@@ -113,7 +113,7 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
   return null
 }
 
-function standing({ code, message, details }: Refusal): Refusal {
+function aboutExistingValue({ code, message, details }: Refusal): Refusal {
   const what = code === 'SCHEMA_INVALID' ? 'A value that stands there would fail: ' : ''
   return refusal(code, `${what}${message}`, details)
 }

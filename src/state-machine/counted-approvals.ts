@@ -34,7 +34,7 @@ import type { ChangeRow, DecisionRow } from './state/records.js'
 import type { State } from './state/state.js'
 
 /** The signer of a decision and the digests that it names. */
-export type Named = Pick<
+export type DecisionDigests = Pick<
   DecisionRow,
   'person' | 'keyId' | 'contentDigest' | 'rulesDigest' | 'riskDigest'
 >
@@ -175,7 +175,7 @@ function countingApprovals(
 export function whyApprovalFails(
   context: ReadContext,
   change: ChangeRow,
-  named: Named,
+  named: DecisionDigests,
   { digest, groups, rules }: Pick<BindingRules, 'digest' | 'groups' | 'rules'>,
   authorSet: ReadonlySet<Id> = authorSetNow(context, change),
 ): Refusal | null {

@@ -20,7 +20,7 @@ import { blamedUntil } from './incidents/detect.js'
 import type { TimedPending } from './reads/views.js'
 import { nextStageAt } from './stages/next-stage.js'
 import { bakeOf } from './stages/rollout.js'
-import { isGoingOut } from './state/change-index.js'
+import { isRollingOut } from './state/change-index.js'
 import type { ChangeRow } from './state/records.js'
 
 /** Reports whether anything waits for log time, and the earliest time that matters. */
@@ -29,13 +29,13 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
   const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
   // A paused rollout waits only for people.
-  const goingOut = [...stageIndex.goingOut]
+  const rollingOut = [...stageIndex.rollingOut]
     .map((id) => changes.get(id))
-    .filter(isGoingOut)
+    .filter(isRollingOut)
     .filter((change) => nextStageAt(context, change) !== undefined)
-  const stages = goingOut.flatMap((change) => nextStageAt(context, change) ?? [])
+  const stages = rollingOut.flatMap((change) => nextStageAt(context, change) ?? [])
   const replacements = replacementsDue(context.state)
-  const waits = [reviews, goingOut, replacements].some(({ length }) => length > 0)
+  const waits = [reviews, rollingOut, replacements].some(({ length }) => length > 0)
   const pending = startsWait || changeIndex.open.size > 0 || waits
   let next: Ms | undefined
   const consider = (at: Ms | undefined): void => {
@@ -48,10 +48,10 @@ export function timedPendingOf(context: ReadContext): TimedPending {
     if (change.state === 'APPROVED') consider(mayActivateAt(context, change))
     for (const at of turningPointsOf(context, change)) consider(at)
   }
-  for (const change of goingOut) {
+  for (const change of rollingOut) {
     for (const at of turningPointsOf(context, change)) consider(at)
   }
-  if (changeIndex.open.size + goingOut.length > 0) {
+  if (changeIndex.open.size + rollingOut.length > 0) {
     for (const [, { from, until }] of governance.freezes) [from, until].forEach(consider)
   }
   for (const until of [...reviews, ...stages, ...replacements]) consider(until)
@@ -75,7 +75,7 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
   const waitMs = shortestComingWaitMs(context, change)
   const refresh =
     waitMs === undefined ? undefined : later(logTime, Math.max(lagMsMin, Math.ceil(waitMs / 10)))
-  if (isGoingOut(change)) {
+  if (isRollingOut(change)) {
     return [window, refresh, change.rollout.until, blamedUntil(context, change.changeId)]
   }
   const waitsForReport = terms.asksRisk && change.risk === undefined
@@ -97,7 +97,8 @@ const lagMsMin = 5 * 60 * 1000
 function shortestComingWaitMs(context: ReadContext, change: ChangeRow): number | undefined {
   const { reader, constants } = context
   // The next stage of an unblocked rollout starts at a deadline, not at a command.
-  if (isGoingOut(change) && nextStageAt(context, change) === change.rollout.until) return undefined
+  if (isRollingOut(change) && nextStageAt(context, change) === change.rollout.until)
+    return undefined
   const kind = kindWritten(change)
   const { stages = [] } = reader.body(change)
   const mayBeDelayed = kind !== 'config' && change.useFrom === undefined

@@ -5,7 +5,7 @@
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import type { ActionBody, DecisionBody, Hex16 } from '../approval/index.js'
-import { activateByHand, activateReady } from './activation.js'
+import { activateManually, activateReady } from './activation.js'
 import { isOpen } from './state/change-index.js'
 import { firstObstacle } from './guard.js'
 import { closeIfVetoed, closingOf, reconsider, transition } from './lifecycle.js'
@@ -79,7 +79,7 @@ export function act(
   const row = record(context, admitted, { word, body, rulesDigest: '', riskDigest: 'none' })
   const touched = touch(context, change)
   if (word === 'withdraw') transition(context, touched, 'WITHDRAWN')
-  else activateByHand(context, touched)
+  else activateManually(context, touched)
   return finish(context, row)
 }
 

@@ -25,7 +25,7 @@ import {
   eligible,
   whyApprovalFails,
   type Approvals,
-  type Named,
+  type DecisionDigests,
 } from './counted-approvals.js'
 import type { Accepted, ChangeRow, DecisionRow } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
@@ -103,7 +103,7 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
 export function whyNoRatification(
   context: ReadContext,
   change: ChangeRow,
-  named: Named,
+  named: DecisionDigests,
 ): Refusal | null {
   return whyApprovalFails(context, change, named, ratifyingBinding(context, change))
 }

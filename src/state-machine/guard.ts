@@ -13,7 +13,7 @@ import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals
 import type { ChangeRow } from './state/records.js'
 import type { ReadContext } from './apply-context.js'
 import { checkStaged, checkTarget } from './rollback/plan.js'
-import { isGoingOut } from './state/change-index.js'
+import { isRollingOut } from './state/change-index.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
 export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -230,10 +230,10 @@ function freezeObstacle(context: ReadContext, change: ChangeRow): Refusal | null
 function dependencyObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const { changes } = context.state
   const waitsFor = (context.reader.body(change).dependsOn ?? []).filter(
-    (id) => changes.get(id)?.state !== 'ACTIVE' || isGoingOut(changes.get(id)),
+    (id) => changes.get(id)?.state !== 'ACTIVE' || isRollingOut(changes.get(id)),
   )
   if (waitsFor.length === 0) return null
-  const isStaged = waitsFor.some((id) => isGoingOut(changes.get(id)))
+  const isStaged = waitsFor.some((id) => isRollingOut(changes.get(id)))
   const what = isStaged ? 'Not active for everybody yet' : 'Not active yet'
   return refusal('DEP_NOT_READY', `${what}: ${waitsFor.join(', ')}.`, {
     changes: waitsFor.map((id) => ({

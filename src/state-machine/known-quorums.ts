@@ -11,14 +11,14 @@ import {
 } from '../approval/index.js'
 import type { BindingRules } from './apply-context.js'
 
-interface Known {
+interface CachedQuorum {
   /** The documents of the required groups, compared by identity. Writing a group creates a new object. */
   readonly groups: readonly (Group | undefined)[]
   readonly quorum: Quorum
 }
 
 /** Keyed by the list of rules, then by tier, minimum approvals and approvers. */
-const known = new WeakMap<BindingRules['rules'], Map<string, Known>>()
+const known = new WeakMap<BindingRules['rules'], Map<string, CachedQuorum>>()
 const knownMax = 32
 
 export function knownQuorum(
@@ -28,7 +28,7 @@ export function knownQuorum(
   floorNeed: number,
 ): Quorum {
   let byName = known.get(rules)
-  if (byName === undefined) known.set(rules, (byName = new Map<string, Known>()))
+  if (byName === undefined) known.set(rules, (byName = new Map<string, CachedQuorum>()))
   let name = `${tier} ${floorNeed}`
   for (const person of approvers) name += ` ${person}`
   const found = byName.get(name)

@@ -14,7 +14,7 @@ import {
 } from '../signing/index.js'
 import { activateReady } from './activation.js'
 import { notAfterAheadMs, type ApplyContext, type ClusterConstants } from './apply-context.js'
-import { isGoingOut, isOpen } from './state/change-index.js'
+import { isRollingOut, isOpen } from './state/change-index.js'
 import { endReviews } from './emergency.js'
 import { deadlineOf } from './guard.js'
 import { votersOf } from './membership.js'
@@ -67,7 +67,7 @@ export function advance(context: ApplyContext, ms: Ms): void {
   state.setMeta({ logTime: ms, lastTickIndex: context.index })
   context.events.push({ kind: 'timeAdvanced', ms })
   for (const id of state.seenIndex.expired(previous, ms)) state.seen.delete(id)
-  takeStarts(context)
+  startTimers(context)
   expire(context)
   beginDueStages(context)
   endReviews(context)
@@ -139,7 +139,7 @@ function nodeKeyOf(node: GenesisNode, stamp: StampBody): Uint8Array | undefined 
 }
 
 /** Starts the timers that waited for a Tick: cool-offs, deadlines, delays, bakes and reviews. */
-function takeStarts(context: ApplyContext): void {
+function startTimers(context: ApplyContext): void {
   const { state, constants } = context
   const now = state.logTime
   for (const keyId of [...state.governance.waitingKeys].sort(compareCodeUnits)) {
@@ -150,7 +150,7 @@ function takeStarts(context: ApplyContext): void {
     let change = state.changes.get(changeId)
     if (change === undefined) continue
     if (!isOpen(change)) {
-      if (isGoingOut(change)) {
+      if (isRollingOut(change)) {
         state.changes.put(changeId, startStageTime(context, change))
         continue
       }
@@ -183,7 +183,7 @@ function expire(context: ApplyContext): void {
   }
   due.sort((a, b) => compareCodeUnits(a.changeId, b.changeId))
   for (const change of due) {
-    const which = change.lifeDeadline === deadlineOf(change) ? 'lifeMax' : nameOf(change)
+    const which = change.lifeDeadline === deadlineOf(change) ? 'lifeMax' : deadlineName(change)
     transition(context, change, 'EXPIRED', {
       reason: refusal('EXPIRED', `The deadline \`${which}\` has passed.`, {
         deadline: deadlineOf(change),
@@ -193,7 +193,7 @@ function expire(context: ApplyContext): void {
   }
 }
 
-function nameOf(change: ChangeRow): string {
+function deadlineName(change: ChangeRow): string {
   if (change.kind === 'emergency') return 'ttl'
   return change.state === 'APPROVED' ? 'use' : 'open'
 }

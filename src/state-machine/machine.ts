@@ -47,7 +47,7 @@ import {
 } from './epoch/epoch-document.js'
 import type { CommandResult, MachineEvent } from './events.js'
 import { refuse } from './refused.js'
-import { foundState } from './state/genesis-state.js'
+import { genesisState } from './state/genesis-state.js'
 import { timedPendingOf } from './deadlines.js'
 import { advance, checkStamps } from './log-time.js'
 import { admit, ParseCache, type Message } from './admit.js'
@@ -58,7 +58,7 @@ import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
-import { checkAlive, submit } from './submit.js'
+import { checkActive, submit } from './submit.js'
 import type { MachineStatus, Membership, TimedPending, Viewer } from './reads/views.js'
 import { catchUp, type CatchUpStep } from './reads/catch-up.js'
 import type { WrittenBatch } from './reads/watch.js'
@@ -164,7 +164,7 @@ export interface Machine {
 
 export function createMachine(genesis: Genesis, clusterId: Hex32): Machine {
   const constants = constantsOf(genesis, clusterId)
-  return new ReplicatedMachine(constants, foundState(constants).state)
+  return new ReplicatedMachine(constants, genesisState(constants).state)
 }
 
 /** Builds a machine in memory from the records of a state, in any order. Throws STORE_DAMAGED. */
@@ -196,7 +196,7 @@ class ReplicatedMachine implements Machine {
   private state: State
   private reader: ChangeReader
   private nodes = new MembershipView()
-  private readonly readings = new ParseCache()
+  private readonly parseCache = new ParseCache()
 
   constructor(constants: ClusterConstants, state: State) {
     this.constants = constants
@@ -260,14 +260,14 @@ class ReplicatedMachine implements Machine {
           : { kind: 'append' }
       }
       case 'submit': {
-        const read = this.readings.keep(command, this.state.governance.featureLevel)
+        const read = this.parseCache.keep(command, this.state.governance.featureLevel)
         const admission = admit(this.constants, this.state, read, verify)
         if (admission.kind === 'noise') return admission
         const { admitted } = admission
         const first = firstResultOf(this.state, admitted)
         if (first !== undefined) return { kind: 'known', result: repeatedResult(first) }
-        const unfit = checkAlive(admitted) ?? checkMessageLimits(this.state, admitted)
-        if (unfit !== null) return { kind: 'noise', refusal: unfit }
+        const fault = checkActive(admitted) ?? checkMessageLimits(this.state, admitted)
+        if (fault !== null) return { kind: 'noise', refusal: fault }
         return this.checkBuilds(admitted.message, command, verify, builds)
       }
     }
@@ -279,8 +279,8 @@ class ReplicatedMachine implements Machine {
 
   mayChangeNodes(command: Command): boolean {
     if (command.kind !== 'submit') return false
-    const read = this.readings.take(command, this.state.governance.featureLevel)
-    return read.kind === 'ok' && mayChangeNodes(read.reading.message)
+    const read = this.parseCache.take(command, this.state.governance.featureLevel)
+    return read.kind === 'ok' && mayChangeNodes(read.parsed.message)
   }
 
   dryRun(command: Command, verify: Verify): Refusal | null {
@@ -294,7 +294,7 @@ class ReplicatedMachine implements Machine {
   }
 
   catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep> {
-    return catchUp({ sight: () => this.state, prefix, viewer }, revision)
+    return catchUp({ current: () => this.state, prefix, viewer }, revision)
   }
 
   timedPending(): TimedPending {
@@ -316,7 +316,7 @@ class ReplicatedMachine implements Machine {
     // The new state is built completely first, so that a damaged snapshot changes nothing.
     const state = Symbol.iterator in records ? stateFrom(records) : stateIn(records, applied.digest)
     checkState(state, applied)
-    this.state.shelf.close()
+    this.state.recordReader.close()
     this.state = state
     this.reader = new ChangeReader(state, this.constants)
     this.nodes = new MembershipView()
@@ -339,11 +339,11 @@ class ReplicatedMachine implements Machine {
   }
 
   genesisWrites(): readonly StateWrite[] {
-    return foundState(this.constants).writes
+    return genesisState(this.constants).writes
   }
 
   genesisLeaves(): readonly Leaf[] {
-    return foundState(this.constants).leaves
+    return genesisState(this.constants).leaves
   }
 
   audit(): AuditFacts | null {
@@ -381,7 +381,7 @@ class ReplicatedMachine implements Machine {
     return digest.hex()
   }
 
-  private commit({ index, term, command, run }: Given, verify: Verify): Applied {
+  private commit({ index, term, command, run }: EntryToCommit, verify: Verify): Applied {
     const { state } = this
     invariant(
       index === state.stored.appliedIndex + 1,
@@ -469,7 +469,7 @@ class ReplicatedMachine implements Machine {
         return { kind: 'accepted', index: context.index, repeated: false }
       }
       case 'submit': {
-        const read = this.readings.take(command, this.state.governance.featureLevel)
+        const read = this.parseCache.take(command, this.state.governance.featureLevel)
         const admission = admit(this.constants, this.state, read, context.verify)
         if (admission.kind === 'noise') return noise(context, admission.refusal)
         const { message, messageDigest } = admission.admitted
@@ -500,7 +500,7 @@ function noLog(): Refusal {
   return refusal('FEATURE_LEVEL', `There is no audit log below feature level ${features.auditLog}.`)
 }
 
-interface Given {
+interface EntryToCommit {
   readonly index: Revision
   readonly term: number
   /** Null for a no-op or a configuration entry. */

@@ -75,7 +75,7 @@ export interface MemberBuild {
   readonly featureLevelMax: number | null
 }
 
-interface Standing {
+interface LevelCheck {
   readonly state: State
   readonly reader: ChangeReader
   readonly builds: readonly MemberBuild[]
@@ -91,19 +91,19 @@ interface Standing {
  * before each message that could activate it, because members join, leave and restart while people approve. The
  * replicated state knows nothing of builds.
  */
-export function checkBuilds(message: Message | 'tick', standing: Standing): Refusal | null {
-  const level = levelAimedAt(message, standing)
-  const inForce = standing.state.governance.featureLevel
+export function checkBuilds(message: Message | 'tick', check: LevelCheck): Refusal | null {
+  const level = levelAimedAt(message, check)
+  const inForce = check.state.governance.featureLevel
   if (level <= inForce) return null
-  const behind = standing.builds.filter((build) => level > (build.featureLevelMax ?? inForce))
+  const behind = check.builds.filter((build) => level > (build.featureLevelMax ?? inForce))
   if (behind.length === 0 && level <= featureLevelMax) return null
   return refusal('LEVEL_UNSUPPORTED', textOf(level, behind, message !== 'tick'), { level, behind })
 }
 
-function levelAimedAt(message: Message | 'tick', standing: Standing): number {
+function levelAimedAt(message: Message | 'tick', check: LevelCheck): number {
   if (message === 'tick') {
-    const raising = standing.state.changeIndex.openOn([featureLevelPath])
-    return raising.size === 0 ? 0 : standing.levelAfter()
+    const raising = check.state.changeIndex.openOn([featureLevelPath])
+    return raising.size === 0 ? 0 : check.levelAfter()
   }
   switch (message.word) {
     case 'propose':
@@ -113,14 +113,14 @@ function levelAimedAt(message: Message | 'tick', standing: Standing): number {
     // A rollback may remove the freeze or rule that blocked the new level.
     case 'rollback':
     case 'detect':
-      return levelReached(message.body.changeId, standing)
+      return levelReached(message.body.changeId, check)
     default:
       return 0
   }
 }
 
 /** Returns the level that this change sets, or that an approved change waiting for it would set. */
-function levelReached(changeId: Hex16, { state, reader, levelAfter }: Standing): number {
+function levelReached(changeId: Hex16, { state, reader, levelAfter }: LevelCheck): number {
   const raising = state.changeIndex.openOn([featureLevelPath])
   if (raising.size === 0) return 0
   const change = raising.has(changeId) ? state.changes.get(changeId) : undefined

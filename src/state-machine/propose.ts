@@ -70,8 +70,8 @@ function checkRevision(
   if (!isOpen(before)) {
     return refusal('NOT_OPEN', `The change ${changeId} is ${state}.`, closingOf(before))
   }
-  const stranger = checkReviser(context, before, body.person)
-  if (stranger !== null) return stranger
+  const notOwner = checkReviser(context, before, body.person)
+  if (notOwner !== null) return notOwner
   if (body.revision !== revision + 1) {
     return refusal(
       'WRONG_REVISION',

@@ -66,7 +66,7 @@ export function remember(
 ): void {
   const { notAfter } = message.body
   if (notAfter < state.logTime || notAfter > state.logTime + notAfterAheadMs) return
-  const isKept = mayComeAgain(state, message, result)
+  const isKept = canBeReplayed(state, message, result)
   state.seen.put(seenRowId(notAfter, messageDigest), {
     notAfter,
     result,
@@ -79,7 +79,7 @@ export function remember(
  * Reports whether the message could be replayed after time is set back: it has no sequence number and leaves no other
  * trace in the state.
  */
-function mayComeAgain(state: State, { body }: Message, result: FirstResult): boolean {
+function canBeReplayed(state: State, { body }: Message, result: FirstResult): boolean {
   if (!hasFeature(state.governance, 'clockReset') || 'seq' in body) return false
   // Only the latest reports about nodes stay in the state.
   return result.kind === 'refused' || 'node' in body

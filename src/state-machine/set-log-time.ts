@@ -6,7 +6,7 @@
 import { durationMs, later, type Ms } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import type { ApplyContext } from './apply-context.js'
-import { isGoingOut, isOpen, stageOf } from './state/change-index.js'
+import { isRollingOut, isOpen, stageOf } from './state/change-index.js'
 import { reevaluate, withOpenDeadline } from './lifecycle.js'
 import { dayOf, writeRowId, type ChangeRow } from './state/records.js'
 import { stagedActivationOf, bakeOf } from './stages/rollout.js'
@@ -58,7 +58,7 @@ function recountNodes({ state, constants }: ApplyContext, now: Ms): void {
   // The age of these reports is unknown, so they are expired. Detectors repeat those that still hold.
   const over = Math.max(0, now - durationMs(constants.genesis.agreementWindow) - 1)
   update(state.detections, (row) => (row.at > now ? { ...row, at: over } : row))
-  update(state.nodeWords, (row) => (row.at > now ? { ...row, at: over } : row))
+  update(state.nodeReports, (row) => (row.at > now ? { ...row, at: over } : row))
   recountServices(state, now)
 }
 
@@ -99,7 +99,7 @@ function endingWithin(state: State, change: ChangeRow, now: Ms): ChangeRow {
   if (review !== undefined && isAfter(review.until, later(now, review.withinMs))) {
     next = { ...next, review: { ...review, until: later(now, review.withinMs) } }
   }
-  if (rollout !== undefined && isGoingOut(change)) {
+  if (rollout !== undefined && isRollingOut(change)) {
     const { stages } = stagedActivationOf(state, change)
     const until = later(now, bakeOf(stages, stageOf(rollout)))
     if (isAfter(rollout.until, until)) next = { ...next, rollout: { ...rollout, until } }

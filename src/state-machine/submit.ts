@@ -21,15 +21,15 @@ import type { Accepted, FirstResult } from './state/records.js'
 import { refuse, type Refused } from './refused.js'
 import { firstResultOf, lastSeqOf, remember, repeatedResult } from './replay.js'
 import { attachRisk } from './risk/attach.js'
-import { askForRollback } from './rollback/roll-back.js'
+import { requestRollback } from './rollback/roll-back.js'
 import { pauseOrResume } from './stages/next-stage.js'
 import type { State } from './state/state.js'
 
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
   const first = firstResultOf(context.state, admitted)
   if (first !== undefined) return repeatedResult(first)
-  const unfit = checkEntitled(context.state, admitted) ?? checkCounter(context.state, admitted)
-  const outcome = unfit === null ? dispatch(context, admitted) : refuse(unfit)
+  const fault = checkEntitled(context.state, admitted) ?? checkCounter(context.state, admitted)
+  const outcome = fault === null ? dispatch(context, admitted) : refuse(fault)
   const result =
     outcome.kind === 'refused' ? recordRefusal(context, admitted, outcome.refusal) : outcome
   remember(context.state, admitted, result)
@@ -52,7 +52,7 @@ function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused
     case 'ratify':
       return ratify(context, admitted, message.body)
     case 'rollback':
-      return askForRollback(context, admitted, message.body)
+      return requestRollback(context, admitted, message.body)
     case 'stage':
       return pauseOrResume(context, admitted, message.body)
     case 'risk':
@@ -99,7 +99,7 @@ const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
 }
 
 /** The message types that only humans may send. */
-const decisions: ReadonlySet<Message['word']> = new Set([
+const humanOnly: ReadonlySet<Message['word']> = new Set([
   'approve',
   'reject',
   'revoke',
@@ -109,7 +109,7 @@ const decisions: ReadonlySet<Message['word']> = new Set([
 ])
 
 /** Checks that the person is active and the key is not revoked. */
-export function checkAlive({ person, key }: Admitted): Refusal | null {
+export function checkActive({ person, key }: Admitted): Refusal | null {
   if (person.status !== 'active') {
     return refusal('PERSON_INACTIVE', `${person.id} is ${person.status}.`, { person: person.id })
   }
@@ -125,9 +125,9 @@ export function checkAlive({ person, key }: Admitted): Refusal | null {
 function checkEntitled(state: State, admitted: Admitted): Refusal | null {
   const { message, person, key } = admitted
   const { word } = message
-  const dead = checkAlive(admitted)
-  if (dead !== null) return dead
-  if (decisions.has(word) && person.kind !== 'human') {
+  const inactive = checkActive(admitted)
+  if (inactive !== null) return inactive
+  if (humanOnly.has(word) && person.kind !== 'human') {
     return refusal('AGENT_CANNOT_APPROVE', `${person.id} is no human but of kind ${person.kind}.`, {
       person: person.id,
       kind: person.kind,

@@ -30,11 +30,11 @@ import {
   type Signer,
 } from '../../signing/index.js'
 import {
-  StoodState,
+  RestoredState,
   type ActivationEvidence,
   type Machine,
   type ReceiptEvidence,
-  type StoodEvidence,
+  type RestoredStateEvidence,
 } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
 import { promiseMs, receiptLookMs, receiptWaitMs } from '../limits.js'
@@ -266,14 +266,14 @@ function signedIn(text: string): Signed {
 export class PreviousValues {
   readonly #auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'resource' | 'size'>
   /** Read on first use. */
-  #state: Promise<StoodState> | null = null
+  #state: Promise<RestoredState> | null = null
 
   constructor(auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'resource' | 'size'>) {
     this.#auditLog = auditLog
   }
 
   /** Throws UNKNOWN_TILE while this node lacks those leaves. */
-  async compose({ changeId, genesis, epoch, undone }: StoodEvidence): Promise<Uint8Array> {
+  async compose({ changeId, genesis, epoch, undone }: RestoredStateEvidence): Promise<Uint8Array> {
     this.#state ??= this.#read()
     const state = await this.#state.catch((thrown: unknown) => {
       this.#state = null
@@ -285,7 +285,7 @@ export class PreviousValues {
     )
   }
 
-  async #read(): Promise<StoodState> {
+  async #read(): Promise<RestoredState> {
     const parts: Uint8Array[] = []
     const { n: leaves } = (await readLeaf(this.#auditLog, 0)) as { readonly n: number }
     for (let index = 1; index < leaves; index += 1) {
@@ -298,7 +298,7 @@ export class PreviousValues {
       }
       parts.push(part)
     }
-    return new StoodState(parts)
+    return new RestoredState(parts)
   }
 }
 

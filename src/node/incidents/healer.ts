@@ -13,7 +13,7 @@ import {
 import type { NodeHealth } from '../../incidents/index.js'
 import { encodeDetached, type Json, type Signer } from '../../signing/index.js'
 import {
-  isMajorityWell,
+  isMajorityHealthy,
   type HealingView,
   type IsolatedNodeView,
   type Machine,
@@ -106,7 +106,7 @@ export class Healer {
     const words = wordsAboutNodes(view, {
       health: node.health.all(),
       nowMs: clock.wallMs(),
-      isHeld: (action, symptoms) => machine.reads.heldFor(action, symptoms) !== undefined,
+      isHeld: (action, symptoms) => machine.reads.blockedFor(action, symptoms) !== undefined,
       holdsLog: (id) =>
         raft.peers.some((peer) => peer.id === id && peer.matchIndex >= committedBefore),
     })
@@ -246,7 +246,7 @@ function isolation(
   const { node, symptoms, since } = health
   if (symptoms.length === 0 || nowMs < since + sickForMs || isHeld('isolate', symptoms)) return null
   const apart = [...isolated.map((one) => one.node), node]
-  return isMajorityWell(voters, apart, away)
+  return isMajorityHealthy(voters, apart, away)
     ? { node, action: 'isolate', symptoms, away, health }
     : null
 }
@@ -268,7 +268,7 @@ function replacement(
   if (standby === undefined || !isTime) return null
   const after = [...voters.filter((id) => id !== node), standby]
   const others = isolated.map((one) => one.node)
-  if (!isMajorityWell(after, others, away)) return null
+  if (!isMajorityHealthy(after, others, away)) return null
   const caughtUp = holdsLog(standby) ? 'yes' : 'no'
   return { node, action: 'replace', symptoms, away, standby, caughtUp, health }
 }

@@ -162,8 +162,8 @@ export class EntryReplay {
 
 const fits: Replayed = { kind: 'fits' }
 
-function compare(standing: readonly ReadLeaf[], made: readonly Leaf[]): Replayed {
-  const difference = differenceIn(standing, made)
+function compare(logged: readonly ReadLeaf[], made: readonly Leaf[]): Replayed {
+  const difference = differenceIn(logged, made)
   return difference === null ? fits : { kind: 'differs', ...difference }
 }
 
@@ -190,17 +190,16 @@ export interface Difference {
 
 /** Compares the logged leaves of one entry with the replayed ones. Returns null if they are equal. */
 export function differenceIn(
-  standing: readonly ReadLeaf[],
+  logged: readonly ReadLeaf[],
   made: readonly Leaf[],
 ): Difference | null {
   const isAllSame =
-    standing.length === made.length &&
-    standing.every(({ bytes }, at) => isSame(bytes, made[at]?.bytes))
+    logged.length === made.length && logged.every(({ bytes }, at) => isSame(bytes, made[at]?.bytes))
   if (isAllSame) return null
   const judged = made.map(({ bytes }) => fieldsOf(bytes))
   return (
-    otherEvent(standing, judged) ??
-    standing.map((leaf, at) => otherLeaf(leaf, made[at])).find((found) => found !== null) ??
+    otherEvent(logged, judged) ??
+    logged.map((leaf, at) => otherLeaf(leaf, made[at])).find((found) => found !== null) ??
     null
   )
 }
@@ -208,19 +207,16 @@ export function differenceIn(
 /**
  * Finds a leaf with a different type or subject. This is reported first, because all other differences follow from it.
  */
-function otherEvent(
-  standing: readonly ReadLeaf[],
-  judged: readonly LeafFields[],
-): Difference | null {
-  for (const [at, { index, fields }] of standing.entries()) {
+function otherEvent(logged: readonly ReadLeaf[], judged: readonly LeafFields[]): Difference | null {
+  for (const [at, { index, fields }] of logged.entries()) {
     const made = judged[at]
     if (made?.type === fields.type && made.subj === fields.subj) continue
     const instead = made === undefined ? 'nothing' : eventText(made)
     const why = `the log has ${eventText(fields)}, but the replay gives ${instead}`
     return { index, why, stands: fields.type, judged: made?.type ?? 'none' }
   }
-  const [last] = standing.slice(-1)
-  const left = judged[standing.length]
+  const [last] = logged.slice(-1)
+  const left = judged[logged.length]
   if (last === undefined || left === undefined) return null
   const why = `${eventText(left)} should follow in its entry, but is missing`
   return { index: last.index, why, stands: 'none', judged: left.type }

@@ -60,7 +60,7 @@ export interface ReceiptEvidence extends ActivationEvidence {
 }
 
 /** The evidence for a change from before a restore, whose leaf is in the log of an earlier epoch. */
-export interface StoodEvidence extends Pick<ReceiptEvidence, 'genesis'> {
+export interface RestoredStateEvidence extends Pick<ReceiptEvidence, 'genesis'> {
   readonly changeId: Hex16
   /** The signed document with which the cluster was restored. */
   readonly epoch: JsonObject
@@ -70,7 +70,7 @@ export interface StoodEvidence extends Pick<ReceiptEvidence, 'genesis'> {
 
 export type FoundEvidence =
   | { readonly kind: 'ok'; readonly evidence: ReceiptEvidence }
-  | { readonly kind: 'stood'; readonly evidence: StoodEvidence }
+  | { readonly kind: 'stood'; readonly evidence: RestoredStateEvidence }
   | Refused
 
 /**
@@ -79,7 +79,7 @@ export type FoundEvidence =
 export function evidenceOf(
   { state, constants }: ReadContext,
   changeId: Hex16,
-  asksLineage = false,
+  withLineage = false,
 ): FoundEvidence {
   const epoch = state.epochs.get(epochRowId)?.signed ?? null
   const { genesis } = constants
@@ -102,7 +102,7 @@ export function evidenceOf(
   const own = activationEvidence(state, change)
   const text = state.rules.get(activation.rulesDigest)?.text
   if (own === undefined || text === undefined) {
-    if (epoch !== null) return stoodEvidence(state, change, { epoch, genesis })
+    if (epoch !== null) return restoredStateEvidence(state, change, { epoch, genesis })
     const message = `The change has no receipt: it was activated before the audit log began (feature level ${features.auditLog}).`
     return refuse(refusal('FEATURE_LEVEL', message, { changeId, index: activation.index }))
   }
@@ -124,16 +124,16 @@ export function evidenceOf(
         nodes: state.map.extract(records.keys()),
       },
       members: memberChanges(state),
-      lineage: asksLineage || requiresLineage(genesis) ? lineageOf(state, change) : null,
+      lineage: withLineage || requiresLineage(genesis) ? lineageOf(state, change) : null,
     },
   }
 }
 
 /** The restored state cannot show a later rollback, so the evidence must exclude the paths that one has undone. */
-function stoodEvidence(
+function restoredStateEvidence(
   state: State,
   { changeId, paths, takenBack = '' }: ChangeRow,
-  founding: Pick<StoodEvidence, 'epoch' | 'genesis'>,
+  founding: Pick<RestoredStateEvidence, 'epoch' | 'genesis'>,
 ): FoundEvidence {
   const back = state.activations.get(takenBack)
   const isSince = back !== undefined && back.index > restoredAt(state)

@@ -38,7 +38,10 @@ const start = { subj: wholeCluster, type: 'log_start' } as const
  * Returns one leaf for each part of the initial state. A leaf is transferred together with its parts, so each must stay
  * small.
  */
-export function stoodLeaves(start: LeafDraft, digests: readonly string[]): readonly LeafDraft[] {
+export function initialStateLeaves(
+  start: LeafDraft,
+  digests: readonly string[],
+): readonly LeafDraft[] {
   return digests.map((digest, at) => ({
     ...start,
     type: 'stood',
@@ -293,8 +296,8 @@ export function seal(
   { origin, parts }: { readonly origin: string; readonly parts: readonly Leaf['parts'][] },
 ): readonly Leaf[] {
   const post = toHex(state.map.root())
-  const { tree: stood } = state
-  const before = frontierIn(stood)
+  const { tree: previous } = state
+  const before = frontierIn(previous)
   let frontier = before
   const leaves = drafts.map((draft, k) => {
     const bytes = encodeLeaf(draft, { origin, post, k, n: drafts.length })
@@ -304,12 +307,12 @@ export function seal(
   const size = Number(frontier.size)
   const isNews = drafts.some(({ type }) => type !== 'checkpoint')
   const tree = {
-    ...stood,
+    ...previous,
     size,
     frontier: frontier.hashes.map((hash, at) =>
-      hash === before.hashes[at] ? (stood.frontier[at] as string) : toHex(hash),
+      hash === before.hashes[at] ? (previous.frontier[at] as string) : toHex(hash),
     ),
-    news: isNews ? size : stood.news,
+    news: isNews ? size : previous.news,
   }
   frontiers.set(tree, frontier)
   state.setTree(tree)
@@ -362,6 +365,6 @@ function beginMap(
   const [start] = drafts
   if (start === undefined || start.ri === 0) return { drafts, parts: [] }
   const parts = statePartsOf(state)
-  const stood = stoodLeaves(start, parts.map(detachedDigest))
-  return { drafts: [start, ...stood], parts: [[], ...parts.map((part) => [part])] }
+  const previous = initialStateLeaves(start, parts.map(detachedDigest))
+  return { drafts: [start, ...previous], parts: [[], ...parts.map((part) => [part])] }
 }

@@ -150,7 +150,7 @@ class LineageFinder {
     const approvers = counted.map(({ person }) => person)
     const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
     const { rules, needs } = this.#rulesAt(body, at)
-    const seated = seatGroups([...rules, ...ratifyingRules(rules)], 'high')
+    const approving = seatGroups([...rules, ...ratifyingRules(rules)], 'high')
     const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
     return [
       ...needs,
@@ -158,7 +158,7 @@ class LineageFinder {
       ...[...authors, ...approvers].map((person) =>
         this.#history.latest(`/sys/people/${person}`, at),
       ),
-      ...seated.map((group) => this.#joined(group, approvers, at)),
+      ...approving.map((group) => this.#joined(group, approvers, at)),
       ...[...proposing].map((group) => this.#joined(group, authors, at)),
     ]
   }

@@ -21,7 +21,13 @@ import {
   type PublicKey,
   type Verify,
 } from '../../signing/index.js'
-import { differs, epochMachine, raisedMachine, type Raised, type EpochStart } from './log-start.js'
+import {
+  differs,
+  epochMachine,
+  upgradedMachine,
+  type InitialMachine,
+  type EpochStart,
+} from './log-start.js'
 import { createMachine, type Machine } from '../machine.js'
 import {
   envelopeInLeaf,
@@ -58,7 +64,7 @@ export type LogVerdict =
 
 export class LogReplay {
   readonly #options: LogReplayOptions
-  readonly #alone: LeavesAlone
+  readonly #stateless: StatelessLeafChecks
   #tree = new GrowingTree()
   #machine: Machine | null = null
   #replay: EntryReplay | null = null
@@ -71,7 +77,7 @@ export class LogReplay {
   constructor(options: LogReplayOptions) {
     const { genesis, clusterId, verify, resume } = options
     this.#options = options
-    this.#alone = new LeavesAlone(genesis, clusterId, verify)
+    this.#stateless = new StatelessLeafChecks(genesis, clusterId, verify)
     const machine = resume?.machine ?? createMachine(genesis, clusterId)
     if (machine.audit() !== null) this.#begin(machine, resume ? [] : machine.genesisLeaves())
   }
@@ -105,7 +111,7 @@ export class LogReplay {
 
   get unjudged(): UncheckedRest | null {
     if (this.#stopped === null) return null
-    const { signatures, unknownKeys } = this.#alone
+    const { signatures, unknownKeys } = this.#stateless
     return { from: this.#stopped.index, why: this.#stopped.why, signatures, unknownKeys }
   }
 
@@ -113,7 +119,7 @@ export class LogReplay {
   take(leaf: Uint8Array): Difference | null {
     if (this.#stopped !== null) {
       this.#tree.append(leaf)
-      return this.#alone.take(this.size - 1, leaf)
+      return this.#stateless.take(this.size - 1, leaf)
     }
     if (this.size === 0 && beginsEpoch(leaf)) this.#replay = null
     if (this.#replay === null) return this.#takeStart(leaf)
@@ -165,7 +171,7 @@ export class LogReplay {
     return null
   }
 
-  #raised(start: readonly Uint8Array[]): Raised {
+  #raised(start: readonly Uint8Array[]): InitialMachine {
     const leaves: ReadLeaf[] = []
     for (const [index, bytes] of start.entries()) {
       const decoded = decodeLeaf(bytes)
@@ -173,7 +179,7 @@ export class LogReplay {
         return differs(index, `it is not a valid leaf: ${decoded.why}`)
       leaves.push({ index, bytes, fields: decoded.value })
     }
-    if (leaves[0]?.fields.type !== 'epoch_start') return raisedMachine(this.#options, leaves)
+    if (leaves[0]?.fields.type !== 'epoch_start') return upgradedMachine(this.#options, leaves)
     const { start: epoch = null, ...raised } = epochMachine(this.#options, leaves)
     this.#epoch = epoch
     return raised
@@ -191,7 +197,7 @@ export class LogReplay {
     this.#stopped = unchecked
     const { index, entry } = unchecked
     for (const [at, leaf] of entry.entries()) {
-      const difference = this.#alone.take(index + at, leaf)
+      const difference = this.#stateless.take(index + at, leaf)
       if (difference !== null) return difference
     }
     return null
@@ -209,12 +215,12 @@ const keysPrefix = '/sys/keys/'
  * The checks of a leaf that need no state: it belongs to this log, no earlier leaf of its subject is missing, and its
  * signature matches its command. They cannot show who held the key or whether the rules were followed.
  */
-class LeavesAlone {
+class StatelessLeafChecks {
   /** The number of valid signatures. */
   signatures = 0
   /** The number of commands signed by a key that is neither in genesis nor in an earlier command. */
   unknownKeys = 0
-  readonly #founded: string
+  readonly #genesisOrigin: string
   /** Taken from the first leaf, because the cluster may have been restored. */
   #origin: string | null = null
   readonly #verify: Verify
@@ -223,7 +229,7 @@ class LeavesAlone {
   readonly #numbers = new Map<string, number>()
 
   constructor(genesis: Genesis, clusterId: Hex32, verify: Verify) {
-    this.#founded = originOf(genesis, clusterId)
+    this.#genesisOrigin = originOf(genesis, clusterId)
     this.#verify = verify
     for (const key of genesis.keys) this.#learn(key)
   }
@@ -239,8 +245,9 @@ class LeavesAlone {
 
   #whyWrong(fields: LeafFields): string | null {
     const { origin, subj, subjSeq } = fields
-    const isOwn = origin === this.#founded || origin.startsWith(`${this.#founded}/epoch/`)
-    this.#origin ??= isOwn ? origin : this.#founded
+    const isOwn =
+      origin === this.#genesisOrigin || origin.startsWith(`${this.#genesisOrigin}/epoch/`)
+    this.#origin ??= isOwn ? origin : this.#genesisOrigin
     if (origin !== this.#origin) return `it is a leaf of ${origin}, not of ${this.#origin}`
     const before = this.#numbers.get(subj)
     this.#numbers.set(subj, subjSeq)

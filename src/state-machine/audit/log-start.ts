@@ -37,11 +37,11 @@ import {
   type MetaRow,
   type TreeRow,
 } from '../state/records.js'
-import { startOf, stoodLeaves } from './leaves.js'
+import { startOf, initialStateLeaves } from './leaves.js'
 import { differenceIn, type Difference, type ReadLeaf, type Unchecked } from './entry-replay.js'
 import { recordsInParts } from './state-parts.js'
 
-export type Raised =
+export type InitialMachine =
   | { readonly kind: 'ok'; readonly machine: Machine; readonly records: number }
   | ({ readonly kind: 'differs' } & Difference)
   /** The state is not available. */
@@ -59,16 +59,16 @@ interface Options {
  * Builds the machine of a cluster that was upgraded to have an audit log. The initial state rests on the nodes of that
  * time alone; everything after it can be verified. `leaves` are those of the log's first entry.
  */
-export function raisedMachine(options: Options, leaves: readonly ReadLeaf[]): Raised {
+export function upgradedMachine(options: Options, leaves: readonly ReadLeaf[]): InitialMachine {
   const { ri = 0, rt = 0, ts = 0, type } = leaves[0]?.fields ?? {}
   if (type !== 'log_start' || ri === 0)
     return differs(0, 'the log does not begin with the state from before it')
   const start = startOf({ ri, rt, ts }, { clusterId: options.clusterId, index: ri })
-  return machineBeside(options, leaves, {
+  return machineFromParts(options, leaves, {
     appliedIndex: ri,
     logTime: ts,
     missing: 'the state from before the log',
-    draft: (parts) => [start, ...stoodLeaves(start, parts.map(detachedDigest))],
+    draft: (parts) => [start, ...initialStateLeaves(start, parts.map(detachedDigest))],
   })
 }
 
@@ -88,14 +88,14 @@ export interface EpochStart {
 export function epochMachine(
   options: Options,
   leaves: readonly ReadLeaf[],
-): Raised & { readonly start?: EpochStart } {
+): InitialMachine & { readonly start?: EpochStart } {
   const signed = signedIn(leaves[0])
   const decoded = signed && decodeRecovery(signed)
   if (signed === null || decoded?.kind !== 'ok') {
     return differs(0, 'the epoch does not begin with a signed restore')
   }
   const { body } = decoded
-  const raised = machineBeside(options, leaves, {
+  const initial = machineFromParts(options, leaves, {
     appliedIndex: body.index,
     logTime: body.logTime,
     post: body.post,
@@ -103,10 +103,10 @@ export function epochMachine(
     epoch: { signed: jointToJson(signed) },
     draft: (parts) => epochLeaves(signed, body, parts),
   })
-  if (raised.kind !== 'ok') return raised
+  if (initial.kind !== 'ok') return initial
   const recovery = checkRecoveryByGenesis(signed, options, options.verify)
   const signers = recovery.kind === 'ok' ? recovery.signers : null
-  return { ...raised, start: { epoch: body.epoch, name: restoreName(signed, body), signers } }
+  return { ...initial, start: { epoch: body.epoch, name: restoreName(signed, body), signers } }
 }
 
 interface Beginning extends Pick<MetaRow, 'appliedIndex' | 'logTime'> {
@@ -123,11 +123,11 @@ interface Beginning extends Pick<MetaRow, 'appliedIndex' | 'logTime'> {
  * Builds the machine from the records attached to these leaves, and checks that it would begin with exactly these
  * leaves.
  */
-function machineBeside(
+function machineFromParts(
   { genesis, clusterId, part }: Options,
   leaves: readonly ReadLeaf[],
   { appliedIndex, logTime, missing, post, epoch, draft }: Beginning,
-): Raised {
+): InitialMachine {
   const entry = leaves.map(({ bytes }) => bytes)
   const parts = leaves.flatMap(({ fields }) => partsIn(fields.body)).map(part)
   if (!parts.every((each) => each !== undefined)) {
@@ -170,7 +170,7 @@ function restored(...given: Parameters<typeof restoreMachine>): Machine | null {
   }
 }
 
-export function differs(index: number, why: string): Extract<Raised, { kind: 'differs' }> {
+export function differs(index: number, why: string): Extract<InitialMachine, { kind: 'differs' }> {
   return { kind: 'differs', index, why }
 }
 

@@ -68,7 +68,7 @@ function recordIn(line: string): StoredRecord | null {
   }
 }
 
-interface StoodRecords {
+interface RestoredRecords {
   /** The records by key, as they are stored. */
   readonly records: JsonObject
   /** The nodes of the state map on the paths to the records. */
@@ -81,7 +81,7 @@ const entryPrefix = 'entry/'
  * The state with which an epoch began, built from the parts attached to the log's first leaves. People have signed its
  * root, so it can prove values from before the restore.
  */
-export class StoodState {
+export class RestoredState {
   readonly #map = new StateMap()
   /** The entries of the config tree, grouped by the change that wrote them. */
   readonly #written = new Map<string, Map<string, JsonObject>>()
@@ -98,7 +98,7 @@ export class StoodState {
   }
 
   /** Returns the change's entries that were still current at the restore, except at the paths `without`. */
-  writtenBy(changeId: string, without: readonly string[] = []): StoodRecords {
+  writtenBy(changeId: string, without: readonly string[] = []): RestoredRecords {
     const its = new Map(this.#written.get(changeId))
     for (const path of without) its.delete(`${entryPrefix}${path}`)
     return { records: Object.fromEntries(its), nodes: this.#map.extract(its.keys()) }

@@ -38,7 +38,14 @@ import {
   type ApplyContext,
   type ClusterConstants,
 } from '../apply-context.js'
-import { countStart, rootIn, seal, startOf, stoodLeaves, type Leaf } from '../audit/leaves.js'
+import {
+  countStart,
+  rootIn,
+  seal,
+  startOf,
+  initialStateLeaves,
+  type Leaf,
+} from '../audit/leaves.js'
 import { logOriginOf } from '../audit/log-keys.js'
 import { statePartsOf } from '../audit/state-parts.js'
 import { transition } from '../lifecycle.js'
@@ -59,7 +66,7 @@ export interface EndedState {
   readonly records: Iterable<readonly [key: string, value: Uint8Array]>
 }
 
-export interface EpochWish {
+export interface EpochRequest {
   /** Sorted by id. */
   readonly nodes: readonly GenesisNode[]
   readonly reason: string
@@ -82,24 +89,24 @@ export interface BegunEpoch {
 }
 
 /** Returns the body that people must sign. Throws FEATURE_LEVEL, NODE_ID_USED or STORE_DAMAGED. */
-export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
+export function planEpoch(ended: EndedState, request: EpochRequest): RecoverBody {
   const constants = constantsOf(ended.genesis, ended.clusterId)
   const state = auditedState(ended)
-  const used = wish.nodes.find(({ id }) => state.nodes.has(id))
+  const used = request.nodes.find(({ id }) => state.nodes.has(id))
   if (used !== undefined) {
     const message = `The node id ${used.id} was used before; ids are used once.`
     throw new CountersignError('NODE_ID_USED', message, { details: { node: used.id } })
   }
   const { tree, epoch, stored } = state
   const { appliedIndex: revision } = stored
-  const logTime = Math.min(stored.logTime, wish.logTime ?? stored.logTime)
+  const logTime = Math.min(stored.logTime, request.logTime ?? stored.logTime)
   const levelNeeded = logTime < stored.logTime ? features.clockReset : features.epochs
   const beginning = {
     epoch: epoch + 1,
-    index: beginningFor({ revision, reason: wish.reason }),
-    term: wish.term,
+    index: beginningFor({ revision, reason: request.reason }),
+    term: request.term,
     featureLevel: Math.max(state.governance.featureLevel, levelNeeded),
-    nodes: wish.nodes,
+    nodes: request.nodes,
     logTime,
   }
   const before = {
@@ -107,8 +114,8 @@ export function planEpoch(ended: EndedState, wish: EpochWish): RecoverBody {
     size: tree.size,
     root: toHex(rootIn(tree)),
   }
-  const post = begunAnew(constants, state, beginning)
-  const { reason, at } = wish
+  const post = restoredRoot(constants, state, beginning)
+  const { reason, at } = request
   const { clusterId } = constants
   return { v: 1, clusterId, ...before, revision, ...beginning, post, reason, at }
 }
@@ -136,7 +143,7 @@ export function beginEpoch(ended: EndedState, signed: JointEnvelope, verify: Ver
     body.size === state.tree.size &&
     body.root === toHex(rootIn(state.tree)) &&
     body.revision === state.stored.appliedIndex
-  if (!isThis || begunAnew(constants, state, body) !== body.post) {
+  if (!isThis || restoredRoot(constants, state, body) !== body.post) {
     const message = 'The restore was signed for a different state than the one here.'
     throw new CountersignError('CONTENT_MISMATCH', message)
   }
@@ -160,13 +167,13 @@ function auditedState({ records }: EndedState): State {
 }
 
 /** Applies the restore in a transaction, and returns the root of the resulting state. */
-function begunAnew(
+function restoredRoot(
   constants: ClusterConstants,
   state: State,
-  beginning: Parameters<typeof beginAnew>[2],
+  beginning: Parameters<typeof applyRestore>[2],
 ): Hex32 {
   state.journal.begin()
-  beginAnew(constants, state, beginning)
+  applyRestore(constants, state, beginning)
   countStart(state)
   state.journal.commit()
   return toHex(state.map.root())
@@ -192,7 +199,7 @@ const outdated = ['autopilot', 'auditFrom', 'cosignQuorum', 'isolated'].map(
  * audit log is removed. Open changes are closed, because later decisions about them may be lost. Call it inside a
  * journal transaction.
  */
-function beginAnew(constants: ClusterConstants, state: State, beginning: Beginning): void {
+function applyRestore(constants: ClusterConstants, state: State, beginning: Beginning): void {
   const { index, term } = beginning
   const context: ApplyContext = {
     constants,
@@ -239,7 +246,7 @@ function closeChanges(context: ApplyContext): void {
 function endRollouts(context: ApplyContext): void {
   const { state } = context
   const reason = refusal('EPOCH_ENDED', 'The cluster was restored before its last stage began.')
-  for (const changeId of [...state.stageIndex.goingOut].sort(compareCodeUnits)) {
+  for (const changeId of [...state.stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
     if (change === undefined) continue
     const found = findRollback(context, change)
@@ -291,6 +298,6 @@ export function epochLeaves(
         cmdType: signed.type,
       },
     },
-    ...stoodLeaves(start, parts.map(detachedDigest)),
+    ...initialStateLeaves(start, parts.map(detachedDigest)),
   ]
 }

@@ -19,7 +19,7 @@ import type { Membership } from '../reads/views.js'
 import { epochRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-type Known = Omit<ReadContext, 'reader'>
+type StateContext = Omit<ReadContext, 'reader'>
 
 export interface Restore {
   /** The signed document, as JSON. */
@@ -51,7 +51,10 @@ export function restoreOf(state: State): Restore | null {
 }
 
 /** Verifies the restore of a later epoch against the people known here. Returns null if it is not one. */
-export function checkLaterEpoch({ constants, state }: Known, signed: Json): RecoveryCheck | null {
+export function checkLaterEpoch(
+  { constants, state }: StateContext,
+  signed: Json,
+): RecoveryCheck | null {
   const begun = readDocument(signed)
   if (begun === null || begun.body.epoch <= state.epoch) return null
   const { clusterId, genesis, coolOffMs } = constants
@@ -77,7 +80,7 @@ export interface LogSigners {
  * `signed` is the restore with which the log's epoch begins, or null for the first epoch. Returns null if there is no
  * audit log here, or if too few people known here signed a later epoch.
  */
-export function logSigners({ constants, state }: Known, signed: Json): LogSigners | null {
+export function logSigners({ constants, state }: StateContext, signed: Json): LogSigners | null {
   const recovery = checkLaterEpoch({ constants, state }, signed)
   if (recovery === null) {
     if (!state.isAudited) return null

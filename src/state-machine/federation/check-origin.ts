@@ -49,7 +49,7 @@ import {
   type PublicKey,
 } from '../../signing/index.js'
 
-export interface OriginQuestion {
+export interface OriginClaim {
   readonly cluster: FederatedCluster
   readonly origin: Origin
   readonly proof: ReceiptExcerpt
@@ -76,8 +76,8 @@ type OriginVerdict =
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
 /** Refuses with ORIGIN_INVALID, ORIGIN_STALE or ORIGIN_TOO_EARLY. */
-export function checkOrigin(question: OriginQuestion): OriginVerdict {
-  const { cluster, origin, proof, now, level } = question
+export function checkOrigin(claim: OriginClaim): OriginVerdict {
+  const { cluster, origin, proof, now, level } = claim
   const { clusterId, need, since } = cluster
   const log = originOf(cluster, clusterId, cluster.epoch)
   const activation = activationIn(proof.leaf, signatureFormsAt(level))
@@ -93,17 +93,17 @@ export function checkOrigin(question: OriginQuestion): OriginVerdict {
     return invalid(fault?.found ?? 'its nodes have not certified it')
   }
   const keys = keysOf(cluster)
-  const body = bodyOf(question, facts, keys)
+  const body = bodyOf(claim, facts, keys)
   if (typeof body === 'string') return invalid(body)
   const approved = { facts, clusterId, level, author: body.person }
   const have = countApprovers(proof.approvals, keys, approved)
   if (have < need) {
     return invalid(`people known here who approved it: ${have}, needed: ${need}`)
   }
-  const record = standingOf(proof, facts)
+  const record = currentRecordOf(proof, facts)
   if (record === null) return invalid('it does not show where the change stands now')
 
-  const certifiedAt = majorityMoment(certified.cosignatures, voters.length)
+  const certifiedAt = majorityTime(certified.cosignatures, voters.length)
   if (now - certifiedAt > proofAgeMaxMs) {
     return refused('ORIGIN_STALE', 'the proof is too old', { certifiedAt })
   }
@@ -114,7 +114,7 @@ export function checkOrigin(question: OriginQuestion): OriginVerdict {
   const isRolledBack = record['state'] === 'ROLLED_BACK'
   const proven = { body, index, isRolledBack, authorKeys: authorKeys(keys, body), stoodMs: 0 }
   if (isRolledBack) return { kind: 'proven', proven }
-  const from = everywhereFrom(record, facts)
+  const from = rolledOutAt(record, facts)
   const neededMs = Math.max(durationMs(cluster.after), durationMs(origin.stood))
   // Cosignatures have whole seconds, so a recent activation may seem to be in the future.
   const stoodMs = from === null ? -1 : Math.max(0, certifiedAt - from)
@@ -125,7 +125,7 @@ export function checkOrigin(question: OriginQuestion): OriginVerdict {
 
 /** Returns the proposal that was activated there, or the reason why it is not the one named. */
 function bodyOf(
-  { cluster, origin, proof, level }: OriginQuestion,
+  { cluster, origin, proof, level }: OriginClaim,
   facts: ActivationFacts,
   keys: readonly KnownKey[],
 ): ProposeBody | string {
@@ -227,7 +227,7 @@ function isAbout(approval: Envelope, { facts, clusterId, level }: Approved): boo
  * Returns the change's record in the state after the last leaf of the certified tree, or null if the proof does not
  * show it. An older state could hide a rollback.
  */
-function standingOf(
+function currentRecordOf(
   { proof, state }: ReceiptExcerpt,
   { changeId }: ActivationFacts,
 ): JsonObject | null {
@@ -245,7 +245,7 @@ function standingOf(
 }
 
 /** Returns the latest time at which a majority of the voters had this tree as their newest. */
-function majorityMoment(cosignatures: readonly SeenCosignature[], voters: number): Ms {
+function majorityTime(cosignatures: readonly SeenCosignature[], voters: number): Ms {
   // A node that has signed twice counts once.
   const byNode = new Map(cosignatures.map(({ witness, seconds }) => [witness, Number(seconds)]))
   const seconds = [...byNode.values()].sort((a, b) => b - a)
@@ -256,7 +256,7 @@ function majorityMoment(cosignatures: readonly SeenCosignature[], voters: number
  * Returns when the change was fully rolled out there, or null during its stages. Dishonest nodes can certify a record
  * of any shape, so every field is checked.
  */
-function everywhereFrom({ rollout }: JsonObject, { at }: ActivationFacts): Ms | null {
+function rolledOutAt({ rollout }: JsonObject, { at }: ActivationFacts): Ms | null {
   if (rollout === undefined) return at
   const { stages, moves } = isObject(rollout) ? rollout : {}
   if (!Array.isArray(moves) || moves.length !== stages) return null

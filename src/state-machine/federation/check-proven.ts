@@ -59,7 +59,7 @@ export function checkProven(
     body.kind === 'rollback'
       ? checkFollowed(state, body, origin, proven)
       : (checkOps(state, body.ops, carriedOps(proven.body.ops, cluster)) ??
-        checkNews(state, body, origin, proven))
+        checkNewer(state, body, origin, proven))
   if (fault !== null) return { kind: 'refused', refusal: fault }
   return {
     kind: 'proven',
@@ -81,7 +81,7 @@ function checkOps(state: State, ops: readonly Op[], carried: readonly Op[]): Ref
 }
 
 /** The change must still be active there, and newer than anything taken from there to these paths. */
-function checkNews(
+function checkNewer(
   state: State,
   { ops }: ProposeBody,
   { from }: Origin,

@@ -11,34 +11,34 @@ import {
 } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
-import { announce, writeFor } from '../activation.js'
+import { emitLaterWrites, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { CountedApproval, HealingMode } from '../events.js'
 import { contentAfter } from '../state/config-tree.js'
-import type { NodeWordRow } from '../state/records.js'
+import type { NodeReportRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { isolatedOf, type AutopilotInForce } from './autopilot.js'
 
-export interface Doing {
+export interface Agreement {
   readonly autopilot: AutopilotInForce
   readonly by: readonly CountedApproval[]
   /** The reports of all detectors that agree. */
-  readonly words: readonly NodeWordRow[]
+  readonly reports: readonly NodeReportRow[]
 }
 
 export function isolate(
   context: ApplyContext,
   { node }: Pick<NodeDetectBody, 'node' | 'symptoms'>,
-  doing: Doing,
+  agreement: Agreement,
 ): void {
   const { state, index } = context
   const before = state.episodes.get(node)
   const known = isolatedOf(state).find((one) => one.node === node)
-  const said = doing.words.flatMap(({ symptoms }) => symptoms)
-  const symptoms = [...new Set([...(known?.symptoms ?? []), ...said])].sort(compareCodeUnits)
+  const reported = agreement.reports.flatMap(({ symptoms }) => symptoms)
+  const symptoms = [...new Set([...(known?.symptoms ?? []), ...reported])].sort(compareCodeUnits)
   // A single report may mean that the reporter is the one cut off.
-  const isSilent = doing.words.filter((word) => word.symptoms.includes('silent')).length > 1
+  const isSilent = agreement.reports.filter((word) => word.symptoms.includes('silent')).length > 1
   const now = {
     node,
     action: 'isolate',
@@ -53,22 +53,22 @@ export function isolate(
   })
   const reason = `Detectors find: ${symptoms.join(', ')}.`
   const others = isolatedOf(state).filter((one) => one.node !== node)
-  write(context, 'isolated', node, [listOf([...others, { node, symptoms, reason }])], doing)
+  write(context, 'isolated', node, [listOf([...others, { node, symptoms, reason }])], agreement)
 }
 
-export function release(context: ApplyContext, node: Id, doing: Doing): void {
+export function release(context: ApplyContext, node: Id, agreement: Agreement): void {
   const { state, index } = context
   const episode = state.episodes.get(node)
   const released = { index, at: state.logTime }
   if (episode !== undefined) state.episodes.put(node, { ...episode, released })
   const others = isolatedOf(context.state).filter((one) => one.node !== node)
-  write(context, 'released', node, [listOf(others)], doing)
+  write(context, 'released', node, [listOf(others)], agreement)
 }
 
 export function replace(
   context: ApplyContext,
   { node, standby = '' }: Pick<NodeDetectBody, 'node' | 'standby'>,
-  doing: Doing,
+  agreement: Agreement,
 ): void {
   const { state, index } = context
   const ops = replacementOps(state, node, standby)
@@ -83,7 +83,7 @@ export function replace(
     at,
     standby,
   })
-  write(context, 'replaced', node, ops, doing)
+  write(context, 'replaced', node, ops, agreement)
 }
 
 function listOf(isolated: readonly IsolatedNode[]): Op {
@@ -97,7 +97,7 @@ function write(
   mode: HealingMode,
   node: Id,
   ops: readonly Op[],
-  { autopilot, by }: Doing,
+  { autopilot, by }: Agreement,
 ): void {
   const { state } = context
   const { changeId, contentDigest } = autopilot
@@ -105,16 +105,16 @@ function write(
   const { rulesDigest = '' } = state.activationOf(change) ?? {}
   const approved = { changeId, contentDigest, rulesDigest, revision: change?.revision ?? 0 }
   const writes = ops.map((op) => ({ op, content: contentAfter(op, new Map()) }))
-  announce(context, 'node', writeFor(context, approved, { mode, node, counted: by }, writes))
+  emitLaterWrites(context, 'node', writeFor(context, approved, { mode, node, counted: by }, writes))
 }
 
 /** Returns the ops that promote a standby in place of a dead voter. */
 export function replacementOps(state: State, dead: Id, standby: Id): readonly Op[] {
   const learner = state.governance.node(standby)
   invariant(learner !== undefined, 'A standby is no node.', { standby })
-  const apart = isolatedOf(state).filter(({ node }) => node !== dead)
+  const isolated = isolatedOf(state).filter(({ node }) => node !== dead)
   return [
-    { action: 'put', path: isolatedPath, value: apart as unknown as Json },
+    { action: 'put', path: isolatedPath, value: isolated as unknown as Json },
     { action: 'delete', path: `/sys/nodes/${dead}` },
     { action: 'put', path: `/sys/nodes/${standby}`, value: { ...learner, role: 'voter' } },
   ]

@@ -19,7 +19,7 @@ import {
   writeRowId,
   type EpisodeRow,
   type ExperienceRow,
-  type NodeWordRow,
+  type NodeReportRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 
@@ -47,13 +47,13 @@ export function isolatedOf(state: State): readonly IsolatedNode[] {
 }
 
 /** Reports whether a majority of these voters is neither isolated nor away. */
-export function isMajorityWell(
+export function isMajorityHealthy(
   voters: readonly Id[],
-  apart: Iterable<Id>,
+  isolated: Iterable<Id>,
   away: Iterable<Id>,
 ): boolean {
-  const unwell = new Set([...apart, ...away])
-  return 2 * voters.filter((id) => !unwell.has(id)).length > voters.length
+  const unhealthy = new Set([...isolated, ...away])
+  return 2 * voters.filter((id) => !unhealthy.has(id)).length > voters.length
 }
 
 /** Returns the log times, past ones included, at which silent voters may be replaced. Empty without a standby. */
@@ -70,14 +70,14 @@ export function replacementsDue(state: State): readonly number[] {
 
 /** Returns the learners that can replace a voter now, in the order of the document. Each is used once. */
 export function standbysOf(state: State, { document, since }: AutopilotInForce): readonly Id[] {
-  const apart = new Set(isolatedOf(state).map(({ node }) => node))
+  const isolated = new Set(isolatedOf(state).map(({ node }) => node))
   const used = new Set(
     [...state.episodes.entries()].flatMap(([, { standby, index }]) =>
       standby !== undefined && index > since ? [standby] : [],
     ),
   )
   return document.standby.filter(
-    (id) => state.governance.node(id)?.role === 'learner' && !apart.has(id) && !used.has(id),
+    (id) => state.governance.node(id)?.role === 'learner' && !isolated.has(id) && !used.has(id),
   )
 }
 
@@ -88,7 +88,7 @@ export function standbysOf(state: State, { document, since }: AutopilotInForce):
  */
 const provedFrom: readonly number[] = [13, 20, 27, 33, 39, 44, 50, 55, 60, 66, 71]
 
-export interface Held {
+export interface BlockedAction {
   readonly symptom: Id
   readonly why: 'failed' | 'unproved'
 }
@@ -97,11 +97,11 @@ export interface Held {
  * Returns the first symptom for which detectors may not take the action on their own. An action that is not listed as
  * safe must be proved first. After one failure it is blocked until people write the autopilot again.
  */
-export function heldFor(
+export function blockedFor(
   { experience }: State,
   { document, since }: Pick<AutopilotInForce, 'document' | 'since'>,
   { action, symptoms }: { readonly action: LearnedAction; readonly symptoms: readonly Id[] },
-): Held | undefined {
+): BlockedAction | undefined {
   const isSafe = document.safe.includes(action)
   for (const symptom of symptoms) {
     const row = experience.get(experienceRowId(action, symptom))
@@ -136,9 +136,9 @@ export function learn({ state, index }: ApplyContext, episode: EpisodeRow, outco
 }
 
 /** Returns the outcome that all reports agree on, or undefined: no single detector decides it. */
-export function outcomeOf(words: readonly Pick<NodeWordRow, 'outcome'>[]): Outcome | undefined {
-  const [first] = words
-  return words.every(({ outcome }) => outcome === first?.outcome) ? first?.outcome : undefined
+export function outcomeOf(reports: readonly Pick<NodeReportRow, 'outcome'>[]): Outcome | undefined {
+  const [first] = reports
+  return reports.every(({ outcome }) => outcome === first?.outcome) ? first?.outcome : undefined
 }
 
 const experienceRowId = (action: LearnedAction, symptom: Id): string => `${action}@${symptom}`

@@ -14,22 +14,22 @@ import type { Admitted } from '../admit.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import type { CountedApproval } from '../events.js'
-import { checkSpeaker, isAutomationOn } from '../incidents/detect.js'
+import { checkDetector, isAutomationOn } from '../incidents/detect.js'
 import { votersOf } from '../membership.js'
 import { refuse, type Refused } from '../refused.js'
 import { filledBy } from '../rollback/roll-back.js'
-import type { Accepted, NodeWordRow } from '../state/records.js'
-import { isolate, release, replace, replacementOps, type Doing } from './act.js'
+import type { Accepted, NodeReportRow } from '../state/records.js'
+import { isolate, release, replace, replacementOps, type Agreement } from './act.js'
 import {
   autopilotOf,
-  heldFor,
-  isMajorityWell,
+  blockedFor,
+  isMajorityHealthy,
   isolatedOf,
   learn,
   outcomeOf,
   standbysOf,
   type AutopilotInForce,
-  type Held,
+  type BlockedAction,
 } from './autopilot.js'
 
 export function checkNode(
@@ -48,11 +48,11 @@ export function checkNode(
     const message = 'The autopilot in force was set by another change.'
     return refuse(refusal('CONTENT_MISMATCH', message, { changeId, contentDigest }))
   }
-  const unfit =
-    checkSpeaker(context, admitted.person) ??
+  const fault =
+    checkDetector(context, admitted.person) ??
     checkAction(context, autopilot, body) ??
-    checkNews(context, autopilot, body)
-  if (unfit !== null) return refuse(unfit)
+    checkNotRepeated(context, autopilot, body)
+  if (fault !== null) return refuse(fault)
   const row = record(context, admitted, body)
   const { node, action, symptoms, standby, caughtUp, outcome, person, speaker } = row
   context.events.push({
@@ -66,30 +66,31 @@ export function checkNode(
     ...(caughtUp && { caughtUp }),
     ...(outcome && { outcome }),
   })
-  const words = agreeing(context, autopilot, row)
-  const by = isAutomationOn(context) ? filled(context, autopilot, words) : null
-  if (by !== null) act(context, body, { autopilot, by, words: [...words.values()] })
+  const reports = agreeing(context, autopilot, row)
+  const by = isAutomationOn(context) ? filled(context, autopilot, reports) : null
+  if (by !== null) act(context, body, { autopilot, by, reports: [...reports.values()] })
   return { kind: 'accepted', changeId, index }
 }
 
-function act(context: ApplyContext, body: NodeDetectBody, doing: Doing): void {
+function act(context: ApplyContext, body: NodeDetectBody, agreement: Agreement): void {
   const { action, node, symptoms } = body
   const episode = context.state.episodes.get(node)
-  const outcome = outcomeOf(doing.words)
+  const outcome = outcomeOf(agreement.reports)
   switch (action) {
     case 'isolate':
-      isolate(context, { node, symptoms }, doing)
+      isolate(context, { node, symptoms }, agreement)
       break
     case 'release':
       if (episode !== undefined && outcome !== undefined) learn(context, episode, outcome)
-      release(context, node, doing)
+      release(context, node, agreement)
       break
     case 'review':
       if (episode !== undefined && outcome !== undefined) learn(context, episode, outcome)
       break
     case 'replace':
       // Only the leader knows whether the standby has caught up.
-      if (doing.words.some(({ caughtUp }) => caughtUp === 'yes')) replace(context, body, doing)
+      if (agreement.reports.some(({ caughtUp }) => caughtUp === 'yes'))
+        replace(context, body, agreement)
   }
 }
 
@@ -101,40 +102,41 @@ function checkAction(
   const { action, node, symptoms } = body
   const { state } = context
   const episode = state.episodes.get(node)
-  const isApart = isolatedOf(state).some((one) => one.node === node)
+  const isIsolated = isolatedOf(state).some((one) => one.node === node)
   if (action === 'review') {
-    const isOpen = episode?.outcome === undefined && (episode?.by === 'people' || !isApart)
-    if (episode !== undefined && isOpen) return null
+    const awaitsReview = episode?.outcome === undefined && (episode?.by === 'people' || !isIsolated)
+    if (episode !== undefined && awaitsReview) return null
     return notNow(`Nothing was done about ${node} that waits for a word on how it went.`)
   }
   if (state.governance.node(node) === undefined) {
     return refusal('BODY_INVALID', `${node} is no node of this cluster.`, { field: 'node' })
   }
   if (action === 'release') {
-    if (!isApart) return notNow(`${node} is not isolated.`)
+    if (!isIsolated) return notNow(`${node} is not isolated.`)
     return episode?.by === 'people' ? notNow(`People have isolated ${node}.`) : null
   }
-  const held = heldFor(state, autopilot, { action, symptoms })
-  if (held !== undefined) return refusal('ACTION_HELD', sayHeld(action, held), { action, ...held })
+  const held = blockedFor(state, autopilot, { action, symptoms })
+  if (held !== undefined)
+    return refusal('ACTION_HELD', blockedText(action, held), { action, ...held })
   return action === 'isolate'
-    ? checkIsolation(context, body, isApart)
+    ? checkIsolation(context, body, isIsolated)
     : checkReplacement(context, autopilot, body)
 }
 
 function checkIsolation(
   { state }: ReadContext,
   { node, symptoms, away }: NodeDetectBody,
-  isApart: boolean,
+  isIsolated: boolean,
 ): Refusal | null {
-  if (isApart) {
+  if (isIsolated) {
     const episode = state.episodes.get(node)
     // People may have switched the node off, so detectors must not declare it dead.
     if (episode?.by === 'people') return notNow(`People have isolated ${node}.`)
-    const isNews = symptoms.includes('silent') && episode?.silentAt === undefined
-    return isNews ? null : notNow(`${node} is isolated already.`)
+    const isNew = symptoms.includes('silent') && episode?.silentAt === undefined
+    return isNew ? null : notNow(`${node} is isolated already.`)
   }
-  const apart = [...isolatedOf(state).map((one) => one.node), node]
-  return isMajorityWell(votersOf(state.governance.nodes()), apart, away) ? null : needed(node)
+  const isolated = [...isolatedOf(state).map((one) => one.node), node]
+  return isMajorityHealthy(votersOf(state.governance.nodes()), isolated, away) ? null : needed(node)
 }
 
 function checkReplacement(
@@ -155,15 +157,15 @@ function checkReplacement(
     return notNow(`${standby} is no learner that stands by.`)
   }
   const ops = replacementOps(state, node, standby)
-  const unfit = checkAfterState(context, { kind: 'node', ops })
-  if (unfit) return unfit
+  const fault = checkAfterState(context, { kind: 'node', ops })
+  if (fault) return fault
   const voters = [...votersOf(state.governance.nodes()).filter((id) => id !== node), standby]
-  const apart = isolatedOf(state).map((one) => one.node)
-  return isMajorityWell(voters, apart, away) ? null : needed(node)
+  const isolated = isolatedOf(state).map((one) => one.node)
+  return isMajorityHealthy(voters, isolated, away) ? null : needed(node)
 }
 
 /** Refuses a repeated report, because the first one counts for the whole agreement window. */
-function checkNews(
+function checkNotRepeated(
   context: ApplyContext,
   autopilot: AutopilotInForce,
   body: NodeDetectBody,
@@ -179,35 +181,35 @@ function checkNews(
 function agreeing(
   { constants, state }: ReadContext,
   { since }: AutopilotInForce,
-  said: Pick<NodeWordRow, 'node' | 'action' | 'standby'>,
-): ReadonlyMap<Id, NodeWordRow> {
-  const { governance, logTime, nodeWords } = state
+  report: Pick<NodeReportRow, 'node' | 'action' | 'standby'>,
+): ReadonlyMap<Id, NodeReportRow> {
+  const { governance, logTime, nodeReports } = state
   const oldest = logTime - durationMs(constants.genesis.agreementWindow)
-  const words = new Map<Id, NodeWordRow>()
+  const reports = new Map<Id, NodeReportRow>()
   for (const speaker of votersOf(state.governance.nodes())) {
-    const row = nodeWords.get(wordRowId(said.node, speaker))
-    if (row?.action !== said.action || row.standby !== said.standby) continue
+    const row = nodeReports.get(reportRowId(report.node, speaker))
+    if (row?.action !== report.action || row.standby !== report.standby) continue
     if (row.at < oldest || row.index <= since) continue
     const isActive = governance.person(row.person)?.status === 'active'
-    if (isActive && governance.key(row.keyId)?.status === 'active') words.set(row.person, row)
+    if (isActive && governance.key(row.keyId)?.status === 'active') reports.set(row.person, row)
   }
-  return words
+  return reports
 }
 
 function filled(
   context: ReadContext,
   { document }: AutopilotInForce,
-  words: ReadonlyMap<Id, NodeWordRow>,
+  reports: ReadonlyMap<Id, NodeReportRow>,
 ): readonly CountedApproval[] | null {
   const by = [{ policy: 'autopilot', rule: 'by', lines: document.by }]
-  return filledBy(context, { by }, words)
+  return filledBy(context, { by }, reports)
 }
 
 function record(
   { state, index }: ApplyContext,
   admitted: Admitted,
   body: NodeDetectBody,
-): NodeWordRow {
+): NodeReportRow {
   const { person, keyId, action, node, symptoms, standby, caughtUp, outcome, scorePpm } = body
   const speaker = admitted.person.node ?? ''
   const row = {
@@ -224,14 +226,14 @@ function record(
     index,
     at: state.logTime,
     messageDigest: admitted.messageDigest,
-  } satisfies NodeWordRow
-  state.nodeWords.put(wordRowId(node, speaker), row)
+  } satisfies NodeReportRow
+  state.nodeReports.put(reportRowId(node, speaker), row)
   return row
 }
 
-const wordRowId = (node: Id, speaker: Id): string => `${node}@${speaker}`
+const reportRowId = (node: Id, speaker: Id): string => `${node}@${speaker}`
 
-function sayHeld(action: LearnedAction, { symptom, why }: Held): string {
+function blockedText(action: LearnedAction, { symptom, why }: BlockedAction): string {
   return why === 'failed'
     ? `To ${action} a node for ${symptom} has failed since the autopilot was set.`
     : `To ${action} a node for ${symptom} is not called safe, and has not proved itself here yet.`

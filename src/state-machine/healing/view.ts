@@ -7,11 +7,11 @@ import type { ReadContext } from '../apply-context.js'
 import { votersOf } from '../membership.js'
 import {
   autopilotOf,
-  heldFor,
+  blockedFor,
   isolatedOf,
   standbysOf,
   type AutopilotInForce,
-  type Held,
+  type BlockedAction,
 } from './autopilot.js'
 
 export interface IsolatedNodeView extends IsolatedNode {
@@ -25,7 +25,7 @@ export interface IsolatedNodeView extends IsolatedNode {
 
 interface ExperienceView extends ExperienceRow {
   /** Why detectors may not take this action on their own. */
-  readonly held?: Held['why']
+  readonly held?: BlockedAction['why']
 }
 
 export interface HealingView {
@@ -55,7 +55,7 @@ export function healingView(context: ReadContext): HealingView {
     episodes: [...state.episodes.entries()].map(([, row]) => row),
     experience: [...state.experience.entries()].map(([, row]) => {
       const { action, symptom } = row
-      const held = autopilot && heldFor(state, autopilot, { action, symptoms: [symptom] })
+      const held = autopilot && blockedFor(state, autopilot, { action, symptoms: [symptom] })
       return { ...row, ...(held && { held: held.why }) }
     }),
   }

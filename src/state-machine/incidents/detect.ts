@@ -15,13 +15,13 @@ import {
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { announce, writeFor } from '../activation.js'
+import { emitLaterWrites, writeFor } from '../activation.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContent, findChange, touch } from '../decide.js'
 import type { CountedApproval, Grant } from '../events.js'
 import type { Admitted } from '../admit.js'
 import {
-  askersOf,
+  requestersOf,
   filledBy,
   grantInForce,
   rollBack,
@@ -51,8 +51,8 @@ export function detect(
   if (mismatch !== null) return refuse(mismatch)
   const found = grantInForce(context, change)
   if (found.kind === 'refused') return found
-  const unfit = checkDetection(context, admitted, body, found) ?? checkNews(context, body)
-  if (unfit !== null) return refuse(unfit)
+  const fault = checkDetection(context, admitted, body, found) ?? checkNotRepeated(context, body)
+  if (fault !== null) return refuse(fault)
   const effect =
     body.action === 'rollback' ? rollbackOf(context, change) : freezeOf(context, change, found)
   if (effect.kind === 'refused') return effect
@@ -60,7 +60,7 @@ export function detect(
   const { changeId, trigger, action, person, node } = row
   context.events.push({ kind: 'detected', changeId, trigger, action, person, node })
   const touched = touch(context, change)
-  const by = agreedBy(context, changeId, { grant: found.grant, said: row })
+  const by = agreedBy(context, changeId, { grant: found.grant, report: row })
   if (by !== null) effect.run(touched, by)
   const now = state.changes.get(changeId)
   const result: Accepted = { ...row.result, ...(now && { state: now.state }) }
@@ -118,7 +118,7 @@ function freezeOf(context: ApplyContext, change: ChangeRow, { activation }: Gran
     kind: 'possible',
     run: (_touched, counted) => {
       const what = { mode: 'freeze', counted } as const
-      announce(context, 'freeze', writeFor(context, activation, what, [write]))
+      emitLaterWrites(context, 'freeze', writeFor(context, activation, what, [write]))
     },
   }
 }
@@ -133,18 +133,18 @@ function checkDetection(
     const message = `The way back of this change is not fired by ${trigger}.`
     return refusal('BODY_INVALID', message, { field: 'trigger', triggers: grant.triggers })
   }
-  return checkSpeaker(context, person)
+  return checkDetector(context, person)
 }
 
 /** Checks that the detector is assigned to a voter, for which its report counts. */
-export function checkSpeaker({ state }: ReadContext, person: Person): Refusal | null {
+export function checkDetector({ state }: ReadContext, person: Person): Refusal | null {
   if (person.node !== undefined && state.governance.node(person.node)?.role === 'voter') return null
   const message = `${person.id} runs beside no voter, so nobody can tell whose word it is.`
   return refusal('BODY_INVALID', message, { field: 'person', node: person.node ?? 'none' })
 }
 
 /** Refuses a repeated report. The first one counts for the whole agreement window, and repeats would fill the log. */
-function checkNews(context: ApplyContext, body: DetectBody): Refusal | null {
+function checkNotRepeated(context: ApplyContext, body: DetectBody): Refusal | null {
   const before = agreeing(context, body.changeId, body).get(body.person)
   if (before === undefined) return null
   const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
@@ -183,7 +183,7 @@ function record(
   return row
 }
 
-type Said = Pick<DetectionRow, 'trigger' | 'action'>
+type Report = Pick<DetectionRow, 'trigger' | 'action'>
 
 /**
  * Returns each node's latest matching report within the agreement window, by person. A node counts once, so no single
@@ -192,11 +192,11 @@ type Said = Pick<DetectionRow, 'trigger' | 'action'>
 function agreeing(
   context: ReadContext,
   changeId: Hex16,
-  said: Said,
+  report: Report,
 ): ReadonlyMap<Id, DetectionRow> {
   const byNode = new Map<Id, DetectionRow>()
   for (const row of counting(context, changeId)) {
-    if (row.trigger === said.trigger && row.action === said.action) byNode.set(row.node, row)
+    if (row.trigger === report.trigger && row.action === report.action) byNode.set(row.node, row)
   }
   return new Map([...byNode.values()].map((row) => [row.person, row]))
 }
@@ -227,20 +227,20 @@ function counting({ constants, state }: ReadContext, changeId: Hex16): readonly 
 function agreedBy(
   context: ReadContext,
   changeId: Hex16,
-  { grant, said }: { readonly grant: Grant; readonly said: Said },
+  { grant, report }: { readonly grant: Grant; readonly report: Report },
 ): readonly CountedApproval[] | null {
   if (!isAutomationOn(context)) return null
-  const detectors = agreeing(context, changeId, said)
-  const people = said.action === 'rollback' ? askersOf(context, changeId) : []
-  const words = new Map<Id, Pick<DetectionRow, 'keyId' | 'messageDigest'>>([
+  const detectors = agreeing(context, changeId, report)
+  const people = report.action === 'rollback' ? requestersOf(context, changeId) : []
+  const messages = new Map<Id, Pick<DetectionRow, 'keyId' | 'messageDigest'>>([
     ...people,
     ...detectors,
   ])
-  const by = filledBy(context, grant, words)
+  const by = filledBy(context, grant, messages)
   if (by === null) return null
   const counted = by.flatMap(({ person }) => detectors.get(person) ?? [])
   if (counted.length === 0) return by
-  const known = sourcesOf(context, said.trigger)
+  const known = sourcesOf(context, report.trigger)
   // Only sources that the signal declares count.
   const named = known.filter((id) => counted.some(({ sources }) => sources.includes(id)))
   return named.length < Math.min(2, known.length) ? null : by

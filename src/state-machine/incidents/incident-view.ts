@@ -121,8 +121,8 @@ function textOf(
       const word = detections.find((detection) => detection.index === index)
       if (word === undefined) return `${who} blames it again`
       // A score of 0 means that the change is one of several suspects.
-      const speaks = word.scorePpm === 0 ? 'suspects' : 'blames'
-      return `${who} on ${word.node} ${speaks} it for ${word.trigger} and asks for ${wishes[word.action]}`
+      const verb = word.scorePpm === 0 ? 'suspects' : 'blames'
+      return `${who} on ${word.node} ${verb} it for ${word.trigger} and asks for ${actionTexts[word.action]}`
     }
     case 'asked':
       return through === undefined
@@ -141,4 +141,4 @@ function textOf(
   }
 }
 
-const wishes = { rollback: 'a rollback', freeze: 'a freeze' } as const
+const actionTexts = { rollback: 'a rollback', freeze: 'a freeze' } as const

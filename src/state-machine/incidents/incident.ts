@@ -17,7 +17,7 @@ import type {
 } from './incident-view.js'
 
 /** If no action follows, detectors repeat their reports for as long as the change bakes. */
-const wordsShownMax = 100
+const reportsShownMax = 100
 /** The most evidence in one answer. The rest is only in the audit log. */
 const evidenceBytesMax = 1024 * 1024
 
@@ -44,7 +44,7 @@ export function incidentOf(context: ReadContext, changeId: Hex16): IncidentView 
   if (began === undefined || change === undefined) return undefined
   const summary = summaryOf(context, changeId, began)
   if (summary === undefined) return undefined
-  const shown = state.detectionIndex.of(changeId, wordsShownMax)
+  const shown = state.detectionIndex.of(changeId, reportsShownMax)
   const rollback = change.state === 'ACTIVE' ? rollbackView(context, change) : undefined
   const leaves = state.subjects.get(`change/${changeId}`)
   return {
@@ -73,17 +73,17 @@ function summaryOf(
   const change = state.changes.get(changeId)
   const activation = state.activationOf(change)
   if (change === undefined || activation === undefined) return undefined
-  const words = state.detectionIndex.of(changeId, wordsShownMax)
+  const words = state.detectionIndex.of(changeId, reportsShownMax)
   const [first] = words
-  const said = [first, ...askedFor(state, change), change.closed]
+  const said = [first, ...rollbackRequests(state, change), change.closed]
   const detectedAt = Math.min(...said.flatMap((word) => word?.at ?? []))
   const firstBadAt = first === undefined ? undefined : Math.min(...words.map(({ from }) => from))
-  const standing = stateOf(context, change)
-  const endedAt = endOf(change, standing, activation)
+  const incidentState = stateOf(context, change)
+  const endedAt = endOf(change, incidentState, activation)
   return {
     changeId,
     title: change.title,
-    state: standing,
+    state: incidentState,
     ...(first !== undefined && { trigger: first.trigger }),
     beganIndex,
     activatedAt: activation.at,
@@ -93,7 +93,7 @@ function summaryOf(
       timeToDetectMs: Math.max(0, detectedAt - firstBadAt),
     }),
     ...(endedAt !== undefined && { endedAt }),
-    ...(standing === 'rolled-back' &&
+    ...(incidentState === 'rolled-back' &&
       endedAt !== undefined && {
         timeToRestoreMs: Math.max(0, endedAt - (firstBadAt ?? detectedAt)),
       }),
@@ -123,7 +123,7 @@ function timelineOf(
   const steps: IncidentStep[] = [
     ...(began === undefined ? [] : [stepOf('activated', began)]),
     ...words.map(({ at, index, person }) => ({ at, index, what: 'blamed', by: [person] }) as const),
-    ...askedFor(state, change),
+    ...rollbackRequests(state, change),
     ...rolloutSteps(state, change),
     ...freezesOf(state, changeId).map((freeze) => stepOf('frozen', freeze)),
   ]
@@ -149,7 +149,7 @@ function rolloutSteps(state: State, { changeId, rollout }: ChangeRow): readonly 
 }
 
 /** Returns the requests for the rollback, and the proposal of a separate change that performed it. */
-function askedFor(
+function rollbackRequests(
   { decisionIndex, activations, changes }: State,
   { changeId, takenBack = '' }: ChangeRow,
 ): readonly IncidentStep[] {

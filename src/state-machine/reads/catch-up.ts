@@ -18,9 +18,9 @@ import { isFor, type WrittenBatch } from './watch.js'
 /** All batches of one revision, stages first. Empty after a step that only searched. */
 export type CatchUpStep = readonly WrittenBatch[]
 
-interface Wanted {
+interface WatchScope {
   /** Called again after each step, because a snapshot may have replaced the state. */
-  readonly sight: () => State
+  readonly current: () => State
   readonly prefix: Path
   readonly viewer: Viewer | undefined
 }
@@ -29,21 +29,24 @@ interface Wanted {
 const idsInStep = 64
 
 /** Yields what the viewer received after a revision, in log order. It ends in the step that finds nothing left. */
-export function* catchUp(wanted: Wanted, after: Revision): Generator<CatchUpStep, void, undefined> {
-  const { sight } = wanted
+export function* catchUp(
+  scope: WatchScope,
+  after: Revision,
+): Generator<CatchUpStep, void, undefined> {
+  const { current } = scope
   let search: ReturnType<typeof ownRevisions> | null = null
   for (let from = after; ;) {
-    const revision = revisionAfter(sight(), from)
+    const revision = revisionAfter(current(), from)
     if (revision === Infinity) return
-    const batches = yield* batchesAt(wanted, revision)
+    const batches = yield* batchesAt(scope, revision)
     from = revision
     yield batches
     if (batches.length > 0) continue
-    search ??= ownRevisions(wanted, from)
+    search ??= ownRevisions(scope, from)
     const step = search.next()
     if (step.done !== true) continue
     search = null
-    for (const own of step.value.revisions) if (own > from) yield yield* batchesAt(wanted, own)
+    for (const own of step.value.revisions) if (own > from) yield yield* batchesAt(scope, own)
     from = Math.max(from, step.value.upTo)
   }
 }
@@ -59,20 +62,20 @@ function revisionAfter({ writeIndex, stageIndex }: State, revision: Revision): R
  * Returns, in ascending order, every revision up to `upTo` at which a value under the prefix may have reached a reader.
  */
 function* ownRevisions(
-  { sight, prefix }: Wanted,
+  { current, prefix }: WatchScope,
   after: Revision,
 ): Generator<void, { readonly revisions: Iterable<Revision>; readonly upTo: Revision }> {
-  const upTo = sight().stored.appliedIndex
-  const hasStages = sight().stageIndex.startsSince(after).next().done !== true
+  const upTo = current().stored.appliedIndex
+  const hasStages = current().stageIndex.startsSince(after).next().done !== true
   const start = prefix.endsWith('/') ? prefix : `${prefix}@`
   const found = new Set<Revision>()
   for (let from: string | null = start; from !== null;) {
-    from = collectWrites(sight(), { start, from, after, hasStages }, found)
+    from = collectWrites(current(), { start, from, after, hasStages }, found)
     if (from !== null) yield
   }
   for (const written of hasStages ? [...found] : []) {
-    for (const { changeId, stages } of activationsAt(sight(), written)) {
-      const moves = stages && sight().changes.get(changeId)?.rollout?.moves
+    for (const { changeId, stages } of activationsAt(current(), written)) {
+      const moves = stages && current().changes.get(changeId)?.rollout?.moves
       for (const { index } of moves ?? []) found.add(index)
     }
     yield
@@ -84,7 +87,7 @@ function* ownRevisions(
 /** Scans one step of write ids. Returns the id to continue from, or null at the end. */
 function collectWrites(
   { writes, writeIndex }: State,
-  place: {
+  scan: {
     readonly start: string
     readonly from: string
     readonly after: Revision
@@ -93,8 +96,8 @@ function collectWrites(
   },
   found: Set<Revision>,
 ): string | null {
-  const { start, from, after, hasStages } = place
-  let looked = 0
+  const { start, from, after, hasStages } = scan
+  let scanned = 0
   for (const id of writes.idsFrom(start, from)) {
     const { path, modRevision } = writeOfRowId(id)
     if (modRevision > after) found.add(modRevision)
@@ -103,7 +106,7 @@ function collectWrites(
       found.add(last)
     }
     // The next step skips all older writes of this path, however many there are.
-    if (++looked === idsInStep) return writeRowId(path, Math.max(modRevision, after) + 1)
+    if (++scanned === idsInStep) return writeRowId(path, Math.max(modRevision, after) + 1)
   }
   return null
 }
@@ -130,7 +133,7 @@ function startsAt({ stageIndex }: State, revision: Revision): readonly StageStar
 
 /** Takes one step for each value, because an activation may have written hundreds, or large ones. */
 function* batchesAt(
-  { sight, prefix, viewer }: Wanted,
+  { current, prefix, viewer }: WatchScope,
   revision: Revision,
 ): Generator<CatchUpStep, CatchUpStep, undefined> {
   const batches: WrittenBatch[] = []
@@ -148,20 +151,20 @@ function* batchesAt(
     }
     if (written.length > 0) batches.push({ ...head, written })
   }
-  for (const { changeId, at, stage } of startsAt(sight(), revision)) {
-    const change = sight().changes.get(changeId)
+  for (const { changeId, at, stage } of startsAt(current(), revision)) {
+    const change = current().changes.get(changeId)
     invariant(change?.rollout !== undefined, 'The list of stages names a change without any.')
-    const activation = stagedActivationOf(sight(), change)
+    const activation = stagedActivationOf(current(), change)
     const reaches = { stages: activation.stages, stage }
     yield* add({ revision, at, changeId, reaches }, activation, (one) =>
-      writtenByStage(sight(), { ...activation, written: [one] }, revision),
+      writtenByStage(current(), { ...activation, written: [one] }, revision),
     )
   }
-  for (const activation of activationsAt(sight(), revision)) {
+  for (const activation of activationsAt(current(), revision)) {
     const { at, changeId, stages } = activation
     const reaches = stages && { reaches: { stages, stage: 0 } }
     yield* add({ revision, at, changeId, ...reaches }, activation, ({ path, modRevision }) => [
-      writtenAt(sight(), path, modRevision),
+      writtenAt(current(), path, modRevision),
     ])
   }
   return batches

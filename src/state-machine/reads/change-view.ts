@@ -73,7 +73,7 @@ export function milestonesOf(context: ReadContext, change: ChangeRow): Milestone
 export function changeView(
   context: ReadContext,
   change: ChangeRow,
-  asker: Id | undefined,
+  requester: Id | undefined,
   revisions: 'all' | 'latest' = 'all',
 ): ChangeView {
   const { rules, digest, terms, tier } = context.reader.binding(change)
@@ -83,7 +83,8 @@ export function changeView(
   const wayBack = rollbackView(context, change)
   const review = reviewView(context, change)
   const rollout = rolloutView(context, change)
-  const lastSeq = asker === undefined ? undefined : lastSeqOf(context.state, changeId, asker)
+  const lastSeq =
+    requester === undefined ? undefined : lastSeqOf(context.state, changeId, requester)
   const { review: _review, rollout: _rollout, ...summary } = summaryOf(context, change)
   return withinBudget({
     ...summary,

@@ -31,7 +31,7 @@ import { mayActivateAt } from '../deadlines.js'
 import { eligible, evaluateApprovals, personWithoutVeto } from '../counted-approvals.js'
 import { checkWithdrawer } from '../ownership.js'
 import { holdsOn, nextStageAt } from '../stages/next-stage.js'
-import { isGoingOut, isOpen } from '../state/change-index.js'
+import { isRollingOut, isOpen } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
 import type { Explanation, SeatView } from './views.js'
 
@@ -92,9 +92,9 @@ function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal
 function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
   const activation = context.state.activationOf(change)
   const by = activation?.counted.map(({ person }) => person) ?? []
-  const nextStage = isGoingOut(change) ? nextStageAt(context, change) : undefined
+  const nextStage = isRollingOut(change) ? nextStageAt(context, change) : undefined
   return {
-    blocked: isGoingOut(change)
+    blocked: isRollingOut(change)
       ? holdsOn(context, change).map((hold) => withBlockers(context, change, hold))
       : change.closed?.reason === undefined
         ? []
@@ -147,7 +147,7 @@ export function seatViews(
       (person) =>
         isMember(governance, group, person) ||
         (!holdsEmptySeat(person, policy, rule) &&
-          fillsByMoving(context, binding, quorum, { person, policy, rule })),
+          helpsIndirectly(context, binding, quorum, { person, policy, rule })),
     )
     return { ...seat, candidates: able }
   })
@@ -157,7 +157,7 @@ export function seatViews(
  * Reports whether this person's approval would help indirectly. A member of another group of the rule may free an
  * earlier approver, who is in both groups, to count for this one.
  */
-function fillsByMoving(
+function helpsIndirectly(
   { state }: ReadContext,
   { rules, tier }: BindingRules,
   quorum: Quorum,
@@ -240,7 +240,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   if (isUncovered) return body.kind === 'emergency' ? withoutEmergencyRule(refusal) : refusal
   const binding = atTopTier(context.reader.bindingOf(body))
   const { able, waiting } = approversOf(context, body, binding)
-  const need = Math.max(floorNeedIn(refusal), ...binding.rules.map(seatsAtTop))
+  const need = Math.max(minimumIn(refusal), ...binding.rules.map(approvalsAtTopTier))
   // Enough keys have passed their cool-off since, but a retry still gets the first answer.
   if (able.length >= need) return refusal
   const who = able.length === 0 ? 'Nobody' : `Only ${listed(able)}`
@@ -316,7 +316,7 @@ function couldPass(
   return eligible(context, { openedAt: logTime, authorSet: [id] }, binding).length >= need
 }
 
-interface Waiting {
+interface WaitingApprover {
   readonly person: Id
   readonly from?: Ms
 }
@@ -325,7 +325,7 @@ function approversOf(
   context: ReadContext,
   body: ProposeBody,
   binding: BindingRules,
-): { readonly able: readonly Id[]; readonly waiting: readonly Waiting[] } {
+): { readonly able: readonly Id[]; readonly waiting: readonly WaitingApprover[] } {
   const { constants, state } = context
   const before = state.changes.get(body.changeId)
   const openedAt = before?.openedAt ?? state.logTime
@@ -333,7 +333,7 @@ function approversOf(
   const able = eligible(context, { openedAt, authorSet }, binding)
   const { governance } = state
   const members = new Set(binding.groups.flatMap((group) => [...membersOf(governance, group)]))
-  const waiting = [...members].sort(compareCodeUnits).flatMap((person): Waiting[] => {
+  const waiting = [...members].sort(compareCodeUnits).flatMap((person): WaitingApprover[] => {
     if (able.includes(person) || authorSet.includes(person)) return []
     if (!isActiveHuman(governance.person(person))) return []
     const keys = [...governance.keysOf(person)].filter((keyId) => {
@@ -355,11 +355,11 @@ function approversOf(
   return { able, waiting }
 }
 
-function seatsAtTop({ rule }: BindingRules['rules'][number]): number {
+function approvalsAtTopTier({ rule }: BindingRules['rules'][number]): number {
   return linesAt(rule, 'high').reduce((sum, { count }) => sum + count, 0)
 }
 
-function floorNeedIn({ details }: Refusal): number {
+function minimumIn({ details }: Refusal): number {
   const floor = details?.['floor']
   const need = typeof floor === 'object' && floor !== null && 'need' in floor ? floor.need : 0
   return typeof need === 'number' ? need : 0

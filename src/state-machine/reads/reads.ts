@@ -23,7 +23,7 @@ import { changeView, milestonesOf, pathsOfAll, waitingReviews } from './change-v
 import type { Command } from '../commands.js'
 import { lostRevisions } from '../epoch/epoch-document.js'
 import { explainRefusal } from './explain.js'
-import { autopilotOf, heldFor, isolatedOf, type Held } from '../healing/autopilot.js'
+import { autopilotOf, blockedFor, isolatedOf, type BlockedAction } from '../healing/autopilot.js'
 import { healingView, type HealingView } from '../healing/view.js'
 import {
   blameRecord,
@@ -93,7 +93,7 @@ export interface MachineReads {
     page: { readonly limit: number; readonly before?: Revision },
   ): readonly HistoryView[]
   /** `latest` leaves out superseded revisions, each of which may be as large as a command. */
-  change(changeId: Hex16, asker?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
+  change(changeId: Hex16, requester?: string, revisions?: 'all' | 'latest'): ChangeView | undefined
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
   milestones(changeId: Hex16): Milestones
@@ -133,7 +133,7 @@ export interface MachineReads {
   /** Returns the revisions lost in a restore, or null if the cluster was never restored. */
   lost(): ReturnType<typeof lostRevisions>
   /** Returns the evidence for a receipt of this change. */
-  evidence(changeId: Hex16, asksLineage?: boolean): FoundEvidence
+  evidence(changeId: Hex16, withLineage?: boolean): FoundEvidence
   /** Returns the latest changes that are still active, for detectors. */
   live(): readonly LiveChange[]
   /** Returns the documents under `/sys/services/` that are old enough for blame to rely on. */
@@ -144,65 +144,65 @@ export interface MachineReads {
   healing(): HealingView
   isolated(): readonly Id[]
   /** Returns why past experience bars detectors from this action, or undefined. */
-  heldFor(action: LearnedAction, symptoms: readonly Id[]): Held | undefined
+  blockedFor(action: LearnedAction, symptoms: readonly Id[]): BlockedAction | undefined
   status(): MachineStatus
 }
 
 /** `current` is called at each read, because a snapshot may have replaced the whole state. */
-export function createReads(sight: () => ReadContext, attempt: Attempt): MachineReads {
+export function createReads(current: () => ReadContext, attempt: Attempt): MachineReads {
   return {
-    get: (path, viewer) => entryView(sight(), path, viewer),
-    list: (prefix, page, viewer) => listEntries(sight(), prefix, page, viewer),
-    paths: (prefix, page, viewer) => scanPaths(sight().state, prefix, page, viewer),
-    touched: (since) => touchesOf(sight().state).since(since),
-    history: (path, page) => historyOf(sight(), path, page),
-    change: (changeId, asker, revisions) => {
-      const change = sight().state.changes.get(changeId)
-      return change === undefined ? undefined : changeView(sight(), change, asker, revisions)
+    get: (path, viewer) => entryView(current(), path, viewer),
+    list: (prefix, page, viewer) => listEntries(current(), prefix, page, viewer),
+    paths: (prefix, page, viewer) => scanPaths(current().state, prefix, page, viewer),
+    touched: (since) => touchesOf(current().state).since(since),
+    history: (path, page) => historyOf(current(), path, page),
+    change: (changeId, requester, revisions) => {
+      const change = current().state.changes.get(changeId)
+      return change === undefined ? undefined : changeView(current(), change, requester, revisions)
     },
     pathsOf: (changeId) => {
-      const change = sight().state.changes.get(changeId)
-      return change === undefined ? [] : pathsOfAll(sight(), change)
+      const change = current().state.changes.get(changeId)
+      return change === undefined ? [] : pathsOfAll(current(), change)
     },
     milestones: (changeId) => {
-      const change = sight().state.changes.get(changeId)
-      return change === undefined ? {} : milestonesOf(sight(), change)
+      const change = current().state.changes.get(changeId)
+      return change === undefined ? {} : milestonesOf(current(), change)
     },
-    changes: (filter) => listChanges(sight(), filter),
-    scanChanges: (filter) => scanChanges(sight().state, filter),
-    search: (query) => searchChanges(sight(), query),
-    waiting: (query) => waitingChanges(sight(), query),
-    rollbacks: (query) => latestRollbacks(sight(), query),
+    changes: (filter) => listChanges(current(), filter),
+    scanChanges: (filter) => scanChanges(current().state, filter),
+    search: (query) => searchChanges(current(), query),
+    waiting: (query) => waitingChanges(current(), query),
+    rollbacks: (query) => latestRollbacks(current(), query),
     keysOf: (person) =>
-      [...sight().state.governance.keysOf(person)].sort(compareCodeUnits).flatMap((keyId) => {
-        const standing = keyStanding(sight(), keyId)
+      [...current().state.governance.keysOf(person)].sort(compareCodeUnits).flatMap((keyId) => {
+        const standing = keyStanding(current(), keyId)
         return standing === undefined ? [] : { keyId, ...standing }
       }),
-    incidents: (page) => listIncidents(sight(), page),
-    incident: (changeId) => incidentOf(sight(), changeId),
-    preview: (command) => previewOf(sight(), command, attempt),
-    explained: (command, refusal) => explainRefusal(sight(), command, refusal),
-    openChanges: () => listOpen(sight().state),
-    reported: (changeId) => reportedOn(sight().state, changeId),
+    incidents: (page) => listIncidents(current(), page),
+    incident: (changeId) => incidentOf(current(), changeId),
+    preview: (command) => previewOf(current(), command, attempt),
+    explained: (command, refusal) => explainRefusal(current(), command, refusal),
+    openChanges: () => listOpen(current().state),
+    reported: (changeId) => reportedOn(current().state, changeId),
     subject: (changeId) =>
-      gatherSubject(sight, (context) => {
+      gatherSubject(current, (context) => {
         const change = context.state.changes.get(changeId)
         return change && proposalOf(context, change)
       }),
-    proposedSubject: (command) => gatherSubject(sight, (context) => proposalIn(context, command)),
-    lost: () => lostRevisions(sight().state),
-    evidence: (changeId, asksLineage) => evidenceOf(sight(), changeId, asksLineage),
-    live: () => liveChanges(sight()),
-    settledServices: () => settledServices(sight()),
-    blameRecord: () => blameRecord(sight()),
-    healing: () => healingView(sight()),
-    isolated: () => isolatedOf(sight().state).map(({ node }) => node),
-    heldFor: (action, symptoms) => {
-      const { state } = sight()
+    proposedSubject: (command) => gatherSubject(current, (context) => proposalIn(context, command)),
+    lost: () => lostRevisions(current().state),
+    evidence: (changeId, withLineage) => evidenceOf(current(), changeId, withLineage),
+    live: () => liveChanges(current()),
+    settledServices: () => settledServices(current()),
+    blameRecord: () => blameRecord(current()),
+    healing: () => healingView(current()),
+    isolated: () => isolatedOf(current().state).map(({ node }) => node),
+    blockedFor: (action, symptoms) => {
+      const { state } = current()
       const autopilot = autopilotOf(state)
-      return autopilot && heldFor(state, autopilot, { action, symptoms })
+      return autopilot && blockedFor(state, autopilot, { action, symptoms })
     },
-    status: () => statusOf(sight().constants, sight().state),
+    status: () => statusOf(current().constants, current().state),
   }
 }
 
@@ -345,14 +345,14 @@ function keyStanding({ constants, state }: ReadContext, keyId: Hex32): KeyStandi
   const { registeredAt, acknowledgedAt } = row
   const countsFrom = registeredAt === undefined ? null : later(registeredAt, constants.coolOffMs)
   return {
-    state: wordOf(),
+    state: stateOf(),
     // Keys from genesis are registered at time 0, so they have no cool-off.
     ...(registeredAt === undefined || registeredAt === 0 ? {} : { registeredAt }),
     ...definedFields({ acknowledgedAt }),
     ...(registeredAt === 0 || countsFrom === null ? {} : { countsFrom }),
   }
 
-  function wordOf(): KeyStanding['state'] {
+  function stateOf(): KeyStanding['state'] {
     if (key?.status === 'revoked') return 'revoked'
     if (acknowledgedAt === undefined) return 'pending'
     return countsFrom !== null && countsFrom <= state.logTime ? 'active' : 'waiting'

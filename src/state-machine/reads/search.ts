@@ -9,7 +9,7 @@ import {
   mayTouch,
   type ListedChange,
   type ListOrder,
-  type ListPlace,
+  type ListPosition,
 } from '../state/change-list.js'
 import type { ChangeRow } from '../state/records.js'
 import { milestonesOf, pathsOfAll } from './change-view.js'
@@ -30,14 +30,14 @@ export interface ChangeSearch extends Restricted {
   readonly author?: Id
   readonly limit: number
   /** The `next` of the previous call. */
-  readonly behind?: ListPlace
+  readonly behind?: ListPosition
 }
 
 export interface FoundChanges {
   /** A short or empty page does not mean the end; only `next` does. */
   readonly changeIds: readonly Hex16[]
   /** Null once every change has been searched. */
-  readonly next: ListPlace | null
+  readonly next: ListPosition | null
   /** The number of changes between `behind` and `next`. */
   readonly searched: number
 }
@@ -50,22 +50,22 @@ const idDigitsMin = 4
 export function searchChanges(context: ReadContext, query: ChangeSearch): FoundChanges {
   const { changeList, changes } = context.state
   const { limit, behind, sees } = query
-  const wanted = wantedBy(context, query)
+  const filter = filterOf(context, query)
   const changeIds: Hex16[] = []
-  let [searched, rowsInVain] = [0, 0]
+  let [searched, rowsMissed] = [0, 0]
   let next = behind ?? null
   for (const [place, line] of changeList.inOrder(listFor(query), behind)) {
-    if (searched >= linesMax || rowsInVain + changeIds.length >= rowsMax)
+    if (searched >= linesMax || rowsMissed + changeIds.length >= rowsMax)
       return { changeIds, next, searched }
     // Access is checked first, so that where a call stops reveals nothing about a restricted change.
     const isRead =
       sees === undefined
-        ? mayFit(line, wanted)
-        : line.paths === null || (line.paths.every(sees) && mayFit(line, wanted))
+        ? mayFit(line, filter)
+        : line.paths === null || (line.paths.every(sees) && mayFit(line, filter))
     const change = isRead ? changes.get(line.changeId) : undefined
     if (change !== undefined) {
       const isSeen = sees === undefined || pathsOfAll(context, change).every(sees)
-      if (!isSeen || !mayFit(line, wanted) || !fits(context, change, wanted)) rowsInVain++
+      if (!isSeen || !mayFit(line, filter) || !fits(context, change, filter)) rowsMissed++
       else if (changeIds.length >= limit) return { changeIds, next, searched }
       else changeIds.push(change.changeId)
     }
@@ -88,11 +88,11 @@ interface Word {
   readonly isPerson: boolean
 }
 
-interface Wanted extends Pick<ChangeSearch, 'states' | 'prefix' | 'author' | 'during'> {
+interface SearchFilter extends Pick<ChangeSearch, 'states' | 'prefix' | 'author' | 'during'> {
   readonly words: readonly Word[]
 }
 
-function wantedBy({ state }: ReadContext, { words = [], ...rest }: ChangeSearch): Wanted {
+function filterOf({ state }: ReadContext, { words = [], ...rest }: ChangeSearch): SearchFilter {
   const wordOf = (text: string): Word => ({
     text,
     isPerson: state.governance.person(text) !== undefined,
@@ -101,7 +101,10 @@ function wantedBy({ state }: ReadContext, { words = [], ...rest }: ChangeSearch)
 }
 
 /** A prefilter on the list entry. It returns false only if the change does not match. */
-function mayFit(line: ListedChange, { states, prefix, author, during, words }: Wanted): boolean {
+function mayFit(
+  line: ListedChange,
+  { states, prefix, author, during, words }: SearchFilter,
+): boolean {
   if (states?.includes(line.state) === false) return false
   if (author !== undefined && line.author !== author) return false
   if (prefix !== undefined && !mayTouch(line, prefix)) return false
@@ -114,7 +117,11 @@ function mayFit(line: ListedChange, { states, prefix, author, during, words }: W
 }
 
 /** Checks on the row what {@link mayFit} could not decide. */
-function fits(context: ReadContext, change: ChangeRow, { prefix, during, words }: Wanted): boolean {
+function fits(
+  context: ReadContext,
+  change: ChangeRow,
+  { prefix, during, words }: SearchFilter,
+): boolean {
   if (prefix !== undefined && !change.paths.some((path) => isAtOrBelow(path, prefix))) return false
   if (during !== undefined && !names(change.title, during.text)) {
     const { activatedAt, closedAt } = milestonesOf(context, change)

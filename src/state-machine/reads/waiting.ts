@@ -91,8 +91,8 @@ function ratificationOf(context: ReadContext, change: ChangeRow, { until }: Revi
 function approversOf(context: ReadContext, change: ChangeRow, found: Approvals): readonly Id[] {
   const latest = context.state.decisionIndex.latest(change.changeId)
   const candidates = candidatesOf(context, change, found).filter((person) => {
-    const said = latest.get(person)
-    return said?.word !== 'reject' || said.revision !== change.revision
+    const decision = latest.get(person)
+    return decision?.word !== 'reject' || decision.revision !== change.revision
   })
   const seats = seatViews(context, context.reader.binding(change), found, candidates)
   return helping(candidates, seats, found)

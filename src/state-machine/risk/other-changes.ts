@@ -51,7 +51,7 @@ function ancestorsOf(path: Path): readonly Path[] {
  * Returns the open changes that overlap this one, with the overlapping edits, and its dependencies. In order of
  * opening.
  */
-export function* openBeside(
+export function* overlappingOpen(
   context: ReadContext,
   own: Pick<OpenChange, 'changeId' | 'dependsOn' | 'edits'>,
   footprint: Footprint,
@@ -112,7 +112,7 @@ function* candidates(state: State, { paths, above }: Footprint): Steps<ReadonlyS
   return ids
 }
 
-interface Reading {
+interface ReadBudget {
   readonly footprint: Footprint
   /** Current values that were already read. */
   readonly before: ReadonlyMap<Path, OpenChange['edits'][number]['before']>
@@ -122,7 +122,7 @@ interface Reading {
 function* readOpen(
   { state, reader }: ReadContext,
   row: ChangeRow,
-  { footprint, before, room }: Reading,
+  { footprint, before, room }: ReadBudget,
 ): Steps<OpenChange | undefined> {
   const { changeId, title, revision } = row
   const { detached } = reader.revision(changeId, revision)
@@ -136,15 +136,18 @@ function* readOpen(
   const edits = []
   for (const op of room > 0 ? meeting : [...same, ...meeting].slice(0, 1)) {
     const { path } = op
-    const stands = before.has(path) ? before.get(path) : valueIn(state.entries.get(path)?.content)
-    edits.push({ path, before: stands, after: valueIn(contentAfter(op, parts)) })
+    const current = before.has(path) ? before.get(path) : valueIn(state.entries.get(path)?.content)
+    edits.push({ path, before: current, after: valueIn(contentAfter(op, parts)) })
     yield 0
   }
   return { changeId, title, edits, dependsOn }
 }
 
 /** Returns the baking changes that last wrote an overlapping path, with those paths. */
-export function* bakingBeside(state: State, footprint: Footprint): Steps<readonly BakingChange[]> {
+export function* overlappingBaking(
+  state: State,
+  footprint: Footprint,
+): Steps<readonly BakingChange[]> {
   const { writeIndex } = state
   const ids = new Set<Hex16 | undefined>()
   let isWrittenBelow = false

@@ -25,7 +25,7 @@ const budgets = { ordinary: 1_600_000, large: 1_000_000, excerpts: 500_000 }
 /** Rollbacks happen within days. After this time a change counts as good. */
 const quietMs = 7 * 24 * 60 * 60 * 1000
 
-interface Remembered {
+interface CachedActivation {
   readonly id: string
   readonly changeId: Hex16
   readonly author: Id
@@ -39,7 +39,7 @@ interface Remembered {
 }
 
 /** Keyed by activation id. Null for a rollback or a freeze, which show in the outcome of their change. */
-const memories = new WeakMap<State, Map<string, Remembered | null>>()
+const caches = new WeakMap<State, Map<string, CachedActivation | null>>()
 
 /**
  * Returns past changes in order of activation. The newest are complete. Those beyond the budgets have only their edits
@@ -47,7 +47,7 @@ const memories = new WeakMap<State, Map<string, Remembered | null>>()
  */
 export function* pastChanges(state: State, paths: ReadonlySet<Path>): Steps<readonly PastChange[]> {
   const latest = yield* latestChanges(state)
-  const found = new Map<Remembered, PastChange>()
+  const found = new Map<CachedActivation, PastChange>()
   const left = { ...budgets }
   for (const past of latest.toReversed()) {
     const room = Math.max(left.large, Math.min(left.ordinary, ordinaryWeightMax))
@@ -68,17 +68,17 @@ export function* pastChanges(state: State, paths: ReadonlySet<Path>): Steps<read
   return latest.flatMap((past) => found.get(past) ?? [])
 }
 
-function* latestChanges(state: State): Steps<readonly Remembered[]> {
-  const memory = memories.get(state) ?? new Map<string, Remembered | null>()
-  memories.set(state, memory)
+function* latestChanges(state: State): Steps<readonly CachedActivation[]> {
+  const cache = caches.get(state) ?? new Map<string, CachedActivation | null>()
+  caches.set(state, cache)
   const ids = state.writeIndex.latestActivations(pastMax)
-  for (const id of memory.keys()) if (id < (ids[0] ?? '')) memory.delete(id)
-  const latest: Remembered[] = []
+  for (const id of cache.keys()) if (id < (ids[0] ?? '')) cache.delete(id)
+  const latest: CachedActivation[] = []
   for (const id of ids) {
-    let past = memory.get(id)
+    let past = cache.get(id)
     if (past === undefined) {
       past = outlineOf(state, id)
-      memory.set(id, past)
+      cache.set(id, past)
       yield past?.weight ?? 0
     }
     if (past !== null) latest.push(past)
@@ -86,7 +86,7 @@ function* latestChanges(state: State): Steps<readonly Remembered[]> {
   return latest
 }
 
-function outlineOf(state: State, id: string): Remembered | null {
+function outlineOf(state: State, id: string): CachedActivation | null {
   const activation = state.activations.get(id)
   if (!activation || activation.mode === 'rollback' || activation.mode === 'freeze') return null
   const { changeId, at, written } = activation
@@ -102,7 +102,11 @@ function outlineOf(state: State, id: string): Remembered | null {
 }
 
 /** Returns undefined if the change weighs more than `room`. */
-function* wholeOf(state: State, past: Remembered, room: number): Steps<PastChange | undefined> {
+function* wholeOf(
+  state: State,
+  past: CachedActivation,
+  room: number,
+): Steps<PastChange | undefined> {
   let edits = past.whole?.edits
   if (edits === undefined && past.weight <= room) {
     const read = yield* readEdits(state, writtenBy(state, past), room)
@@ -122,8 +126,8 @@ function* wholeOf(state: State, past: Remembered, room: number): Steps<PastChang
 function* writersOf(
   state: State,
   paths: ReadonlySet<Path>,
-  changes: readonly Remembered[],
-): Steps<readonly (readonly [Remembered, Outcome])[]> {
+  changes: readonly CachedActivation[],
+): Steps<readonly (readonly [CachedActivation, Outcome])[]> {
   const [oldest] = changes
   if (oldest === undefined) return []
   const since = indexOfActivationRowId(oldest.id)
@@ -135,7 +139,7 @@ function* writersOf(
     }
     yield 0
   }
-  const writers: (readonly [Remembered, Outcome])[] = []
+  const writers: (readonly [CachedActivation, Outcome])[] = []
   for (const past of changes.toReversed()) {
     if (!revisions.has(indexOfActivationRowId(past.id))) continue
     writers.push([past, yield* outcomeOf(state, past)])
@@ -143,11 +147,11 @@ function* writersOf(
   return writers.sort(([, a], [, b]) => Number(b === 'rolled-back') - Number(a === 'rolled-back'))
 }
 
-function changeOf(past: Remembered, edits: readonly Edit[], outcome: Outcome): PastChange {
+function changeOf(past: CachedActivation, edits: readonly Edit[], outcome: Outcome): PastChange {
   return { changeId: past.changeId, author: past.author, activatedAt: past.at, edits, outcome }
 }
 
-function writtenBy(state: State, { id }: Remembered): Activation['written'] {
+function writtenBy(state: State, { id }: CachedActivation): Activation['written'] {
   return state.activations.get(id)?.written ?? []
 }
 
@@ -175,7 +179,7 @@ function writtenAt(state: State, path: Path, revision: Revision): Json | undefin
   return valueIn(state.writes.get(writeRowId(path, revision))?.content)
 }
 
-function* outcomeOf(state: State, past: Remembered): Steps<Outcome> {
+function* outcomeOf(state: State, past: CachedActivation): Steps<Outcome> {
   const { id, isUndone } = past
   if (typeof isUndone === 'string') {
     const next = state.writeIndex.revisionAfter(isUndone, indexOfActivationRowId(id))
@@ -187,7 +191,7 @@ function* outcomeOf(state: State, past: Remembered): Steps<Outcome> {
 }
 
 /** A change counts as undone if the next write of each of its paths came soon and restored the previous value. */
-function* findUndone(state: State, past: Remembered): Steps<Remembered['isUndone']> {
+function* findUndone(state: State, past: CachedActivation): Steps<CachedActivation['isUndone']> {
   for (const { path, modRevision, previousModRevision } of writtenBy(state, past)) {
     const next = state.writeIndex.revisionAfter(path, modRevision)
     const row = next === undefined ? undefined : state.writes.get(writeRowId(path, next))

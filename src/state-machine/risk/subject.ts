@@ -18,7 +18,7 @@ import type { ReadContext } from '../apply-context.js'
 import { changesGovernance, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { bakingBeside, Footprint, openBeside } from './other-changes.js'
+import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
 import { pastChanges } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
 
@@ -43,13 +43,13 @@ export function proposalOf({ reader }: ReadContext, change: ChangeRow): Proposal
 
 /** Gives up if a snapshot replaces the state, because the old state's store is then closed. */
 export function* gatherSubject(
-  sight: () => ReadContext,
+  current: () => ReadContext,
   find: (context: ReadContext) => Proposal | undefined,
 ): Steps<Subject | undefined> {
-  const [context, proposal] = yield* paced(() => [sight(), find(sight())] as const)
+  const [context, proposal] = yield* paced(() => [current(), find(current())] as const)
   if (proposal === undefined) return undefined
   const steps = subjectOf(context, proposal)
-  while (sight().state === context.state) {
+  while (current().state === context.state) {
     const step = steps.next()
     if (step.done === true) return step.value
     yield step.value
@@ -69,8 +69,8 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
   const own = { changeId, title, dependsOn, edits: yield* editsOf(state, ops, proposal.parts) }
   const plan = planOps.length > 0 ? yield* planOf(context, proposal) : undefined
   const footprint = new Footprint(ops.map(({ path }) => path))
-  const open = yield* openBeside(context, own, footprint)
-  const baking = yield* bakingBeside(state, footprint)
+  const open = yield* overlappingOpen(context, own, footprint)
+  const baking = yield* overlappingBaking(state, footprint)
   const history = yield* pastChanges(state, footprint.paths)
   const values = yield* surroundingsOf(state, [...(plan?.edits ?? []), ...own.edits], history)
   return {

@@ -129,7 +129,7 @@ const environmentOf = (path: Path): string => path.slice(0, path.indexOf('/', 1)
 
 const parentOf = (path: Path): string => path.slice(0, path.lastIndexOf('/') + 1)
 
-interface Known {
+interface CachedValue {
   readonly revision: Revision | undefined
   readonly value: Json | undefined
   readonly bytes: number
@@ -138,13 +138,13 @@ interface Known {
 /**
  * Consecutive changes often have the same surroundings. The cache also avoids rereading a large value only to drop it.
  */
-const caches = new WeakMap<State, Cache<Path, Known>>()
+const caches = new WeakMap<State, Cache<Path, CachedValue>>()
 const cacheBytes = 8 * 1024 * 1024
 
 class Values {
   readonly byPath = new Map<Path, Json>()
   readonly #state: State
-  readonly #cache: Cache<Path, Known>
+  readonly #cache: Cache<Path, CachedValue>
   readonly #seen = new Set<Path>()
 
   /** The written paths keep the values that their edits name, whatever is applied between two steps. */
@@ -173,7 +173,7 @@ class Values {
     }
   }
 
-  #read(path: Path): Known {
+  #read(path: Path): CachedValue {
     const revision = this.#state.writeIndex.lastRevision(path)
     const cached = this.#cache.get(path)
     if (cached !== undefined && cached.revision === revision) return cached

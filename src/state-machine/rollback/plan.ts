@@ -179,9 +179,9 @@ export function checkStaged(
 ): Refusal | null {
   if (body.stages === undefined) return null
   const found = grantFor(context, body, binding)
-  if (found.kind === 'none') return unfit(whyNot[found.why])
+  if (found.kind === 'none') return cannotStage(whyNot[found.why])
   const stays = [...found.grant.stays, ...deletedTwice(body)]
-  return stays.length === 0 ? null : unfit(`${stays.join(', ')} would not go back`)
+  return stays.length === 0 ? null : cannotStage(`${stays.join(', ')} would not go back`)
 }
 
 /**
@@ -206,7 +206,7 @@ const whyNot: Readonly<Record<WhyNoRollback, string>> = {
   level: 'the cluster grants no way back yet',
 }
 
-function unfit(why: string): Refusal {
+function cannotStage(why: string): Refusal {
   const message = `A change goes out in stages only where all of it can be taken back: ${why}.`
   return refusal('BODY_INVALID', message, { field: 'stages' })
 }
@@ -258,10 +258,10 @@ export function checkTarget(
     })
   }
   const paths = ops.map(({ path }) => path)
-  const notForAll = checkBelow(state, activation.written, paths)
-  if (notForAll !== null) return notForAll
+  const unfinished = checkPreviousRolledOut(state, activation.written, paths)
+  if (unfinished !== null) return unfinished
   const left = new Map(activation.written.map((write) => [write.path, write]))
-  const inTheWay: Path[] = []
+  const overwritten: Path[] = []
   for (const op of ops) {
     const write = left.get(op.path)
     left.delete(op.path)
@@ -270,12 +270,12 @@ export function checkTarget(
       return notInverse(`${op.path} does not get back what stood there before the target`, op.path)
     }
     const wrote = contentAt(state, op.path, write.modRevision)
-    if (!isSame(state.entries.get(op.path)?.content, wrote)) inTheWay.push(op.path)
+    if (!isSame(state.entries.get(op.path)?.content, wrote)) overwritten.push(op.path)
   }
-  if (inTheWay.length > 0) return conflict(state, inTheWay)
+  if (overwritten.length > 0) return conflict(state, overwritten)
   const oneWay = oneWayAmong(state, [...left.keys()])
   const stays = hasFeature(state.governance, 'safeguards')
-    ? [...(activation.grant?.stays ?? []), ...writtenOver(state, change)]
+    ? [...(activation.grant?.stays ?? []), ...overwrittenPaths(state, change)]
     : []
   for (const { path, previousModRevision } of left.values()) {
     const now = state.entries.get(path)?.content
@@ -316,7 +316,7 @@ function meaning(content: EntryContent): Json {
  * Returns the paths of an unfinished rollout that have been overwritten. Only an emergency change can do that, and all
  * readers have its value, so a rollback leaves these paths alone.
  */
-export function writtenOver(state: State, change: ChangeRow): readonly Path[] {
+export function overwrittenPaths(state: State, change: ChangeRow): readonly Path[] {
   if (!isUnfinished(change)) return []
   const [first] = change.rollout.moves
   return change.paths.filter((path) => state.writeIndex.lastRevision(path) !== first?.index)
@@ -325,19 +325,19 @@ export function writtenOver(state: State, change: ChangeRow): readonly Path[] {
 /**
  * Refuses to restore a value that was itself not fully rolled out, because the rollback would give it to all readers.
  */
-export function checkBelow(
+export function checkPreviousRolledOut(
   state: State,
   written: Activation['written'],
   paths: readonly Path[],
 ): Refusal | null {
-  const notForAll = written.filter(({ path, previousModRevision }) => {
+  const unfinished = written.filter(({ path, previousModRevision }) => {
     if (!paths.includes(path)) return false
     const below = state.writes.get(writeRowId(path, previousModRevision))
     const writer = below && state.changes.get(below.changeId)
     return isUnfinished(writer) && writer.rollout.moves[0]?.index === previousModRevision
   })
-  if (notForAll.length === 0) return null
-  const names = notForAll.map(({ path }) => path)
+  if (unfinished.length === 0) return null
+  const names = unfinished.map(({ path }) => path)
   const message = `What stood there before was going out in stages, and had not reached everybody: ${names.join(', ')}. Propose the value that everybody shall have.`
   return refusal('ROLLBACK_CONFLICT', message, { paths: names.map((path) => ({ path })) })
 }

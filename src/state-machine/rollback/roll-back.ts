@@ -14,7 +14,7 @@ import {
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { activateReady, announce, waitingFor, writeFor } from '../activation.js'
+import { activateReady, emitLaterWrites, waitingFor, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkWritten } from '../check-values.js'
@@ -26,7 +26,7 @@ import type { Admitted } from '../admit.js'
 import { refuse, type Refused } from '../refused.js'
 import { lastWriter, type Write } from '../state/config-tree.js'
 import type { Accepted, ChangeRow, DecisionRow } from '../state/records.js'
-import { activationToUndo, checkBelow, restoredBy, writtenOver } from './plan.js'
+import { activationToUndo, checkPreviousRolledOut, restoredBy, overwrittenPaths } from './plan.js'
 
 /** The writes that would roll the change back now. */
 export interface Inverse {
@@ -45,7 +45,7 @@ export function findRollback(context: ReadContext, change: ChangeRow): FoundRoll
   const found = grantInForce(context, change)
   if (found.kind === 'refused') return found
   const { activation, grant } = found
-  const over = writtenOver(context.state, change)
+  const over = overwrittenPaths(context.state, change)
   const restored = restoredBy(context, change, grant, activation.written).filter(
     ({ op }) => !over.includes(op.path),
   )
@@ -64,7 +64,7 @@ export function checkRestored(
   const paths = ops.map(({ path }) => path)
   return (
     checkUntouched(context, activation, paths) ??
-    checkBelow(context.state, activation.written, paths) ??
+    checkPreviousRolledOut(context.state, activation.written, paths) ??
     checkAfterState(context, { kind, ops }) ??
     checkWritten(
       context,
@@ -115,7 +115,7 @@ export function rollBack(
   const moving = restored.filter(({ op, content }) => content ?? context.state.entries.has(op.path))
   const done = writeFor(context, activation, { mode: 'rollback', counted: by }, moving)
   markRolledBack(context, change, done.id, reason)
-  announce(context, change.kind, done)
+  emitLaterWrites(context, change.kind, done)
   activateReady(context, waitingFor(context, change), 'auto')
 }
 
@@ -136,7 +136,7 @@ function checkUntouched(
  * Records a person's request for the pre-approved rollback. Once one line of each rule of the grant is satisfied, the
  * change is rolled back at the same index.
  */
-export function askForRollback(
+export function requestRollback(
   context: ApplyContext,
   admitted: Admitted,
   body: ActionBody,
@@ -150,7 +150,7 @@ export function askForRollback(
   if (found.kind === 'refused') return found
   const { grant, activation } = found.rollback
   const outsider =
-    checkAsker(context, grant, body.person) ?? checkOwnRemoval(context, change, body.person)
+    checkRequester(context, grant, body.person) ?? checkOwnRemoval(context, change, body.person)
   if (outsider !== null) return refuse(outsider)
   const row = record(context, admitted, {
     word: 'rollback',
@@ -169,7 +169,7 @@ export function askForRollback(
     rulesDigest,
   })
   const touched = touch(context, change)
-  const by = filledBy(context, grant, askersOf(context, changeId))
+  const by = filledBy(context, grant, requestersOf(context, changeId))
   if (by !== null) rollBack(context, touched, found.rollback, by)
   return finish(context, row)
 }
@@ -194,39 +194,39 @@ function checkOwnRemoval(
 }
 
 /** Checks that the person is in one of the grant's groups. */
-export function checkAsker({ state }: ReadContext, grant: Grant, person: Id): Refusal | null {
+export function checkRequester({ state }: ReadContext, grant: Grant, person: Id): Refusal | null {
   const groups = groupsOf(grant)
   if (groups.some((group) => isMember(state.governance, group, person))) return null
   return refusal('NOT_IN_GROUP', `${person} is in none of ${groups.join(', ')}.`, { groups })
 }
 
 /** Returns the valid requests from index `from` on, one for each person. */
-export function askersOf(
+export function requestersOf(
   { state }: ReadContext,
   changeId: Hex16,
   word: 'rollback' | 'pause' | 'resume' = 'rollback',
   from: Revision = 0,
 ): ReadonlyMap<Id, DecisionRow> {
   const { governance } = state
-  const askers = new Map<Id, DecisionRow>()
+  const requesters = new Map<Id, DecisionRow>()
   for (const row of state.decisionIndex.of(changeId)) {
     if (row.word !== word || row.index < from) continue
     if (!isActiveHuman(governance.person(row.person))) continue
-    if (governance.key(row.keyId)?.status === 'active') askers.set(row.person, row)
+    if (governance.key(row.keyId)?.status === 'active') requesters.set(row.person, row)
   }
-  return askers
+  return requesters
 }
 
 /** Returns the requests that satisfy one line of each rule, with those lines. Null if some rule is not satisfied. */
 export function filledBy(
   { state }: ReadContext,
   { by }: Pick<Grant, 'by'>,
-  askers: ReadonlyMap<Id, Pick<DecisionRow, 'keyId' | 'messageDigest'>>,
+  requesters: ReadonlyMap<Id, Pick<DecisionRow, 'keyId' | 'messageDigest'>>,
 ): readonly CountedApproval[] | null {
   const seats = new Map<Id, CountedApproval['seats'][number][]>()
   for (const { policy, rule, lines } of by) {
     const holders = lines.map(({ group }) =>
-      [...askers.keys()].filter((person) => isMember(state.governance, group, person)),
+      [...requesters.keys()].filter((person) => isMember(state.governance, group, person)),
     )
     const line = lines.findIndex(({ count }, at) => (holders[at]?.length ?? 0) >= count)
     if (line < 0) return null
@@ -237,7 +237,7 @@ export function filledBy(
   return [...seats]
     .sort(([a], [b]) => compareCodeUnits(a, b))
     .flatMap(([person, filled]) => {
-      const row = askers.get(person)
+      const row = requesters.get(person)
       if (row === undefined) return []
       return [{ person, keyId: row.keyId, messageDigest: row.messageDigest, seats: filled }]
     })

@@ -9,9 +9,9 @@ import type { State } from '../state/state.js'
 import type { ReadContext } from '../apply-context.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import { refuse } from '../refused.js'
-import { grantOf, writtenOver } from './plan.js'
+import { grantOf, overwrittenPaths } from './plan.js'
 import type { RollbackStep, RollbackView } from '../reads/views.js'
-import { askersOf, grantUntil, groupsOf, findRollback } from './roll-back.js'
+import { requestersOf, grantUntil, groupsOf, findRollback } from './roll-back.js'
 
 /** Returns undefined for a change that was closed before activation. */
 export function rollbackView(context: ReadContext, change: ChangeRow): RollbackView | undefined {
@@ -23,7 +23,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
   }
   const activation = context.state.activationOf(change)
   if (activation === undefined) return undefined
-  const over = writtenOver(context.state, change)
+  const over = overwrittenPaths(context.state, change)
   const first = change.state === 'ACTIVE' && over.length === 0 ? buildingOn(context, change) : []
   const ended = activation.grant && checkSameEpoch(context.state, change)
   const found = ended ? refuse(ended) : findRollback(context, change)
@@ -37,7 +37,7 @@ export function rollbackView(context: ReadContext, change: ChangeRow): RollbackV
     state,
     why,
     first,
-    asked: [...askersOf(context, change.changeId).keys()].sort(compareCodeUnits),
+    asked: [...requestersOf(context, change.changeId).keys()].sort(compareCodeUnits),
     ...(until !== undefined && { until }),
   }
 }
@@ -68,7 +68,7 @@ function shown(
     asked: [],
     first: [],
     steps: stepsOf(context, change, grant),
-    people: mayAsk(context, grant),
+    people: possibleRequesters(context, grant),
     ...(expectedMs !== undefined && { expectedMs }),
   }
 }
@@ -90,7 +90,7 @@ function stepsOf(
     .map(({ path, modRevision }) => ({ path, does: modRevision === 0 ? 'deletes' : 'restores' }))
 }
 
-function mayAsk({ state }: ReadContext, grant: Grant): readonly Id[] {
+function possibleRequesters({ state }: ReadContext, grant: Grant): readonly Id[] {
   const { governance } = state
   const groups = groupsOf(grant)
   return [...possibleApprovers(governance)]
@@ -121,8 +121,8 @@ function buildingOn(
     const later = state.activations.get(id)
     if (later?.written.some(({ path }) => paths.has(path)) !== true) continue
     for (const { path } of later.written) paths.add(path)
-    const isStanding = state.changes.get(later.changeId)?.state === 'ACTIVE'
-    if (isStanding && later.changeId !== changeId) found.add(later.changeId)
+    const isActive = state.changes.get(later.changeId)?.state === 'ACTIVE'
+    if (isActive && later.changeId !== changeId) found.add(later.changeId)
   }
   return [...found].reverse()
 }

@@ -9,9 +9,9 @@ import { checkMayWrite } from '../epoch/earlier-changes.js'
 import { frozenUntil } from '../guard.js'
 import { blamedUntil } from '../incidents/detect.js'
 import type { Admitted } from '../admit.js'
-import { askersOf, checkAsker, filledBy, grantInForce } from '../rollback/roll-back.js'
+import { requestersOf, checkRequester, filledBy, grantInForce } from '../rollback/roll-back.js'
 import { refuse, type Refused } from '../refused.js'
-import { isGoingOut, isUnfinished, stageOf } from '../state/change-index.js'
+import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
 import { stagedActivationOf, bakeOf, pause, resume, writtenByStage } from './rollout.js'
 
@@ -75,9 +75,9 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
  */
 export function beginDueStages(context: ApplyContext): void {
   const { state } = context
-  for (const changeId of [...state.stageIndex.goingOut].sort(compareCodeUnits)) {
+  for (const changeId of [...state.stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
-    if (isGoingOut(change) && isNextDue(context, change)) beginNext(context, change)
+    if (isRollingOut(change) && isNextDue(context, change)) beginNext(context, change)
   }
 }
 
@@ -133,7 +133,7 @@ export function pauseOrResume(
   const { change } = known
   const mismatch = checkContent(change, body)
   if (mismatch !== null) return refuse(mismatch)
-  if (!isGoingOut(change)) return refuse(nothingToHold(change))
+  if (!isRollingOut(change)) return refuse(nothingToHold(change))
   const isPaused = change.rollout.paused !== undefined
   if (isPaused === (action === 'pause')) {
     const message = `The change ${changeId} is ${isPaused ? 'paused already' : 'not paused'}.`
@@ -142,7 +142,7 @@ export function pauseOrResume(
   const found = grantInForce(context, change)
   if (found.kind === 'refused') return found
   const { activation, grant } = found
-  const outsider = checkAsker(context, grant, person)
+  const outsider = checkRequester(context, grant, person)
   if (outsider !== null) return refuse(outsider)
   const { revision } = change
   const row = record(context, admitted, {
@@ -161,8 +161,8 @@ export function pauseOrResume(
     rulesDigest,
   })
   const touched = { ...change, ...touch(context, change) }
-  const askers = askersOf(context, changeId, action, change.rollout.wordsFrom)
-  const counted = filledBy(context, grant, askers)
+  const requesters = requestersOf(context, changeId, action, change.rollout.wordsFrom)
+  const counted = filledBy(context, grant, requesters)
   if (counted === null) return finish(context, row)
   const by = counted.map((one) => one.person)
   if (action === 'pause') pause(context, touched, { by })

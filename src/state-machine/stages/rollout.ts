@@ -5,7 +5,7 @@ import { compareCodeUnits } from '../../signing/index.js'
 import type { ApplyContext } from '../apply-context.js'
 import type { Activation, WrittenPath } from '../events.js'
 import type { RolloutProgress } from '../reads/views.js'
-import { isGoingOut } from '../state/change-index.js'
+import { isRollingOut } from '../state/change-index.js'
 import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
 
@@ -51,14 +51,14 @@ export function rolloutOf(
  * Pauses the rollouts whose paths an emergency change has overwritten. Their approvers did not know of it, so people
  * must resume them.
  */
-export function pauseWrittenOver(
+export function pauseOverwritten(
   context: ApplyContext,
   { changeId: emergency, paths }: ChangeRow,
 ): void {
   const { changes, stageIndex } = context.state
-  for (const changeId of [...stageIndex.goingOut].sort(compareCodeUnits)) {
+  for (const changeId of [...stageIndex.rollingOut].sort(compareCodeUnits)) {
     const change = changes.get(changeId)
-    if (!isGoingOut(change) || change.rollout.paused !== undefined) continue
+    if (!isRollingOut(change) || change.rollout.paused !== undefined) continue
     if (change.paths.some((path) => paths.includes(path))) {
       pause(context, change, { by: [], emergency })
     }

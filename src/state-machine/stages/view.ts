@@ -10,8 +10,8 @@ import type {
   RunningRollout,
   Viewer,
 } from '../reads/views.js'
-import { askersOf } from '../rollback/roll-back.js'
-import { isGoingOut, isOpen, isUnfinished, stageOf } from '../state/change-index.js'
+import { requestersOf } from '../rollback/roll-back.js'
+import { isRollingOut, isOpen, isUnfinished, stageOf } from '../state/change-index.js'
 import {
   writeRowId,
   type ChangeRow,
@@ -43,7 +43,7 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   const { changeId, rollout } = change
   const { moves, until, paused, wordsFrom } = rollout
   const word = paused === undefined ? 'pause' : 'resume'
-  const asked = isUnfinished(change) ? askersOf(context, changeId, word, wordsFrom).keys() : []
+  const asked = isUnfinished(change) ? requestersOf(context, changeId, word, wordsFrom).keys() : []
   return {
     ...summary,
     plan: stagedActivationOf(context.state, change).stages,
@@ -59,7 +59,7 @@ const shownMax = 100
 
 /** Returns the unfinished rollouts in order of activation. */
 export function runningRollouts(state: State): readonly RunningRollout[] {
-  const running = [...state.stageIndex.goingOut].flatMap((id) => state.changes.get(id) ?? [])
+  const running = [...state.stageIndex.rollingOut].flatMap((id) => state.changes.get(id) ?? [])
   const begunAt = ({ rollout }: ChangeRow): number => rollout?.moves[0]?.index ?? 0
   return running
     .sort((a, b) => begunAt(a) - begunAt(b) || compareCodeUnits(a.changeId, b.changeId))
@@ -98,7 +98,7 @@ export function entryFor(
   viewer: Viewer | undefined,
 ): SeenEntry | undefined {
   const entry = state.entries.get(path)
-  const found = writeOnItsWay(state, path)
+  const found = stagedWriteAt(state, path)
   if (found === undefined) return entry
   const { change, write } = found
   const rollout = rolloutAt(state, found)
@@ -117,7 +117,7 @@ export function rolloutOfWrite(
   state: State,
   { path, modRevision }: Pick<WriteRow, 'path' | 'modRevision'>,
 ): EntryRollout | undefined {
-  const found = writeOnItsWay(state, path)
+  const found = stagedWriteAt(state, path)
   return found?.write.modRevision === modRevision ? rolloutAt(state, found) : undefined
 }
 
@@ -126,27 +126,27 @@ export function leavingPaths(
   { stageIndex, changes, entries }: State,
   isWanted: (path: Path) => boolean,
 ): readonly Path[] {
-  const paths = [...stageIndex.goingOut].flatMap((id) => changes.get(id)?.paths ?? [])
+  const paths = [...stageIndex.rollingOut].flatMap((id) => changes.get(id)?.paths ?? [])
   return [...new Set(paths.filter(isWanted))].filter((path) => !entries.has(path))
 }
 
-interface OnItsWay {
+interface StagedWrite {
   readonly change: Staged
   readonly write: WriteRow
 }
 
 /** Returns the last write of the path, if it belongs to a running rollout. */
-function writeOnItsWay(state: State, path: Path): OnItsWay | undefined {
-  if (state.stageIndex.goingOut.size === 0) return undefined
+function stagedWriteAt(state: State, path: Path): StagedWrite | undefined {
+  if (state.stageIndex.rollingOut.size === 0) return undefined
   const last = state.writeIndex.lastRevision(path)
   const write = last === undefined ? undefined : state.writes.get(writeRowId(path, last))
   const change = write && state.changes.get(write.changeId)
-  if (write === undefined || !isGoingOut(change)) return undefined
+  if (write === undefined || !isRollingOut(change)) return undefined
   // A freeze that detectors set because of the change applies to all readers at once.
   return change.rollout.moves[0]?.index === last ? { change, write } : undefined
 }
 
-function rolloutAt(state: State, { change, write }: OnItsWay): EntryRollout {
+function rolloutAt(state: State, { change, write }: StagedWrite): EntryRollout {
   const { changeId, rollout } = change
   const { stages } = stagedActivationOf(state, change)
   return { changeId, modRevision: write.modRevision, ...progressOf(stages, stageOf(rollout)) }

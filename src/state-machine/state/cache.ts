@@ -3,7 +3,7 @@
  * in two generations, so that a hit costs one lookup and no bookkeeping.
  */
 
-export interface Weighed {
+export interface Sized {
   /** The stored size. */
   readonly bytes: number
 }
@@ -18,11 +18,11 @@ export interface Changed<Key, Value> {
   readonly saved: () => void
 }
 
-export class Cache<Key, Value extends Weighed> {
+export class Cache<Key, Value extends Sized> {
   readonly #generationBytes: number
   #changed = new Map<Key, Value>()
   /** The batches that are being saved, newest first. */
-  #onTheirWay: readonly Map<Key, Value>[] = []
+  #saving: readonly Map<Key, Value>[] = []
   #recent = new Map<Key, Value>()
   #older = new Map<Key, Value>()
   #recentBytes = 0
@@ -43,8 +43,8 @@ export class Cache<Key, Value extends Weighed> {
   /** Returns the value only if the store may not have it yet. */
   unsaved(key: Key): Value | undefined {
     let value = this.#changed.get(key)
-    for (let at = 0; value === undefined && at < this.#onTheirWay.length; at++) {
-      value = this.#onTheirWay[at]?.get(key)
+    for (let at = 0; value === undefined && at < this.#saving.length; at++) {
+      value = this.#saving[at]?.get(key)
     }
     return value
   }
@@ -67,7 +67,7 @@ export class Cache<Key, Value extends Weighed> {
 
   delete(key: Key): void {
     this.#changed.delete(key)
-    for (const values of this.#onTheirWay) values.delete(key)
+    for (const values of this.#saving) values.delete(key)
     this.#recent.delete(key)
     this.#older.delete(key)
   }
@@ -77,9 +77,9 @@ export class Cache<Key, Value extends Weighed> {
     const values = this.#changed
     if (values.size === 0) return nothingChanged
     this.#changed = new Map()
-    this.#onTheirWay = [values, ...this.#onTheirWay]
+    this.#saving = [values, ...this.#saving]
     const saved = (): void => {
-      this.#onTheirWay = this.#onTheirWay.filter((other) => other !== values)
+      this.#saving = this.#saving.filter((other) => other !== values)
       // Most values are never read again, and new ones keep their whole message alive in memory.
       for (const [key, value] of values) {
         if (isKept || this.#recent.has(key) || this.#older.has(key)) this.add(key, value)

@@ -8,15 +8,21 @@
 import { atOnce, type Steps } from '../../base/steps.js'
 import { sha256Hex } from '../../signing/index.js'
 import { Cache } from './cache.js'
-import { checksumDigits, derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
+import {
+  checksumDigits,
+  derivedKeys,
+  type RecordReader,
+  type StateWrite,
+  type Unsaved,
+} from './shelf.js'
 
-export interface Listed {
+export interface IndexItem {
   readonly key: string
   readonly value: string
 }
 
 /** The data needed to open a stored index. */
-export interface CatalogueTop {
+export interface RecordIndexTop {
   readonly root: number
   readonly checksum: string
   /** The highest page number used so far. */
@@ -49,8 +55,8 @@ const portionMax = 256
 /** Sorts after every character of a key. */
 const last = '\uffff'
 
-export class Catalogue {
-  readonly #shelf: Shelf
+export class RecordIndex {
+  readonly #recordReader: RecordReader
   readonly #cache: Cache<number, Page>
   readonly #width: number
   #root: Page
@@ -62,9 +68,9 @@ export class Catalogue {
    * `top` is null for an empty index. `width` is the number of keys in a page. Throws STORE_DAMAGED, as may every
    * method.
    */
-  constructor(shelf: Shelf, top: CatalogueTop | null = null, width = usualWidth) {
-    this.#shelf = shelf
-    this.#cache = new Cache(shelf.cacheBytes(cacheBytes))
+  constructor(recordReader: RecordReader, top: RecordIndexTop | null = null, width = usualWidth) {
+    this.#recordReader = recordReader
+    this.#cache = new Cache(recordReader.cacheBytes(cacheBytes))
     this.#width = width
     if (top === null) {
       this.#root = this.#newPage([], [], null)
@@ -76,7 +82,7 @@ export class Catalogue {
   }
 
   /** As of the last call of {@link unsaved}. */
-  get top(): CatalogueTop {
+  get top(): RecordIndexTop {
     return { root: this.#root.number, checksum: this.#checksum, pages: this.#pages }
   }
 
@@ -106,17 +112,17 @@ export class Catalogue {
   }
 
   /** Returns the first `limit` items whose keys have the prefix. */
-  first(prefix: string, limit = Infinity): readonly Listed[] {
+  first(prefix: string, limit = Infinity): readonly IndexItem[] {
     return this.#within({ from: prefix, to: prefix + last, limit, isBackwards: false })
   }
 
   /** Returns the last `limit` items with the prefix, in descending order. */
-  last(prefix: string, limit: number): readonly Listed[] {
+  last(prefix: string, limit: number): readonly IndexItem[] {
     return this.#within({ from: prefix, to: prefix + last, limit, isBackwards: true })
   }
 
   /** Yields the items with the prefix, from `start` on. The index may change between steps. */
-  *ascending(prefix: string, start = prefix): Generator<Listed, void, undefined> {
+  *ascending(prefix: string, start = prefix): Generator<IndexItem, void, undefined> {
     let from = start > prefix ? start : prefix
     for (let limit = 2; ; limit = Math.min(4 * limit, portionMax)) {
       const portion = this.#within({ from, to: prefix + last, limit, isBackwards: false })
@@ -127,7 +133,7 @@ export class Catalogue {
   }
 
   /** Like {@link ascending}, backwards from just under `below`. */
-  *descending(prefix: string, below = prefix + last): Generator<Listed, void, undefined> {
+  *descending(prefix: string, below = prefix + last): Generator<IndexItem, void, undefined> {
     let to = below < prefix + last ? below : prefix + last
     for (let limit = 2; ; limit = Math.min(4 * limit, portionMax)) {
       const portion = this.#within({ from: prefix, to, limit, isBackwards: true })
@@ -216,13 +222,13 @@ export class Catalogue {
     return true
   }
 
-  #within(span: Span): readonly Listed[] {
-    const found: Listed[] = []
+  #within(span: Span): readonly IndexItem[] {
+    const found: IndexItem[] = []
     this.#collect(this.#root, span, found)
     return found
   }
 
-  #collect(page: Page, span: Span, found: Listed[]): void {
+  #collect(page: Page, span: Span, found: IndexItem[]): void {
     const { keys, values, children } = page
     const low = children === null ? countBelow(keys, span.from) : countUpTo(keys, span.from)
     const high = countBelow(keys, span.to) - (children === null ? 1 : 0)
@@ -240,9 +246,10 @@ export class Catalogue {
 
   #read(number: number, checksum: string): Page {
     const key = derivedKeys.page(number)
-    const bytes = this.#shelf.get(key)
-    if (bytes === undefined) throw this.#shelf.damaged(key, 'is missing')
-    if (checksumOf(bytes) !== checksum) throw this.#shelf.damaged(key, 'is not what was written')
+    const bytes = this.#recordReader.get(key)
+    if (bytes === undefined) throw this.#recordReader.damaged(key, 'is missing')
+    if (checksumOf(bytes) !== checksum)
+      throw this.#recordReader.damaged(key, 'is not what was written')
     const [keys, values, children] = JSON.parse(utf8.decode(bytes)) as StoredPage
     const page = { number, keys, values, children, bytes: bytes.length }
     this.#cache.add(number, page)
@@ -258,7 +265,7 @@ export class Catalogue {
 
   #remove({ number }: Page): void {
     this.#cache.delete(number)
-    if (this.#shelf.isStored) this.#removed.push(number)
+    if (this.#recordReader.isStored) this.#removed.push(number)
   }
 }
 

@@ -1,6 +1,6 @@
 /** Indexes over the rows about changes. Unfinished changes are indexed in memory, all others in the record index. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
-import type { Catalogue } from './catalogue.js'
+import type { RecordIndex } from './catalogue.js'
 import {
   changeOfRowId,
   indexOfRowId,
@@ -111,7 +111,7 @@ export function waits(row: ChangeRow): boolean {
   if (row.state === 'OPEN') return row.openFrom === undefined
   if (row.state === 'APPROVED') return row.openFrom === undefined || row.useFrom === undefined
   if (isUnderReview(row) && row.review.until === undefined) return true
-  if (isGoingOut(row)) return row.rollout.until === undefined
+  if (isRollingOut(row)) return row.rollout.until === undefined
   return row.bake !== undefined && row.bake.until === undefined
 }
 
@@ -122,7 +122,7 @@ export function isUnfinished(change: ChangeRow | undefined): change is Staged {
 }
 
 /** Reports whether the change is active and has not reached all readers. */
-export function isGoingOut(change: ChangeRow | undefined): change is Staged {
+export function isRollingOut(change: ChangeRow | undefined): change is Staged {
   return change?.state === 'ACTIVE' && isUnfinished(change)
 }
 
@@ -139,28 +139,28 @@ export interface StageStart {
 /** Indexes the running rollouts, and the log indexes at which later stages began. */
 export class StageIndex {
   /** In no defined order. */
-  readonly goingOut = new Set<Hex16>()
-  private readonly catalogue: Catalogue
+  readonly rollingOut = new Set<Hex16>()
+  private readonly recordIndex: RecordIndex
 
-  constructor(changes: Table<ChangeRow>, catalogue: Catalogue, moving: readonly ChangeRow[]) {
-    this.catalogue = catalogue
-    for (const row of moving) if (isGoingOut(row)) this.goingOut.add(row.changeId)
+  constructor(changes: Table<ChangeRow>, recordIndex: RecordIndex, moving: readonly ChangeRow[]) {
+    this.recordIndex = recordIndex
+    for (const row of moving) if (isRollingOut(row)) this.rollingOut.add(row.changeId)
     changes.listen((changeId, before, after) => {
-      if (isGoingOut(after)) this.goingOut.add(changeId)
-      else this.goingOut.delete(changeId)
+      if (isRollingOut(after)) this.rollingOut.add(changeId)
+      else this.rollingOut.delete(changeId)
       const was = startsOf(before)
       const is = startsOf(after)
       // Stages are only appended, so one list is a prefix of the other.
-      for (const start of was.slice(is.length)) catalogue.delete(keyOfStart(start))
+      for (const start of was.slice(is.length)) recordIndex.delete(keyOfStart(start))
       for (const start of is.slice(was.length)) {
-        catalogue.set(keyOfStart(start), JSON.stringify(start))
+        recordIndex.set(keyOfStart(start), JSON.stringify(start))
       }
     })
   }
 
   /** Yields the stages that began after a revision, in log order and then by changeId. */
   *startsSince(revision: Revision): Generator<StageStart, undefined, undefined> {
-    for (const { value } of this.catalogue.ascending(stages, stages + padded(revision + 1, 16))) {
+    for (const { value } of this.recordIndex.ascending(stages, stages + padded(revision + 1, 16))) {
       yield JSON.parse(value) as StageStart
     }
   }
@@ -179,17 +179,21 @@ function startsOf(change: ChangeRow | undefined): readonly StageStart[] {
 }
 
 /** An incident, with the log index at which it began. */
-interface Begun {
+interface IncidentStart {
   readonly changeId: Hex16
   readonly index: Revision
 }
 
 /** Indexes the changes that a detector blamed or that were rolled back. */
 export class IncidentIndex {
-  private readonly catalogue: Catalogue
+  private readonly recordIndex: RecordIndex
 
-  constructor(detections: Table<DetectionRow>, changes: Table<ChangeRow>, catalogue: Catalogue) {
-    this.catalogue = catalogue
+  constructor(
+    detections: Table<DetectionRow>,
+    changes: Table<ChangeRow>,
+    recordIndex: RecordIndex,
+  ) {
+    this.recordIndex = recordIndex
     detections.listen((id, _before, after) => {
       this.note({ changeId: changeOfRowId(id), index: indexOfRowId(id) }, after !== undefined)
     })
@@ -202,38 +206,41 @@ export class IncidentIndex {
   }
 
   /** Yields the incidents that began before a log index, newest first. */
-  *begun(before: Revision): Generator<Begun> {
-    const from = keyOfBegun({ index: Math.min(before - 1, Number.MAX_SAFE_INTEGER), changeId: '' })
-    for (const { key, value } of this.catalogue.ascending(incidents, from)) {
+  *begun(before: Revision): Generator<IncidentStart> {
+    const from = keyOfIncident({
+      index: Math.min(before - 1, Number.MAX_SAFE_INTEGER),
+      changeId: '',
+    })
+    for (const { key, value } of this.recordIndex.ascending(incidents, from)) {
       yield { changeId: key.slice(key.indexOf(' ') + 1), index: Number(value) }
     }
   }
 
   beganAt(changeId: Hex16): Revision | undefined {
-    const [first] = this.catalogue.first(signsOf(changeId), 1)
+    const [first] = this.recordIndex.first(incidentEventsPrefix(changeId), 1)
     return first && Number(first.value)
   }
 
-  private note({ changeId, index }: Begun, isThere: boolean): void {
-    const { catalogue } = this
+  private note({ changeId, index }: IncidentStart, isThere: boolean): void {
+    const { recordIndex } = this
     const was = this.beganAt(changeId)
-    const key = signsOf(changeId) + padded(index, 16)
-    if (isThere) catalogue.set(key, String(index))
-    else catalogue.delete(key)
+    const key = incidentEventsPrefix(changeId) + padded(index, 16)
+    if (isThere) recordIndex.set(key, String(index))
+    else recordIndex.delete(key)
     const is = this.beganAt(changeId)
     if (was === is) return
-    if (was !== undefined) catalogue.delete(keyOfBegun({ changeId, index: was }))
-    if (is !== undefined) catalogue.set(keyOfBegun({ changeId, index: is }), String(is))
+    if (was !== undefined) recordIndex.delete(keyOfIncident({ changeId, index: was }))
+    if (is !== undefined) recordIndex.set(keyOfIncident({ changeId, index: is }), String(is))
   }
 }
 
 const incidents = 'incidents/'
 
 /** The key prefix of the log indexes of a change's detections and rollback. */
-const signsOf = (changeId: Hex16): string => `signs/${changeId} `
+const incidentEventsPrefix = (changeId: Hex16): string => `signs/${changeId} `
 
 /** The index is inverted, so that keys sort newest first, and then by changeId. */
-const keyOfBegun = ({ index, changeId }: Begun): string =>
+const keyOfIncident = ({ index, changeId }: IncidentStart): string =>
   `${incidents}${padded(Number.MAX_SAFE_INTEGER - index, 16)} ${changeId}`
 
 /** Returns the index of the rollback, which is the entry that closed the change. */

@@ -3,8 +3,8 @@
  * lists filter by, so a search reads only the rows that may match.
  */
 import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
-import { commonLength, type Catalogue } from './catalogue.js'
-import { isGoingOut, isOpen, isUnderReview, waits } from './change-index.js'
+import { commonLength, type RecordIndex } from './catalogue.js'
+import { isRollingOut, isOpen, isUnderReview, waits } from './change-index.js'
 import { padded, type ChangeRow } from './records.js'
 import type { Table } from './table.js'
 
@@ -27,7 +27,7 @@ export interface ListedChange {
 }
 
 /** A position in a list: log indexes, the most significant first. */
-export type ListPlace = readonly Revision[]
+export type ListPosition = readonly Revision[]
 
 /**
  * `moving`: like `opened`, but only unfinished changes. `decided`: by the index of activation or closing. `rolledBack`:
@@ -43,12 +43,12 @@ const pathLengthMax = 96
 const pathEndsLengthMax = 256
 
 export class ChangeList {
-  private readonly catalogue: Catalogue
+  private readonly recordIndex: RecordIndex
   private readonly counts = new Map<string, number>()
 
-  constructor(table: Table<ChangeRow>, catalogue: Catalogue) {
-    this.catalogue = catalogue
-    for (const { key, value } of catalogue.first(counted)) {
+  constructor(table: Table<ChangeRow>, recordIndex: RecordIndex) {
+    this.recordIndex = recordIndex
+    for (const { key, value } of recordIndex.first(counted)) {
       this.counts.set(key.slice(counted.length), Number(value))
     }
     table.listen((_id, before, after) => {
@@ -63,29 +63,32 @@ export class ChangeList {
   /** Yields the changes that were opened before a log index. */
   *newestFirst(before = Number.MAX_SAFE_INTEGER): Generator<ListedChange> {
     const below = listed + padded(Math.min(before, Number.MAX_SAFE_INTEGER), 16)
-    for (const { value } of this.catalogue.descending(listed, below)) yield listedIn(value)
+    for (const { value } of this.recordIndex.descending(listed, below)) yield listedIn(value)
   }
 
   /** Yields the list newest first, starting after the position `behind`. */
-  *inOrder(order: ListOrder, behind?: ListPlace): Generator<readonly [ListPlace, ListedChange]> {
-    const { catalogue } = this
+  *inOrder(
+    order: ListOrder,
+    behind?: ListPosition,
+  ): Generator<readonly [ListPosition, ListedChange]> {
+    const { recordIndex } = this
     const prefix = order === 'opened' ? listed : `${order}/`
     const below = behind && prefix + behind.map(placeOf).join(' ')
-    for (const { key, value } of catalogue.descending(prefix, below)) {
+    for (const { key, value } of recordIndex.descending(prefix, below)) {
       const place = key.slice(prefix.length).split(' ')
-      const line = order === 'opened' ? value : catalogue.get(listed + (place.at(-1) ?? ''))
+      const line = order === 'opened' ? value : recordIndex.get(listed + (place.at(-1) ?? ''))
       if (line !== undefined) yield [place.map(Number), listedIn(line)]
     }
   }
 
   /** Returns the unfinished changes, which a start must read to fill the indexes in memory. */
   moving(): readonly Hex16[] {
-    return this.catalogue.first(moving).map(({ value }) => value)
+    return this.recordIndex.first(moving).map(({ value }) => value)
   }
 
   /** Yields the unfinished changes opened after an index, oldest first, each with its `openedIndex`. */
   *movingAfter(openedIndex: Revision): Generator<readonly [Revision, Hex16]> {
-    for (const { key, value } of this.catalogue.ascending(
+    for (const { key, value } of this.recordIndex.ascending(
       moving,
       moving + placeOf(openedIndex + 1),
     )) {
@@ -94,27 +97,27 @@ export class ChangeList {
   }
 
   private follow(before: ChangeRow | undefined, after: ChangeRow | undefined): void {
-    const { catalogue } = this
+    const { recordIndex } = this
     const place = placeOf((after ?? before)?.openedIndex ?? 0)
-    if (after === undefined) catalogue.delete(listed + place)
+    if (after === undefined) recordIndex.delete(listed + place)
     else if (before === undefined || !isListedAlike(before, after)) {
-      catalogue.set(listed + place, lineOf(after))
+      recordIndex.set(listed + place, lineOf(after))
     }
     if (isMoving(before) !== isMoving(after)) {
-      if (isMoving(after)) catalogue.set(moving + place, after?.changeId ?? '')
-      else catalogue.delete(moving + place)
+      if (isMoving(after)) recordIndex.set(moving + place, after?.changeId ?? '')
+      else recordIndex.delete(moving + place)
     }
     if (before?.state === after?.state) return
     if (before !== undefined) this.add(before.state, -1)
     if (after !== undefined) this.add(after.state, 1)
-    for (const key of decisionKeysOf(before)) catalogue.delete(key)
-    for (const key of decisionKeysOf(after)) catalogue.set(key, '')
+    for (const key of decisionKeysOf(before)) recordIndex.delete(key)
+    for (const key of decisionKeysOf(after)) recordIndex.set(key, '')
   }
 
   private add(state: ChangeState, more: number): void {
     const count = this.count(state) + more
     this.counts.set(state, count)
-    this.catalogue.set(counted + state, String(count))
+    this.recordIndex.set(counted + state, String(count))
   }
 }
 
@@ -198,5 +201,5 @@ function isTimed(change: ChangeRow): boolean {
 
 function isMoving(change: ChangeRow | undefined): boolean {
   if (change === undefined) return false
-  return isOpen(change) || waits(change) || isUnderReview(change) || isGoingOut(change)
+  return isOpen(change) || waits(change) || isUnderReview(change) || isRollingOut(change)
 }

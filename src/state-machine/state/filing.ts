@@ -4,7 +4,7 @@
  */
 import { digestOfSeenRowId, seenRowId, type SeenRow } from './records.js'
 
-export interface Filing<Row> {
+export interface KeyLayout<Row> {
   /** Every key of the table begins with one of these. */
   readonly prefixes: readonly string[]
   /** Also accepts the prefix of an id, for a lookup by prefix. */
@@ -19,7 +19,7 @@ export interface Filing<Row> {
 }
 
 /** Orders rows by id. */
-export function byId(table: string): Filing<unknown> {
+export function byId(table: string): KeyLayout<unknown> {
   const prefix = `${table}/`
   return {
     prefixes: [prefix],
@@ -32,7 +32,7 @@ export function byId(table: string): Filing<unknown> {
  * Groups all rows about one change, for ids of the form `<changeId>` or `<changeId>@...`. `tag` is one letter that
  * identifies the table.
  */
-export function byChange(tag: string): Filing<unknown> {
+export function byChange(tag: string): KeyLayout<unknown> {
   const mark = ` ${tag}`
   return {
     prefixes: ['#'],
@@ -48,7 +48,7 @@ export function byChange(tag: string): Filing<unknown> {
 }
 
 /** Most subjects are changes, and are grouped with their change. */
-export function bySubject(): Filing<unknown> {
+export function bySubject(): KeyLayout<unknown> {
   const [changes, others] = [byChange('s'), byId('subject')]
   const change = 'change/'
   return {
@@ -63,7 +63,7 @@ export function bySubject(): Filing<unknown> {
 }
 
 /** Orders the replay set by expiry, which is nearly the order of writing. */
-export function byNotAfter(): Filing<SeenRow> {
+export function byNotAfter(): KeyLayout<SeenRow> {
   return {
     ...byId('seen'),
     record: {

@@ -10,13 +10,13 @@ import type { StateWrite } from './table.js'
 /** Index 1 is always the cluster's first no-op, never an activation. Revision 0 means "does not exist". */
 const genesisRevision = 1
 
-export interface FoundedState {
+export interface GenesisState {
   readonly state: State
   readonly writes: readonly StateWrite[]
   readonly leaves: readonly Leaf[]
 }
 
-export function foundState(constants: ClusterConstants): FoundedState {
+export function genesisState(constants: ClusterConstants): GenesisState {
   const state = new State()
   state.journal.begin()
   writeGenesis(state, constants.genesis)

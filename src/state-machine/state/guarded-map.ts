@@ -3,26 +3,30 @@
  */
 import type { Hex32 } from '../../approval/index.js'
 import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
-import { derivedKeys, type Shelf, type StateWrite, type Unsaved } from './shelf.js'
+import { derivedKeys, type RecordReader, type StateWrite, type Unsaved } from './shelf.js'
 
 export class GuardedMap {
   readonly #map: StateMap
-  readonly #shelf: Shelf
+  readonly #recordReader: RecordReader
 
-  private constructor(map: StateMap, shelf: Shelf) {
+  private constructor(map: StateMap, recordReader: RecordReader) {
     this.#map = map
-    this.#shelf = shelf
+    this.#recordReader = recordReader
   }
 
-  static empty(shelf: Shelf): GuardedMap {
-    return new GuardedMap(new StateMap(shelf.isStored ? pagesOn(shelf) : undefined), shelf)
+  static empty(recordReader: RecordReader): GuardedMap {
+    return new GuardedMap(
+      new StateMap(recordReader.isStored ? pagesOn(recordReader) : undefined),
+      recordReader,
+    )
   }
 
   /** Opens the map that was stored with the state of this digest. Throws STORE_DAMAGED, as may every method. */
-  static open(shelf: Shelf, digest: Hex32): GuardedMap {
-    const map = StateMap.open(pagesOn(shelf), digest)
-    if (map === null) throw shelf.damaged(derivedKeys.map(''), 'is not the map of this state')
-    return new GuardedMap(map, shelf)
+  static open(recordReader: RecordReader, digest: Hex32): GuardedMap {
+    const map = StateMap.open(pagesOn(recordReader), digest)
+    if (map === null)
+      throw recordReader.damaged(derivedKeys.map(''), 'is not the map of this state')
+    return new GuardedMap(map, recordReader)
   }
 
   /** A null hash deletes the record. */
@@ -45,7 +49,7 @@ export class GuardedMap {
   /** Other nodes sign the root, so this detects a record that was altered together with its checksum. */
   verify(key: string, hash: Hex32): void {
     if (this.#guarded((map) => map.has(key, bytesOf(hash)))) return
-    throw this.#shelf.damaged(key, 'is not what the state map has')
+    throw this.#recordReader.damaged(key, 'is not what the state map has')
   }
 
   unsaved(digest: Hex32): Unsaved {
@@ -57,12 +61,13 @@ export class GuardedMap {
     try {
       return use(this.#map)
     } catch (thrown) {
-      throw this.#shelf.failed(thrown)
+      throw this.#recordReader.failed(thrown)
     }
   }
 }
 
-const pagesOn = (shelf: Shelf) => (name: string) => shelf.get(derivedKeys.map(name))
+const pagesOn = (recordReader: RecordReader) => (name: string) =>
+  recordReader.get(derivedKeys.map(name))
 
 export function writeOfMap({ key, value }: MapWrite): StateWrite {
   return { key: derivedKeys.map(key), value }

@@ -3,12 +3,12 @@
  * record index. Its field names are stored.
  */
 import type { Hex32 } from '../../approval/index.js'
-import { checksumOf, type CatalogueTop } from './catalogue.js'
+import { checksumOf, type RecordIndexTop } from './catalogue.js'
 import { checksumDigits, derivedKeys, type StateWrite } from './shelf.js'
 
 export interface Head {
   readonly digest: Hex32
-  readonly catalogue: CatalogueTop
+  readonly catalogue: RecordIndexTop
 }
 
 /** Raise this whenever the derived data or its layout changes. A start then rebuilds it. */

@@ -6,7 +6,7 @@
 import type { Hex32 } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { MultisetDigest } from './digest.js'
-import type { Shelf, StateWrite } from './shelf.js'
+import type { RecordReader, StateWrite } from './shelf.js'
 
 interface AnyTable {
   readonly name: string
@@ -21,11 +21,11 @@ export class Journal {
   private readonly touched = new Map<AnyTable, Map<string, unknown>>()
   private open = false
   private listener: RecordListener = () => undefined
-  private readonly shelf: Shelf
+  private readonly recordReader: RecordReader
   readonly digest = new MultisetDigest()
 
-  constructor(shelf: Shelf) {
-    this.shelf = shelf
+  constructor(recordReader: RecordReader) {
+    this.recordReader = recordReader
   }
 
   listen(listener: RecordListener): void {
@@ -38,7 +38,7 @@ export class Journal {
   }
 
   begin(): void {
-    this.shelf.requireSound()
+    this.recordReader.requireUndamaged()
     invariant(!this.open, 'A draft of the state is begun while another one is open.')
     this.open = true
   }
@@ -55,8 +55,8 @@ export class Journal {
   }
 
   /** Reports whether the transaction has written to a table whose name matches. */
-  hasTouched(isMeant: (table: string) => boolean): boolean {
-    for (const [table, rows] of this.touched) if (rows.size > 0 && isMeant(table.name)) return true
+  hasTouched(matches: (table: string) => boolean): boolean {
+    for (const [table, rows] of this.touched) if (rows.size > 0 && matches(table.name)) return true
     return false
   }
 

@@ -244,7 +244,7 @@ export interface DetectionRow {
 }
 
 /** `word/<node>@<speaker>`: the latest report of each detector about each node (feature level 7). */
-export interface NodeWordRow extends Pick<
+export interface NodeReportRow extends Pick<
   NodeDetectBody,
   | 'person'
   | 'keyId'

@@ -14,7 +14,13 @@ import { MultisetDigest, numberOf } from './digest.js'
 import { bytesOf, writeOfMap } from './guarded-map.js'
 import { decodeHead, encodeHead } from './head.js'
 import { epochRowId, treeRowId, type EpochRow } from './records.js'
-import { derivedKeys, Shelf, type RecordSource, type StateWrite, type Unsaved } from './shelf.js'
+import {
+  derivedKeys,
+  RecordReader,
+  type RecordSource,
+  type StateWrite,
+  type Unsaved,
+} from './shelf.js'
 import { isProven, State } from './state.js'
 
 type StoredRecord = readonly [key: string, value: Uint8Array]
@@ -36,7 +42,7 @@ export function stateFrom(records: Iterable<StoredRecord>): State {
 export function stateIn(source: RecordSource, digest: Hex32, cacheShare?: number): State | null {
   const bytes = source.get(derivedKeys.head)
   const head = bytes === undefined ? null : decodeHead(bytes)
-  return head?.digest === digest ? new State(new Shelf(source, cacheShare), head) : null
+  return head?.digest === digest ? new State(new RecordReader(source, cacheShare), head) : null
 }
 
 /** Builds the derived data of a state store from its records, without keeping the records in memory. */
@@ -49,7 +55,7 @@ export class StateIndexer {
 
   /** `source` is the store that receives the writes. */
   constructor(source: RecordSource) {
-    this.#state = new State(new Shelf(source))
+    this.#state = new State(new RecordReader(source))
     this.#load = loaderOf(this.#state)
   }
 
@@ -65,7 +71,7 @@ export class StateIndexer {
 
   /** Write the result from time to time, to free its memory. */
   unsaved(): Steps<Unsaved> {
-    return this.#state.catalogue.unsavedInSteps()
+    return this.#state.recordIndex.unsavedInSteps()
   }
 
   /**
@@ -80,7 +86,7 @@ export class StateIndexer {
 
   /** Write this once everything else is durable. It marks the derived data as complete. */
   end(): StateWrite {
-    return encodeHead({ digest: this.digest, catalogue: this.#state.catalogue.top })
+    return encodeHead({ digest: this.digest, catalogue: this.#state.recordIndex.top })
   }
 }
 

@@ -3,7 +3,7 @@
  * their log index, which is unique.
  */
 import type { Ms } from '../../approval/index.js'
-import type { Catalogue } from './catalogue.js'
+import type { RecordIndex } from './catalogue.js'
 import { padded, seenRowId, type SeenRow } from './records.js'
 import type { Table } from './table.js'
 
@@ -13,13 +13,13 @@ const keptCount = 'count/kept'
 
 export class SeenIndex {
   private readonly table: Table<SeenRow>
-  private readonly catalogue: Catalogue
+  private readonly recordIndex: RecordIndex
   private kept: number
 
-  constructor(table: Table<SeenRow>, catalogue: Catalogue) {
+  constructor(table: Table<SeenRow>, recordIndex: RecordIndex) {
     this.table = table
-    this.catalogue = catalogue
-    this.kept = Number(catalogue.get(keptCount) ?? 0)
+    this.recordIndex = recordIndex
+    this.kept = Number(recordIndex.get(keptCount) ?? 0)
     table.listen((id, _before, after) => {
       this.release(id)
       if (after?.isKept) this.keep(id, padded(after.result.index, 16))
@@ -39,29 +39,29 @@ export class SeenIndex {
 
   /** Returns the id of the oldest row that outlives its `notAfter`, if there are more than `most` of them. */
   oldestKept(most: number): string | undefined {
-    return this.kept <= most ? undefined : this.catalogue.first(keptInOrder, 1)[0]?.value
+    return this.kept <= most ? undefined : this.recordIndex.first(keptInOrder, 1)[0]?.value
   }
 
   private indexOf(id: string): string | undefined {
-    return this.kept === 0 ? undefined : this.catalogue.get(indexOfKept + id)
+    return this.kept === 0 ? undefined : this.recordIndex.get(indexOfKept + id)
   }
 
   private keep(id: string, index: string): void {
-    this.catalogue.set(keptInOrder + index, id)
-    this.catalogue.set(indexOfKept + id, index)
+    this.recordIndex.set(keptInOrder + index, id)
+    this.recordIndex.set(indexOfKept + id, index)
     this.count(1)
   }
 
   private release(id: string): void {
     const index = this.indexOf(id)
     if (index === undefined) return
-    this.catalogue.delete(keptInOrder + index)
-    this.catalogue.delete(indexOfKept + id)
+    this.recordIndex.delete(keptInOrder + index)
+    this.recordIndex.delete(indexOfKept + id)
     this.count(-1)
   }
 
   private count(more: number): void {
     this.kept += more
-    this.catalogue.set(keptCount, String(this.kept))
+    this.recordIndex.set(keptCount, String(this.kept))
   }
 }

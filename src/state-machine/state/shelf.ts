@@ -37,7 +37,7 @@ export const derivedKeys = {
 /** The hex digits of a SHA-256 that are enough to detect damage. */
 export const checksumDigits = 12
 
-export class Shelf {
+export class RecordReader {
   readonly #source: RecordSource | null
   readonly #cacheShare: number
   #failure: Error | null = null
@@ -87,7 +87,7 @@ export class Shelf {
   }
 
   /** Throws the error of an earlier failed read, if any. */
-  requireSound(): void {
+  requireUndamaged(): void {
     if (this.#failure !== null) throw this.#failure
   }
 

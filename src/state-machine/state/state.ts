@@ -6,7 +6,7 @@ import { epochPath, type Hex32, type Path } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'
-import { Catalogue } from './catalogue.js'
+import { RecordIndex } from './catalogue.js'
 import {
   ChangeIndex,
   DecisionIndex,
@@ -39,7 +39,7 @@ import {
   type LogKeyRow,
   type MetaRow,
   type NodeRow,
-  type NodeWordRow,
+  type NodeReportRow,
   type PersonRow,
   type QuotaRow,
   type RevisionRow,
@@ -52,7 +52,7 @@ import {
   type WriteRow,
 } from './records.js'
 import { SeenIndex } from './seen-index.js'
-import { Shelf, type Unsaved } from './shelf.js'
+import { RecordReader, type Unsaved } from './shelf.js'
 import { Table, type TableOptions } from './table.js'
 import { WriteIndex } from './write-index.js'
 
@@ -62,12 +62,12 @@ const mebibyte = 1024 * 1024
 function signed<Row extends RevisionRow | DecisionRow | RiskRow | DetectionRow>(
   tag: string,
 ): TableOptions<Row> {
-  return { codec: signedRows(), filing: byChange(tag) }
+  return { codec: signedRows(), layout: byChange(tag) }
 }
 
 export class State {
-  readonly shelf: Shelf
-  readonly catalogue: Catalogue
+  readonly recordReader: RecordReader
+  readonly recordIndex: RecordIndex
   readonly journal: Journal
 
   readonly meta: Table<MetaRow>
@@ -79,7 +79,7 @@ export class State {
   readonly decisions: Table<DecisionRow>
   readonly risks: Table<RiskRow>
   readonly detections: Table<DetectionRow>
-  readonly nodeWords: Table<NodeWordRow>
+  readonly nodeReports: Table<NodeReportRow>
   readonly episodes: Table<EpisodeRow>
   readonly experience: Table<ExperienceRow>
   readonly seen: Table<SeenRow>
@@ -111,11 +111,11 @@ export class State {
   private stateMap: GuardedMap | null = null
 
   /** Opens the stored state with this head, or creates an empty one without a head. */
-  constructor(shelf = new Shelf(), head: Head | null = null) {
-    const catalogue = new Catalogue(shelf, head?.catalogue)
-    const journal = new Journal(shelf)
-    this.shelf = shelf
-    this.catalogue = catalogue
+  constructor(recordReader = new RecordReader(), head: Head | null = null) {
+    const recordIndex = new RecordIndex(recordReader, head?.catalogue)
+    const journal = new Journal(recordReader)
+    this.recordReader = recordReader
+    this.recordIndex = recordIndex
     this.journal = journal
 
     const table = <Row extends object>(
@@ -125,7 +125,7 @@ export class State {
       const confirm = (key: string, hash: Hex32): void => {
         if (isProven(name)) this.stateMap?.verify(key, hash)
       }
-      const made = new Table<Row>(name, { journal, catalogue, shelf, confirm }, options)
+      const made = new Table<Row>(name, { journal, recordIndex, recordReader, confirm }, options)
       this.allTables.push(made as unknown as Table<never>)
       return made
     }
@@ -134,7 +134,7 @@ export class State {
     this.writes = table('write', { encode: encodeContentRow })
     this.activations = table('activation', { cacheBytes: 2 * mebibyte })
     this.changes = table('change', {
-      filing: byChange('c'),
+      layout: byChange('c'),
       cacheBytes: 2 * mebibyte,
       isReadSoon: true,
       // Every Tick reads the open changes.
@@ -144,11 +144,11 @@ export class State {
     this.decisions = table('decision', signed('d'))
     this.risks = table('risk', signed('k'))
     this.detections = table('detection', signed('t'))
-    this.nodeWords = table('word')
+    this.nodeReports = table('word')
     this.episodes = table('episode')
     this.experience = table('experience')
     this.seen = table('seen', {
-      filing: byNotAfter(),
+      layout: byNotAfter(),
       isDeletedUnread: true,
       cacheBytes: mebibyte / 8,
     })
@@ -159,7 +159,7 @@ export class State {
     this.trees = table('tree')
     this.checkpoints = table('checkpoint')
     this.subjects = table('subject', {
-      filing: bySubject(),
+      layout: bySubject(),
       cacheBytes: mebibyte / 8,
       isReadSoon: true,
     })
@@ -169,25 +169,25 @@ export class State {
     this.taken = table('taken')
 
     // The map must be open first, because every row that is read is checked against it.
-    if (head !== null && this.isAudited) this.followWith(GuardedMap.open(shelf, head.digest))
+    if (head !== null && this.isAudited) this.followWith(GuardedMap.open(recordReader, head.digest))
 
     this.governance = new GovernanceIndex(this.entries, this.keys)
-    this.changeList = new ChangeList(this.changes, catalogue)
+    this.changeList = new ChangeList(this.changes, recordIndex)
     const moving = this.changeList.moving().flatMap((id) => this.changes.get(id) ?? [])
     this.changeIndex = new ChangeIndex(this.changes, moving)
-    this.stageIndex = new StageIndex(this.changes, catalogue, moving)
+    this.stageIndex = new StageIndex(this.changes, recordIndex, moving)
     this.decisionIndex = new DecisionIndex(this.decisions)
     this.riskIndex = new RowsByChange(this.risks)
     this.detectionIndex = new RowsByChange(this.detections)
-    this.incidentIndex = new IncidentIndex(this.detections, this.changes, catalogue)
-    this.seenIndex = new SeenIndex(this.seen, catalogue)
+    this.incidentIndex = new IncidentIndex(this.detections, this.changes, recordIndex)
+    this.seenIndex = new SeenIndex(this.seen, recordIndex)
     this.writeIndex = new WriteIndex(this.entries, this.writes, this.activations)
     this.passedRanges = new PassedRanges(this.entries)
 
     if (head === null) return
     journal.digest.startFrom(head.digest)
-    this.entries.announce('/sys/')
-    this.keys.announce('')
+    this.entries.notifyListeners('/sys/')
+    this.keys.notifyListeners('')
   }
 
   /** True once the audit log has begun. */
@@ -221,7 +221,7 @@ export class State {
 
   /** Builds the state map, which then follows every commit. Call it outside a transaction. */
   beginMap(): void {
-    const map = GuardedMap.empty(this.shelf)
+    const map = GuardedMap.empty(this.recordReader)
     for (const table of this.tables()) {
       if (!isProven(table.name)) continue
       for (const [key, value] of table.records()) map.follow(key, recordHashHex(key, value))
@@ -238,13 +238,13 @@ export class State {
 
   /** Returns the derived data of the changed records. Call it outside a transaction. */
   unsaved(): Unsaved {
-    if (!this.shelf.isStored) return { writes: [], saved: () => undefined }
-    this.shelf.requireSound()
+    if (!this.recordReader.isStored) return { writes: [], saved: () => undefined }
+    this.recordReader.requireUndamaged()
     const digest = this.journal.digest.hex()
     const rows = this.allTables.map((table) => table.listChanged())
-    const pages = this.catalogue.unsaved()
+    const pages = this.recordIndex.unsaved()
     const map = this.stateMap?.unsaved(digest)
-    const head = encodeHead({ digest, catalogue: this.catalogue.top })
+    const head = encodeHead({ digest, catalogue: this.recordIndex.top })
     return {
       writes: [...pages.writes, ...(map?.writes ?? []), head],
       saved: () => {
@@ -257,8 +257,8 @@ export class State {
 
   /** Verifies every stored record, one a step. Throws STORE_DAMAGED. */
   *verify(): Generator<void, void, undefined> {
-    if (!this.shelf.isStored) return
-    for (const listed of this.catalogue.ascending('')) {
+    if (!this.recordReader.isStored) return
+    for (const listed of this.recordIndex.ascending('')) {
       for (const table of this.allTables) table.verify(listed.key)
       yield
     }
@@ -266,7 +266,7 @@ export class State {
 
   /** Returns the id of the oldest certified checkpoint, if there are more than `kept`. */
   oldestCheckpoint(kept: number): string | undefined {
-    const all = this.catalogue.first(`${this.checkpoints.name}/`, kept + 1)
+    const all = this.recordIndex.first(`${this.checkpoints.name}/`, kept + 1)
     return all.length <= kept ? undefined : this.checkpoints.firstIds('', 1)[0]
   }
 

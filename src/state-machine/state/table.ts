@@ -11,12 +11,12 @@ import { CountersignError } from '../../base/errors.js'
 import { keptResult, spend } from '../../base/pacing.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
 import { Cache } from './cache.js'
-import type { Catalogue, Listed } from './catalogue.js'
+import type { RecordIndex, IndexItem } from './catalogue.js'
 import { numberOf } from './digest.js'
-import { byId, type Filing } from './filing.js'
+import { byId, type KeyLayout } from './filing.js'
 import type { Journal } from './journal.js'
 import type { RowCodec } from './records.js'
-import { checksumDigits, type Shelf, type StateWrite } from './shelf.js'
+import { checksumDigits, type RecordReader, type StateWrite } from './shelf.js'
 
 export type { StateWrite }
 
@@ -26,8 +26,8 @@ type RowListener<Row> = (id: string, before: Row | undefined, after: Row | undef
 /** The parts that all tables of a state share. */
 export interface TableParts {
   readonly journal: Journal
-  readonly catalogue: Catalogue
-  readonly shelf: Shelf
+  readonly recordIndex: RecordIndex
+  readonly recordReader: RecordReader
   /** Checks a record that was read and matches the record index. Throws STORE_DAMAGED. */
   readonly confirm: (key: string, hash: Hex32) => void
 }
@@ -38,7 +38,7 @@ export interface TableOptions<Row> {
   readonly encode?: (row: Row) => Uint8Array
   /** Matching rows stay in memory once they are read or written. */
   readonly isResident?: (row: Row) => boolean
-  readonly filing?: Filing<Row>
+  readonly layout?: KeyLayout<Row>
   /** Measured in stored bytes. Decoded rows take about three times as much. */
   readonly cacheBytes?: number
   /**
@@ -49,7 +49,7 @@ export interface TableOptions<Row> {
   readonly isReadSoon?: boolean
 }
 
-interface Held<Row> {
+interface CachedRow<Row> {
   /** Undefined until the row is read, and bytes until it is decoded. */
   row: Row | Uint8Array | undefined
   /**
@@ -67,32 +67,32 @@ const lookupBytes = 4096
 export class Table<Row extends object> {
   readonly name: string
   private readonly journal: Journal
-  private readonly catalogue: Catalogue
-  private readonly shelf: Shelf
+  private readonly recordIndex: RecordIndex
+  private readonly recordReader: RecordReader
   private readonly confirm: TableParts['confirm']
   private readonly codec: RowCodec<Row> | undefined
-  private readonly filing: Filing<Row>
+  private readonly layout: KeyLayout<Row>
   private readonly isDeletedUnread: boolean
   private readonly isReadSoon: boolean
-  private readonly cache: Cache<string, Held<Row>>
+  private readonly cache: Cache<string, CachedRow<Row>>
   private readonly encodeRow: TableOptions<Row>['encode']
   private readonly isResident: TableOptions<Row>['isResident']
-  private readonly resident = new Map<string, Held<Row>>()
+  private readonly resident = new Map<string, CachedRow<Row>>()
   private readonly listeners: RowListener<Row>[] = []
 
   constructor(name: string, parts: TableParts, options: TableOptions<Row> = {}) {
     this.name = name
     this.journal = parts.journal
-    this.catalogue = parts.catalogue
-    this.shelf = parts.shelf
+    this.recordIndex = parts.recordIndex
+    this.recordReader = parts.recordReader
     this.confirm = parts.confirm
     this.codec = options.codec
     this.encodeRow = options.encode
     this.isResident = options.isResident
-    this.filing = options.filing ?? byId(name)
+    this.layout = options.layout ?? byId(name)
     this.isDeletedUnread = options.isDeletedUnread ?? false
     this.isReadSoon = options.isReadSoon ?? false
-    this.cache = new Cache(this.shelf.cacheBytes(options.cacheBytes ?? usualCacheBytes))
+    this.cache = new Cache(this.recordReader.cacheBytes(options.cacheBytes ?? usualCacheBytes))
   }
 
   /** With `isDeletedUnread`, a listener does not get the previous row. */
@@ -115,9 +115,9 @@ export class Table<Row extends object> {
 
   /** Yields ids in no defined order. `start` filters by prefix, in a table with a single key prefix. */
   *ids(start = ''): Generator<string, void, undefined> {
-    for (const prefix of this.filing.prefixes) {
-      for (const { key } of this.catalogue.ascending(prefix + start)) {
-        const id = this.filing.idOf(key)
+    for (const prefix of this.layout.prefixes) {
+      for (const { key } of this.recordIndex.ascending(prefix + start)) {
+        const id = this.layout.idOf(key)
         if (id !== undefined) yield id
       }
     }
@@ -133,26 +133,26 @@ export class Table<Row extends object> {
 
   /** Returns the first `limit` ids with the prefix, in code-unit order. */
   firstIds(prefix: string, limit?: number): string[] {
-    return this.catalogue.first(this.filing.keyOf(prefix), limit).map(this.idOf)
+    return this.recordIndex.first(this.layout.keyOf(prefix), limit).map(this.idOf)
   }
 
   /** Returns the last `limit` ids with the prefix, in descending order. */
   lastIds(prefix: string, limit: number): string[] {
-    return this.catalogue.last(this.filing.keyOf(prefix), limit).map(this.idOf)
+    return this.recordIndex.last(this.layout.keyOf(prefix), limit).map(this.idOf)
   }
 
   /** Yields the ids with the prefix in code-unit order, starting at `from`. */
   *idsFrom(prefix: string, from = prefix): Generator<string, void, undefined> {
-    const { catalogue, filing } = this
-    for (const listed of catalogue.ascending(filing.keyOf(prefix), filing.keyOf(from))) {
+    const { recordIndex, layout } = this
+    for (const listed of recordIndex.ascending(layout.keyOf(prefix), layout.keyOf(from))) {
       yield this.idOf(listed)
     }
   }
 
   /** Like {@link idsFrom}, backwards from just under `below`. */
   *idsBelow(prefix: string, below: string): Generator<string, void, undefined> {
-    const { catalogue, filing } = this
-    for (const listed of catalogue.descending(filing.keyOf(prefix), filing.keyOf(below))) {
+    const { recordIndex, layout } = this
+    for (const listed of recordIndex.descending(layout.keyOf(prefix), layout.keyOf(below))) {
       yield this.idOf(listed)
     }
   }
@@ -177,17 +177,18 @@ export class Table<Row extends object> {
    * store, the bytes are kept in memory. The caller updates the digest.
    */
   load(name: string, bytes: Uint8Array, hash: Hex32): void {
-    const { record } = this.filing
+    const { record } = this.layout
     const isNeeded = this.listeners.length > 0 || record !== undefined
     const row = isNeeded ? this.decode(`${this.name}/${name}`, bytes) : undefined
     const id = (row && record?.idOf(name, row)) ?? name
     this.list(id, hash)
-    if (!this.shelf.isStored) this.cache.add(id, { row: row ?? bytes, hash, bytes: bytes.length })
+    if (!this.recordReader.isStored)
+      this.cache.add(id, { row: row ?? bytes, hash, bytes: bytes.length })
     for (const listener of this.listeners) listener(id, undefined, row)
   }
 
   /** Passes the existing rows with this prefix to the listeners, to fill their indexes at a start. */
-  announce(prefix: string): void {
+  notifyListeners(prefix: string): void {
     for (const id of this.idsFrom(prefix)) {
       const row = this.get(id)
       for (const listener of this.listeners) listener(id, undefined, row)
@@ -206,7 +207,7 @@ export class Table<Row extends object> {
 
   /** Reads the record for this key of the record index to detect damage, if it is a saved row of this table. */
   verify(listedAs: string): void {
-    const id = this.filing.idOf(listedAs)
+    const id = this.layout.idOf(listedAs)
     if (id === undefined || this.cache.unsaved(id) !== undefined) return
     const held = this.listed(id)
     if (held !== undefined) this.read(id, held)
@@ -220,11 +221,11 @@ export class Table<Row extends object> {
   }
 
   restoreRow(id: string, before: unknown): void {
-    this.set(id, this.held(id), before as Held<Row> | undefined)
+    this.set(id, this.held(id), before as CachedRow<Row> | undefined)
   }
 
   finishRow(id: string, noted: unknown): StateWrite | undefined {
-    const before = noted as Held<Row> | undefined
+    const before = noted as CachedRow<Row> | undefined
     const after = this.cache.unsaved(id)
     if (after === undefined ? before === undefined : after.row === before?.row) {
       if (before !== undefined) this.cache.change(id, before)
@@ -245,23 +246,23 @@ export class Table<Row extends object> {
     return { key, value }
   }
 
-  private readonly idOf = ({ key }: Listed): string => this.filing.idOf(key) as string
+  private readonly idOf = ({ key }: IndexItem): string => this.layout.idOf(key) as string
 
-  private held(id: string): Held<Row> | undefined {
+  private held(id: string): CachedRow<Row> | undefined {
     return this.resident.get(id) ?? this.cache.get(id) ?? this.listed(id)
   }
 
-  private listed(id: string): Held<Row> | undefined {
-    const hash = this.catalogue.get(this.filing.keyOf(id))
+  private listed(id: string): CachedRow<Row> | undefined {
+    const hash = this.recordIndex.get(this.layout.keyOf(id))
     return hash === undefined ? undefined : { row: undefined, hash, bytes: 0 }
   }
 
   private list(id: string, hash: string): void {
     const listed = this.isDeletedUnread ? hash : hash.slice(0, checksumDigits)
-    this.catalogue.set(this.filing.keyOf(id), listed)
+    this.recordIndex.set(this.layout.keyOf(id), listed)
   }
 
-  private rowIn(id: string, held: Held<Row> | undefined): Row | undefined {
+  private rowIn(id: string, held: CachedRow<Row> | undefined): Row | undefined {
     if (held === undefined) return undefined
     if (held.row === undefined) this.fetch(id, held)
     if (held.row instanceof Uint8Array) held.row = this.decode(this.keyOf(id), held.row)
@@ -269,9 +270,9 @@ export class Table<Row extends object> {
   }
 
   /** Paced work may be interrupted here. Its next attempt reuses the row unless it has changed. */
-  private fetch(id: string, held: Held<Row>): void {
+  private fetch(id: string, held: CachedRow<Row>): void {
     const key = this.keyOf(id)
-    const kept = keptResult(key) as Held<Row> | undefined
+    const kept = keptResult(key) as CachedRow<Row> | undefined
     if (kept?.hash.startsWith(held.hash) === true) {
       Object.assign(held, kept)
       return
@@ -282,7 +283,7 @@ export class Table<Row extends object> {
     spend(key, lookupBytes + held.bytes, held)
   }
 
-  private reside(id: string, held: Held<Row> | undefined): void {
+  private reside(id: string, held: CachedRow<Row> | undefined): void {
     if (this.isResident === undefined) return
     const isDecoded = held?.row !== undefined && !(held.row instanceof Uint8Array)
     if (isDecoded && this.isResident(held.row as Row)) this.resident.set(id, held)
@@ -290,37 +291,41 @@ export class Table<Row extends object> {
   }
 
   /** Reads and checks the record, and fills in the hash and size of `held`. */
-  private read(id: string, held: Held<Row>): Uint8Array {
+  private read(id: string, held: CachedRow<Row>): Uint8Array {
     const key = this.keyOf(id)
-    const bytes = this.shelf.get(key)
-    if (bytes === undefined) throw this.shelf.damaged(key, 'is missing')
+    const bytes = this.recordReader.get(key)
+    if (bytes === undefined) throw this.recordReader.damaged(key, 'is missing')
     const hash = recordHashHex(key, bytes)
-    if (!hash.startsWith(held.hash)) throw this.shelf.damaged(key, 'is not what was written')
+    if (!hash.startsWith(held.hash)) throw this.recordReader.damaged(key, 'is not what was written')
     this.confirm(key, hash)
     held.hash = hash
     held.bytes = bytes.length
     return bytes
   }
 
-  private set(id: string, before: Held<Row> | undefined, after: Held<Row> | undefined): void {
-    const isHeard = this.listeners.length > 0
-    const was = isHeard && !this.isDeletedUnread ? this.rowIn(id, before) : undefined
+  private set(
+    id: string,
+    before: CachedRow<Row> | undefined,
+    after: CachedRow<Row> | undefined,
+  ): void {
+    const hasListeners = this.listeners.length > 0
+    const was = hasListeners && !this.isDeletedUnread ? this.rowIn(id, before) : undefined
     if (after === undefined) {
       this.cache.delete(id)
-      this.catalogue.delete(this.filing.keyOf(id))
+      this.recordIndex.delete(this.layout.keyOf(id))
     } else {
       this.cache.change(id, after)
       // The checksum is set only when the row is saved, because some rows change with every entry.
       if (before === undefined) this.list(id, '')
     }
     this.reside(id, after)
-    if (!isHeard) return
+    if (!hasListeners) return
     const is = this.rowIn(id, after)
     for (const listener of this.listeners) listener(id, was, is)
   }
 
   private keyOf(id: string): string {
-    return `${this.name}/${this.filing.record?.nameOf(id) ?? id}`
+    return `${this.name}/${this.layout.record?.nameOf(id) ?? id}`
   }
 
   private encode(row: Row): Uint8Array {

@@ -1,9 +1,9 @@
 /** Where the state of a restarted node comes from, and what is read for it. */
 import t from 'tap'
 import { recordHashHex } from '../../../src/audit/index.js'
-import { Catalogue } from '../../../src/state-machine/state/catalogue.js'
+import { RecordIndex } from '../../../src/state-machine/state/catalogue.js'
 import { decodeHead, encodeHead } from '../../../src/state-machine/state/head.js'
-import { derivedKeys, Shelf } from '../../../src/state-machine/state/shelf.js'
+import { derivedKeys, RecordReader } from '../../../src/state-machine/state/shelf.js'
 import { createMachine, openMachine, type Machine } from '../../../src/state-machine/index.js'
 import { recoverState } from '../../../src/node/recovery/recover-state.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'
@@ -213,10 +213,10 @@ await t.test('a value that was edited together with its checksum is never given 
   const key = 'entry//prod/a'
   const value = Buffer.from(Buffer.from(disk.records.get(key)!).toString().replace('1975', '1'))
   const head = decodeHead(disk.derived.get(derivedKeys.head)!)!
-  const catalogue = new Catalogue(new Shelf(sourceIn(store)), head.catalogue)
-  catalogue.set(key, recordHashHex(key, value))
-  const pages = catalogue.unsaved().writes
-  const forgedHead = encodeHead({ ...head, catalogue: catalogue.top })
+  const recordIndex = new RecordIndex(new RecordReader(sourceIn(store)), head.catalogue)
+  recordIndex.set(key, recordHashHex(key, value))
+  const pages = recordIndex.unsaved().writes
+  const forgedHead = encodeHead({ ...head, catalogue: recordIndex.top })
   await store.write([{ key, value }, ...pages, forgedHead], applied)
 
   const stored = { source: sourceIn(store), digest: applied.digest }

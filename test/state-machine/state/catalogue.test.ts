@@ -1,19 +1,22 @@
-/** The catalogue against a plain map, with pages of a few keys and hardly any cache. */
+/** The record index against a plain map, with pages of a few keys and hardly any cache. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { Catalogue, type CatalogueTop } from '../../../src/state-machine/state/catalogue.js'
-import { Shelf, type Unsaved } from '../../../src/state-machine/state/shelf.js'
+import { RecordIndex, type RecordIndexTop } from '../../../src/state-machine/state/catalogue.js'
+import { RecordReader, type Unsaved } from '../../../src/state-machine/state/shelf.js'
 import { casesOf } from '../../support/property-seed.js'
 
 class Pages {
   readonly stored = new Map<string, Uint8Array>()
   reads = 0
 
-  open(top: CatalogueTop | null): Catalogue {
+  open(top: RecordIndexTop | null): RecordIndex {
     const get = (key: string) => (this.reads++, this.stored.get(key))
-    const shelf = new Shelf({ get, damaged: () => undefined, close: () => undefined }, 0)
-    return new Catalogue(shelf, top, 4)
+    const recordReader = new RecordReader(
+      { get, damaged: () => undefined, close: () => undefined },
+      0,
+    )
+    return new RecordIndex(recordReader, top, 4)
   }
 
   write({ writes, saved }: Unsaved): void {
@@ -35,37 +38,37 @@ await t.test('it holds what a map holds, in order, whenever it is saved or opene
       const pages = new Pages()
       const model = new Map<string, string>()
       const onTheirWay: Unsaved[] = []
-      let catalogue = pages.open(null)
+      let recordIndex = pages.open(null)
       for (const [what, key, other] of all) {
         if (what === 'set') {
-          catalogue.set(key, other)
+          recordIndex.set(key, other)
           model.set(key, other)
         } else if (what === 'delete' || (what === 'clear' && key.length > 0)) {
-          const gone = what === 'delete' ? [{ key }] : catalogue.ascending(key.slice(0, 2))
+          const gone = what === 'delete' ? [{ key }] : recordIndex.ascending(key.slice(0, 2))
           for (const each of gone) {
-            catalogue.delete(each.key)
+            recordIndex.delete(each.key)
             model.delete(each.key)
           }
         }
-        if (what === 'take' || what === 'open') onTheirWay.push(catalogue.unsaved())
+        if (what === 'take' || what === 'open') onTheirWay.push(recordIndex.unsaved())
         if (what === 'write' || what === 'open')
           for (const one of onTheirWay.splice(0)) pages.write(one)
-        if (what === 'open') catalogue = pages.open(catalogue.top)
+        if (what === 'open') recordIndex = pages.open(recordIndex.top)
 
         const prefix = key.slice(0, key.length % 3)
         const listed = [...model]
           .filter(([each]) => each.startsWith(prefix))
           .sort(([a], [b]) => (a < b ? -1 : 1))
           .map(([key, value]) => ({ key, value }))
-        assert.equal(catalogue.get(other), model.get(other))
-        assert.deepEqual(catalogue.first(prefix), listed)
-        assert.deepEqual(catalogue.last(prefix, 3), listed.slice(-3).reverse())
+        assert.equal(recordIndex.get(other), model.get(other))
+        assert.deepEqual(recordIndex.first(prefix), listed)
+        assert.deepEqual(recordIndex.last(prefix, 3), listed.slice(-3).reverse())
         assert.deepEqual(
-          [...catalogue.ascending(prefix, other)],
+          [...recordIndex.ascending(prefix, other)],
           listed.filter(({ key }) => key >= other),
         )
         assert.deepEqual(
-          [...catalogue.descending(prefix, other)],
+          [...recordIndex.descending(prefix, other)],
           listed.filter(({ key }) => key < other).reverse(),
         )
       }
@@ -75,41 +78,41 @@ await t.test('it holds what a map holds, in order, whenever it is saved or opene
   t.end()
 })
 
-function filled(): { pages: Pages; catalogue: Catalogue; keys: readonly string[] } {
+function filled(): { pages: Pages; recordIndex: RecordIndex; keys: readonly string[] } {
   const pages = new Pages()
-  const catalogue = pages.open(null)
+  const recordIndex = pages.open(null)
   const keys = Array.from({ length: 500 }, (_, n) => String((n * 7919) % 1000))
-  for (const each of keys) catalogue.set(each, 'first')
-  pages.write(catalogue.unsaved())
-  return { pages, catalogue, keys }
+  for (const each of keys) recordIndex.set(each, 'first')
+  pages.write(recordIndex.unsaved())
+  return { pages, recordIndex, keys }
 }
 
 await t.test('a lookup reads one way down, a change writes one, and empty pages go', (t) => {
-  const { pages, catalogue: before, keys } = filled()
+  const { pages, recordIndex: before, keys } = filled()
   pages.reads = 0
-  const catalogue = pages.open(before.top)
-  t.equal(catalogue.get('0'), 'first')
+  const recordIndex = pages.open(before.top)
+  t.equal(recordIndex.get('0'), 'first')
   const depth = pages.reads
   t.ok(depth < 8 && pages.stored.size > 150)
-  catalogue.set('0', 'second')
-  const one = catalogue.unsaved()
+  recordIndex.set('0', 'second')
+  const one = recordIndex.unsaved()
   t.equal(one.writes.length, depth)
   pages.write(one)
-  for (const each of keys) catalogue.delete(each)
-  pages.write(catalogue.unsaved())
+  for (const each of keys) recordIndex.delete(each)
+  pages.write(recordIndex.unsaved())
   t.equal(pages.stored.size, 1)
   t.end()
 })
 
 await t.test('an older version of a page is damage', (t) => {
-  const { pages, catalogue } = filled()
+  const { pages, recordIndex } = filled()
   const older = new Map(pages.stored)
-  catalogue.set('0', 'second')
-  const changed = catalogue.unsaved()
+  recordIndex.set('0', 'second')
+  const changed = recordIndex.unsaved()
   for (const { key } of changed.writes) {
     pages.write(changed)
     pages.stored.set(key, older.get(key)!)
-    t.throws(() => pages.open(catalogue.top).get('0'), { code: 'STORE_DAMAGED' }, key)
+    t.throws(() => pages.open(recordIndex.top).get('0'), { code: 'STORE_DAMAGED' }, key)
   }
   t.end()
 })
