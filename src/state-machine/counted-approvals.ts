@@ -29,7 +29,7 @@ import { invariant } from '../base/invariant.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { atTopTier, type BindingRules, type ReadContext } from './apply-context.js'
 import type { CountedApproval } from './events.js'
-import { knownQuorum } from './known-quorums.js'
+import { knownQuorum } from './quorum-cache.js'
 import type { ChangeRow, DecisionRow } from './state/records.js'
 import type { State } from './state/state.js'
 

@@ -37,7 +37,7 @@ import {
 import { isBasisOpen, mayChangeNodes } from './check-basis.js'
 import type { Command, CommittedCommand } from './commands.js'
 import { MultisetDigest, recordHash } from './state/digest.js'
-import type { RecordSource, StateWrite, Unsaved } from './state/shelf.js'
+import type { RecordSource, StateWrite, Unsaved } from './state/record-reader.js'
 import {
   checkLaterEpoch,
   logSigners,
@@ -55,7 +55,7 @@ import { checkBuilds, MembershipView, type MemberBuild } from './membership.js'
 import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
 import { createReads, type MachineReads } from './reads/reads.js'
-import { firstResultOf, repeatedResult } from './replay.js'
+import { firstResultOf, repeatedResult } from './replay-protection.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'

@@ -25,7 +25,7 @@ import { bodyOf, type ReadContext } from '../apply-context.js'
 import { refuse, type Refused } from '../refused.js'
 import type { State } from '../state/state.js'
 import { lineageOf } from './lineage.js'
-import { riskOf, signedBy } from './signed-words.js'
+import { riskOf, signedBy } from './signed-messages.js'
 
 /** The index of an activation's leaf, and the signed content that the leaf names. */
 export interface ActivationEvidence {

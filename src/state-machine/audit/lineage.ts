@@ -32,7 +32,7 @@ import {
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { GovernanceHistory, hasEnded, positionOf, type Position } from './governance-history.js'
-import { riskOf, signedBy } from './signed-words.js'
+import { riskOf, signedBy } from './signed-messages.js'
 
 interface Link {
   readonly step: LineageStep

@@ -1,6 +1,6 @@
 /** Indexes over the rows about changes. Unfinished changes are indexed in memory, all others in the record index. */
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
-import type { RecordIndex } from './catalogue.js'
+import type { RecordIndex } from './record-index.js'
 import {
   changeOfRowId,
   indexOfRowId,

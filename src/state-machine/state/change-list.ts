@@ -3,7 +3,7 @@
  * lists filter by, so a search reads only the rows that may match.
  */
 import type { ChangeState, Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
-import { commonLength, type RecordIndex } from './catalogue.js'
+import { commonLength, type RecordIndex } from './record-index.js'
 import { isRollingOut, isOpen, isUnderReview, waits } from './change-index.js'
 import { padded, type ChangeRow } from './records.js'
 import type { Table } from './table.js'

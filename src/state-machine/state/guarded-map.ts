@@ -3,7 +3,7 @@
  */
 import type { Hex32 } from '../../approval/index.js'
 import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
-import { derivedKeys, type RecordReader, type StateWrite, type Unsaved } from './shelf.js'
+import { derivedKeys, type RecordReader, type StateWrite, type Unsaved } from './record-reader.js'
 
 export class GuardedMap {
   readonly #map: StateMap

@@ -3,8 +3,8 @@
  * record index. Its field names are stored.
  */
 import type { Hex32 } from '../../approval/index.js'
-import { checksumOf, type RecordIndexTop } from './catalogue.js'
-import { checksumDigits, derivedKeys, type StateWrite } from './shelf.js'
+import { checksumOf, type RecordIndexTop } from './record-index.js'
+import { checksumDigits, derivedKeys, type StateWrite } from './record-reader.js'
 
 export interface Head {
   readonly digest: Hex32

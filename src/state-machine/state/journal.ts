@@ -6,7 +6,7 @@
 import type { Hex32 } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { MultisetDigest } from './digest.js'
-import type { RecordReader, StateWrite } from './shelf.js'
+import type { RecordReader, StateWrite } from './record-reader.js'
 
 interface AnyTable {
   readonly name: string

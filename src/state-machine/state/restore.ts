@@ -20,7 +20,7 @@ import {
   type RecordSource,
   type StateWrite,
   type Unsaved,
-} from './shelf.js'
+} from './record-reader.js'
 import { isProven, State } from './state.js'
 
 type StoredRecord = readonly [key: string, value: Uint8Array]

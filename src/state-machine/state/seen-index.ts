@@ -3,7 +3,7 @@
  * their log index, which is unique.
  */
 import type { Ms } from '../../approval/index.js'
-import type { RecordIndex } from './catalogue.js'
+import type { RecordIndex } from './record-index.js'
 import { padded, seenRowId, type SeenRow } from './records.js'
 import type { Table } from './table.js'
 

@@ -6,7 +6,7 @@ import { epochPath, type Hex32, type Path } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'
-import { RecordIndex } from './catalogue.js'
+import { RecordIndex } from './record-index.js'
 import {
   ChangeIndex,
   DecisionIndex,
@@ -18,7 +18,7 @@ import {
 import { ChangeList } from './change-list.js'
 import { encodeContentRow } from './content-rows.js'
 import type { Activation } from '../events.js'
-import { byChange, byNotAfter, bySubject } from './filing.js'
+import { byChange, byNotAfter, bySubject } from './key-layout.js'
 import { GovernanceIndex } from './governance-index.js'
 import { GuardedMap } from './guarded-map.js'
 import { encodeHead, type Head } from './head.js'
@@ -52,7 +52,7 @@ import {
   type WriteRow,
 } from './records.js'
 import { SeenIndex } from './seen-index.js'
-import { RecordReader, type Unsaved } from './shelf.js'
+import { RecordReader, type Unsaved } from './record-reader.js'
 import { Table, type TableOptions } from './table.js'
 import { WriteIndex } from './write-index.js'
 

@@ -11,12 +11,12 @@ import { CountersignError } from '../../base/errors.js'
 import { keptResult, spend } from '../../base/pacing.js'
 import { encodeCanonical, type Json } from '../../signing/index.js'
 import { Cache } from './cache.js'
-import type { RecordIndex, IndexItem } from './catalogue.js'
+import type { RecordIndex, IndexItem } from './record-index.js'
 import { numberOf } from './digest.js'
-import { byId, type KeyLayout } from './filing.js'
+import { byId, type KeyLayout } from './key-layout.js'
 import type { Journal } from './journal.js'
 import type { RowCodec } from './records.js'
-import { checksumDigits, type RecordReader, type StateWrite } from './shelf.js'
+import { checksumDigits, type RecordReader, type StateWrite } from './record-reader.js'
 
 export type { StateWrite }
 

@@ -1,9 +1,9 @@
 /** Where the state of a restarted node comes from, and what is read for it. */
 import t from 'tap'
 import { recordHashHex } from '../../../src/audit/index.js'
-import { RecordIndex } from '../../../src/state-machine/state/catalogue.js'
+import { RecordIndex } from '../../../src/state-machine/state/record-index.js'
 import { decodeHead, encodeHead } from '../../../src/state-machine/state/head.js'
-import { derivedKeys, RecordReader } from '../../../src/state-machine/state/shelf.js'
+import { derivedKeys, RecordReader } from '../../../src/state-machine/state/record-reader.js'
 import { createMachine, openMachine, type Machine } from '../../../src/state-machine/index.js'
 import { recoverState } from '../../../src/node/recovery/recover-state.js'
 import { indexStore, replaceStore, sourceIn } from '../../../src/node/recovery/fill-store.js'

@@ -14,7 +14,7 @@ import {
   type RecordReader,
   type StateWrite,
   type Unsaved,
-} from './shelf.js'
+} from './record-reader.js'
 
 export interface IndexItem {
   readonly key: string

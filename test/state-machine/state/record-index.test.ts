@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
-import { RecordIndex, type RecordIndexTop } from '../../../src/state-machine/state/catalogue.js'
-import { RecordReader, type Unsaved } from '../../../src/state-machine/state/shelf.js'
+import { RecordIndex, type RecordIndexTop } from '../../../src/state-machine/state/record-index.js'
+import { RecordReader, type Unsaved } from '../../../src/state-machine/state/record-reader.js'
 import { casesOf } from '../../support/property-seed.js'
 
 class Pages {
