@@ -204,10 +204,8 @@ export class Acceptor {
       },
     })
     void served.then((why) => {
-      // After a successful fetch the caller closes the connection, which may still hold unread data.
-      if (why === null) return
-      this.#guard.dismiss(remote)
-      this.#count(why, remote)
+      // A member closes its connection itself, once it has read the answers or the refusal. The guard cuts strangers.
+      if (why !== null) this.#count(why, remote)
     })
   }
 

@@ -105,10 +105,9 @@ await t.test('the reader sets the pace, and a reader that leaves ends the source
 await t.test('a refusal keeps its code: gone, busy, silent', async (t) => {
   const [first, second, ...more] = await group(2 + fetchesMax / fetchesOfOneMax)
   if (first === undefined || second === undefined) throw new Error('no options')
-  const timing = { ...patient, fetchStallMs: 60_000 }
-  const owner = await startPeers(t, { ...first, timing })
-  const asker = await startPeers(t, { ...second, timing })
-  const others = await Promise.all(more.map((each) => startPeers(t, { ...each, timing })))
+  const owner = await startPeers(t, first)
+  const asker = await startPeers(t, second)
+  const others = await Promise.all(more.map((each) => startPeers(t, each)))
   await eventually(() =>
     [asker, ...others].every(({ peers }) => peers.links().every(({ connected }) => connected)),
   )
@@ -149,6 +148,29 @@ await t.test('a refusal keeps its code: gone, busy, silent', async (t) => {
   t.throws(() => asker.peers.fetch('node-9', wanted), { code: 'UNREACHABLE' })
 })
 
+await t.test('a refusal arrives although its sender stalls before it is written', async (t) => {
+  const [first, second] = await group(2)
+  if (first === undefined || second === undefined) throw new Error('no options')
+  // The node logs a refusal just after it has decided on it.
+  const stall = (): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200)
+  const owner = await startPeers(t, {
+    ...first,
+    log: {
+      info: () => undefined,
+      warn: (_, text) => {
+        if (text === 'peer stream refused') stall()
+      },
+    },
+  })
+  owner.seen.answers = () => {
+    throw new CountersignError('FETCH_GONE', 'It is gone.')
+  }
+  const asker = createPeers(second)
+  t.teardown(() => asker.stop())
+  const fetched = collect(asker.fetch('node-1', { kind: 'snapshot', index: 7, offset: 0 }))
+  await t.rejects(fetched, { code: 'FETCH_GONE' })
+})
+
 await t.test('identity is checked before anything is answered', async (t) => {
   const [first, second] = await group(2)
   if (first === undefined || second === undefined) throw new Error('no options')
@@ -170,7 +192,7 @@ await t.test('identity is checked before anything is answered', async (t) => {
 await t.test('a removed node hears of it, and is refused from then on', async (t) => {
   const [first, second, third] = await group(3)
   if (first === undefined || second === undefined || third === undefined) throw new Error('none')
-  const timing = { removedGraceMs: 20, backoffMaxMs: 50 }
+  const timing = { ...patient, removedGraceMs: 20, backoffMaxMs: 50 }
   const stays = await startPeers(t, { ...first, timing })
   const leaves = await startPeers(t, second)
   await stays.seen.until(() => stays.seen.count('connected node-2') === 1)

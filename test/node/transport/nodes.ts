@@ -58,7 +58,7 @@ export async function tlsOf(authority: Authority, id: string): Promise<PeersOpti
 /** A busy machine takes its time to answer: that must not look like a dead peer. */
 export const patient = {
   ...{ backoffMaxMs: 100, keepaliveMs: 30_000 },
-  ...{ helloTimeoutMs: 30_000, helloTimeoutMaxMs: 30_000 },
+  ...{ helloTimeoutMs: 30_000, helloTimeoutMaxMs: 30_000, fetchStallMs: 60_000 },
 }
 
 /** Options of `count` nodes that know each other; not started. */
