@@ -1,13 +1,14 @@
 /**
- * Several compiled test files in this one process, one after the other: tap counts them together.
- * Which ones stands in the environment: tap names the folders that tests ask for after the words of
- * the command line, and a file name has an end.
+ * Runs several compiled test files in this process, one after the other, under one root test of tap.
+ * The files come in TEST_FILES and not as arguments: tap names the folders of `t.testdir()` after the
+ * command line, and a folder's name is limited in length.
  */
+import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
 
-// The files share the root test. What one leaves to its teardown is done when that file has ended.
+// The files share the root test, so its teardown is collected here and run after each file.
 const teardowns = []
 t.teardown = (teardown) => {
   teardowns.push(teardown)
@@ -21,16 +22,30 @@ async function attempt(what, work) {
   }
 }
 
+/** Returns the processor time of this process and, on Linux, of its children that have ended. */
+function processorSeconds() {
+  const { user, system } = process.cpuUsage()
+  const own = (user + system) / 1e6
+  if (!existsSync('/proc/self/stat')) return own
+  // proc(5): cutime and cstime are fields 16 and 17, in hundredths of a second. Field 2 ends with ")".
+  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ')
+  return own + (Number(fields[13]) + Number(fields[14])) / 100
+}
+
 for (const file of JSON.parse(process.env['TEST_FILES'] ?? '[]')) {
-  const startedMs = performance.now()
+  const [startedMs, usedBefore] = [performance.now(), processorSeconds()]
+  const script = path.resolve('dist', file.replace(/\.ts$/, '.js'))
   t.setTimeout(Number(process.env['TAP_TIMEOUT']) * 1000)
-  await attempt(file, () => import(pathToFileURL(path.resolve(file)).href))
+  await attempt(file, () => import(pathToFileURL(script).href))
   while (teardowns.length > 0) await attempt(`the teardown of ${file}`, teardowns.pop())
-  // Else the rest would wait for subtests that never run.
+  // The next files would wait for subtests that never run.
   if (t.ended) {
     console.log(`${file} ended the root test, and so the other files of its process.`)
     process.exit(1)
   }
-  t.comment(`file ${file} in ${((performance.now() - startedMs) / 1000).toFixed(1)} s`)
+  const wall = ((performance.now() - startedMs) / 1000).toFixed(1)
+  const used = (processorSeconds() - usedBefore).toFixed(1)
+  // test.js reads this line.
+  t.comment(`file ${file} in ${wall} s, processor ${used} s`)
 }
 t.end()

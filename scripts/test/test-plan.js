@@ -1,46 +1,69 @@
-/**
- * Which test files share a process, and in which order the processes begin. To load tap and the program, and to have
- * it optimised, costs more than most files do: so the processes are few. The longest begin first, so that no core is
- * idle at the end.
- */
+/** Decides which test files run, which of them share a process, and in which order the processes start. */
 
-/** Their tests wait much, for timers and for other processes. Of `parts` processes, each takes every nth file. */
+/** These folders need more than Node. Each has its own npm script, which names the folder in full. */
+const needTools = ['web', 'system/install', 'system/python', 'system/go', 'system/kubernetes']
+
+/** `npm run check` runs this folder. */
+const checkFolder = 'repo'
+
+/**
+ * The files that `npm test` leaves to `npm run test:all` and CI, by their path below test/ without `.test.ts`.
+ * `npm run test:all -- --times` shows what each file costs.
+ */
+export const slowFiles = ['faults/simulation/cluster/cluster-simulation']
+
+const isIn = (folder, file) => file.startsWith(`test/${folder}/`)
+
+/** Returns the files to run. A word selects every file with that word in its path, slow files included. */
+export function selectFiles(files, { words, all }) {
+  const runnable = files.filter((file) =>
+    needTools.every(
+      (folder) => !isIn(folder, file) || words.some((word) => word.startsWith(`test/${folder}`)),
+    ),
+  )
+  if (words.length > 0) return runnable.filter((file) => words.some((word) => file.includes(word)))
+  const skipped = new Set(all ? [] : slowFiles.map((name) => `test/${name}.test.ts`))
+  return runnable.filter((file) => !isIn(checkFolder, file) && !skipped.has(file))
+}
+
+// Loading tap and the product costs more than most files do, so many files share a process. A row's files are
+// dealt out to `parts` processes. The longest rows come first, so that no core is idle at the end.
+
+/** These tests mostly wait for timers and for other processes. */
 const waiting = [
   { folders: ['cli'], parts: 2 },
   { folders: ['node'], parts: 2 },
-  { folders: ['process'], parts: 6 },
-  { folders: ['client', 'formats', 'provisioning', 'daemons'] },
+  { folders: ['system/process'], parts: 6 },
+  { folders: ['client', 'daemons', 'provisioning', 'formats'] },
   { folders: ['server', 'wire', 'base'] },
   { folders: ['storage'] },
-  { folders: ['cluster'] },
-  { folders: ['formal'] },
-  { folders: ['install'], parts: Infinity },
-  // Its files share a browser, which the first of them would close.
+  { folders: ['system/cluster'] },
+  { folders: ['faults/formal'] },
+  { folders: ['system/install'], parts: Infinity },
+  // In one process these files would share a browser, and the first would close it.
   { folders: ['web'], parts: Infinity },
 ]
 
-/** Their tests run in virtual time, or in none: it does not matter to them how slowly. */
+/** These tests use virtual time or none, so they may run at a low priority. */
 const computing = [
-  { folders: ['simulation', 'scenarios'] },
+  { folders: ['faults/simulation', 'faults/scenarios'] },
   { folders: ['state-machine'] },
-  { folders: ['audit', 'signing', 'fuzz', 'clients'] },
-  { folders: ['raft', 'approval', 'incidents', 'risk', 'bench'] },
+  { folders: ['audit', 'signing', 'faults/fuzz', 'system/clients'] },
+  { folders: ['raft', 'approval', 'incidents', 'risk', 'bench', 'faults/mutants'] },
 ]
 
-const folderOf = (file) => file.replace(/^(system|faults)\//, '').split('/', 1)[0]
+const folderOf = (file) => /^test\/((?:system\/|faults\/)?[^/]+)/.exec(file)[1]
 
 function groupsOf(files, { folders, parts = 1 }) {
-  const its = files.filter((file) => folders.includes(folderOf(file)))
-  const count = Math.min(parts, its.length)
-  return Array.from({ length: count }, (_, part) => {
-    const share = its.filter((_, at) => at % count === part)
-    const name = [...new Set(share.map(folderOf))].join(', ')
-    if (share.length === 1) return { name: share[0], files: share }
-    return { name: count === 1 ? name : `${name} ${part + 1}/${count}`, files: share }
-  })
+  const own = files.filter((file) => folders.includes(folderOf(file)))
+  const count = Math.min(parts, own.length)
+  return Array.from({ length: count }, (_, part) => ({
+    name: `${folders[0]}-${part + 1}`,
+    files: own.filter((_, at) => at % count === part),
+  }))
 }
 
-/** `files`: paths below test/, sorted. A folder that is not named above has a process of its own. */
+/** Returns the processes to start. A folder that no row names gets a process of its own. */
 export function planOf(files) {
   const named = new Set([...waiting, ...computing].flatMap(({ folders }) => folders))
   const others = [...new Set(files.map(folderOf))]

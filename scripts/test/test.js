@@ -1,128 +1,155 @@
 /**
- * `npm test`: every test file, as the build compiled it. It leaves out the tests that need more than
- * Node: test/web (a browser), test/system/install (npm), test/system/python and test/system/go (the clients) and
- * test/system/kubernetes (kube-apiserver and etcd). It also leaves out test/repo, which
- * belongs to `npm run check` and run there.
- * `npm test -- raft client` takes the files with one of these words in their path. With `--all`, or
- * TEST_ALL=1, slow tests leave nothing out (test/support/thorough.ts).
+ * `npm test`: runs the compiled test files that test-plan.js selects, and prints the failures and a summary.
  *
- * Not by tap's own runner (docs/decisions/021-test-runner.md): its hooks in each test process, and in
- * every program that a test starts, took more time than the tests did. One file that is not yet
- * compiled is still its business: `npx tap test/raft/log.test.ts`.
+ *   npm test                   the quick set
+ *   npm test -- raft client    the files with one of these words in their path
+ *   npm test -- --all          also the slow files and cases (test/support/thorough.ts); the same as TEST_ALL=1
+ *   npm test -- --times        also lists what each file took
+ *
+ * docs/decisions/021-test-runner.md says why this is not tap's own runner.
  */
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
-import { planOf } from './test-plan.js'
+import { createInterface } from 'node:readline'
+import { planOf, selectFiles } from './test-plan.js'
 
-const root = path.resolve(import.meta.dirname, '..', '..')
+const root = path.resolve(import.meta.dirname, '../..')
 
-const cores = os.availableParallelism()
-/** A test file gives up by itself after this; tap reads it from its environment. */
+/** tap fails a test file that runs longer. */
 const fileSecondsMax = 600
-/** And its process is ended when it has said nothing for longer. */
+/** A process that prints nothing for this long is killed. */
 const silenceMsMax = (fileSecondsMax + 60) * 1000
+/** The pause between two lines of progress. A terminal has one line, which is overwritten. */
+const progressMs = process.stdout.isTTY ? 1000 : 15_000
 
 /**
- * Most code of a test runs a few times and never again. V8 spends a third of the processor time on optimising it and
- * on threads that collect garbage, as if there were cores to spare. Node 22 does not know the second option.
+ * Most test code runs only a few times, yet V8 spends a third of the processor time on optimising it and on
+ * collecting garbage in parallel. Node 22 does not know the second option.
  */
-const thrift = [
+const nodeOptions = [
   '--single-threaded-gc',
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
+  '--import=./scripts/test/no-domains.js',
+  '--enable-source-maps',
 ]
 
-const words = process.argv.slice(2).filter((word) => word !== '--all')
-const all = process.argv.includes('--all') ? { TEST_ALL: '1' } : {}
-const files = readdirSync(path.join(root, 'test'), { recursive: true })
-  .map((name) => name.split(path.sep).join('/'))
-  .filter((name) => name.endsWith('.test.ts'))
-  .filter((name) =>
-    ['web', 'system/install', 'system/python', 'system/go', 'system/kubernetes'].every(
-      (folder) =>
-        !name.startsWith(`${folder}/`) || words.some((word) => word.startsWith(`test/${folder}`)),
-    ),
-  )
-  .filter((name) =>
-    words.length === 0
-      ? !name.startsWith('repo/')
-      : words.some((word) => `test/${name}`.includes(word)),
-  )
+const given = process.argv.slice(2)
+const words = given.filter((word) => word !== '--all' && word !== '--times')
+const all = given.includes('--all') || process.env['TEST_ALL'] === '1'
+const existing = readdirSync(path.join(root, 'test'), { recursive: true })
+  .map((name) => `test/${name.split(path.sep).join('/')}`)
+  .filter((file) => file.endsWith('.test.ts'))
   .sort()
+const files = selectFiles(existing, { words, all })
 
+const startedMs = performance.now()
 const running = new Set()
 const total = { total: 0, pass: 0, fail: 0, skip: 0, todo: 0 }
-const failed = []
-const durations = []
+/** One `{ file, wall, processor }` for each file that has ended, in seconds. */
+const times = []
+/** One `{ file, lines }` for each file that has failed. */
+const failures = []
 
-/** What tap counted; nothing when the process ended before tap did. */
-function countsOf(output) {
-  const line = output.match(/^# \{ total: .*\}$/gm)?.at(-1)
-  if (line === undefined) return undefined
-  return Object.fromEntries(
-    [...line.matchAll(/(\w+): (\d+)/g)].map(([, name, count]) => [name, Number(count)]),
-  )
+const elapsed = () => `${((performance.now() - startedMs) / 1000).toFixed(0)} s`
+const clearLine = process.stdout.isTTY ? '\r\x1b[K' : ''
+
+function showProgress() {
+  const text = `${times.length}/${files.length} files, ${failures.length} failed, ${elapsed()}`
+  process.stdout.write(process.stdout.isTTY ? clearLine + text : `${text}\n`)
 }
 
-function run({ name, files }, priority) {
-  const startedMs = performance.now()
-  const scripts = files.map((file) => path.join('dist/test', file.replace(/\.ts$/, '.js')))
-  const script = files.length === 1 ? scripts : ['scripts/test/test-group.js', name]
-  const options = [...thrift, '--import', './scripts/test/no-domains.js', '--enable-source-maps']
-  const child = spawn(process.execPath, [...options, ...script], {
+function noteFailure(file, lines) {
+  failures.push({ file, lines })
+  console.log(`${clearLine}Failed: ${file}`)
+}
+
+function start({ name, files }) {
+  return spawn(process.execPath, [...nodeOptions, 'scripts/test/test-group.js', name], {
     cwd: root,
     env: {
       ...process.env,
-      ...all,
-      // With it Node reads all root certificates at its start, in each of hundreds of processes. Only npm needs it.
+      ...(all ? { TEST_ALL: '1' } : {}),
+      // With this variable each of hundreds of processes reads all root certificates. Only npm needs it.
       ...(name.startsWith('system/install') ? {} : { NODE_EXTRA_CA_CERTS: undefined }),
       // No test may sign with the keys of the person who runs it.
       SSH_AUTH_SOCK: undefined,
       TAP_TIMEOUT: String(fileSecondsMax),
-      TEST_FILES: JSON.stringify(scripts),
+      TEST_FILES: JSON.stringify(files),
     },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
+}
+
+/** Runs the files of a group in one process, and keeps the output of those that fail. */
+async function run(group, priority) {
+  const child = start(group)
   if (priority > os.getPriority()) os.setPriority(child.pid, priority)
   running.add(child)
   const silence = setTimeout(() => child.kill('SIGKILL'), silenceMsMax)
-  let output = ''
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding('utf8').on('data', (text) => {
-      output += text
-      silence.refresh()
-    })
-  }
-  return new Promise((resolve) => {
-    child.once('close', (code, signal) => {
-      running.delete(child)
-      clearTimeout(silence)
-      const seconds = ((performance.now() - startedMs) / 1000).toFixed(1)
-      report(name, seconds, output, code ?? signal)
-      resolve()
-    })
-  })
-}
+  const left = [...group.files]
+  // The output of the current file, without the tests and assertions that passed.
+  let lines = []
+  let testStart = 0
+  let counts
 
-/** One line for a process that passed; for one that did not, all that it said but what passed. */
-function report(name, seconds, output, ending) {
-  const counts = countsOf(output)
+  function read(line) {
+    silence.refresh()
+    if (line.startsWith('# { total: ')) {
+      counts = Object.fromEntries([...line.matchAll(/(\w+): (\d+)/g)].map((m) => [m[1], +m[2]]))
+    }
+    const [, file, wall, processor] =
+      /^# file (\S+) in (\S+) s, processor (\S+) s$/.exec(line) ?? []
+    if (file === undefined) {
+      if (line.startsWith('# Subtest')) testStart = lines.length
+      if (line.startsWith('ok ')) lines.splice(testStart)
+      else if (!/^ *ok /.test(line)) lines.push(line)
+      if (line.startsWith('not ok ')) testStart = Infinity
+      return
+    }
+    times.push({ file: left.shift(), wall: Number(wall), processor: Number(processor) })
+    if (lines.some((each) => /^not ok (?!.* # (TODO|SKIP))/.test(each))) noteFailure(file, lines)
+    lines = []
+  }
+  for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', read)
+
+  const [code, signal] = await once(child, 'close')
+  running.delete(child)
+  clearTimeout(silence)
   for (const name of Object.keys(total)) total[name] += counts?.[name] ?? 0
-  for (const [, file, took] of output.matchAll(/^# file dist.(\S+)\.test\.js in (\S+) s$/gm)) {
-    durations.push({ file, seconds: Number(took) })
-  }
-  if (ending === 0 && counts !== undefined && counts.fail === undefined) {
-    console.log(`ok test/${name} # ${counts.total} in ${seconds} s`)
-    return
-  }
-  failed.push(name)
+  const endedEarly = left.length > 0 || counts === undefined
+  if (!endedEarly && code === 0 && counts.fail === undefined) return
   if (counts?.fail === undefined) {
     total.total += 1
     total.fail += 1
   }
-  console.log(output.replace(/^ *ok .*\n/gm, ''))
-  console.log(`not ok test/${name} # ended with ${ending} after ${seconds} s`)
+  if (!endedEarly && failures.some(({ file }) => group.files.includes(file))) return
+  const notRun = left.length > 1 ? `; ${left.length - 1} later files did not run` : ''
+  lines.push(`not ok - the process ended with ${code ?? signal}${notRun}`)
+  noteFailure(left[0] ?? group.files.at(-1), lines)
+}
+
+function showResult() {
+  process.stdout.write(clearLine)
+  for (const { file, lines } of failures) console.log(`\n== ${file}\n${lines.join('\n')}`)
+  if (given.includes('--times')) {
+    for (const { file, wall, processor } of times.toSorted((a, b) => b.processor - a.processor)) {
+      console.log(`# ${processor.toFixed(1)} s of processor time, ${wall.toFixed(1)} s: ${file}`)
+    }
+  }
+  const shown = Object.entries(total).filter(([name, count]) => count > 0 || name === 'total')
+  // .ci/run reads this line.
+  console.log(`# { ${shown.map(([name, count]) => `${name}: ${count}`).join(', ')} }`)
+  const used = times.reduce((sum, { processor }) => sum + processor, 0)
+  console.log(
+    `# ${files.length} files in ${elapsed()}, with ${used.toFixed(0)} s of processor time`,
+  )
+  const slow = selectFiles(existing, { words, all: true }).length - files.length
+  if (slow > 0) console.log(`# \`npm run test:all\` also runs ${slow} slow files.`)
+  if (files.length === 0) console.log('No test file has one of these words in its path.')
+  if (failures.length > 0) console.log(`Failed: ${failures.map(({ file }) => file).join(', ')}`)
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) {
@@ -132,26 +159,21 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   })
 }
 
-const startedMs = performance.now()
-const plan = planOf(files)
-const [waiting, computing] = [plan.waiting.values(), plan.computing.values()]
 async function work(queues, priority = os.getPriority()) {
   for (const queue of queues) for (const group of queue) await run(group, priority)
 }
-// Two for each core of those that wait. What they leave of the cores goes to those that compute.
+
+const cores = os.availableParallelism()
+const plan = planOf(files)
+const [waiting, computing] = [plan.waiting.values(), plan.computing.values()]
+const progress = setInterval(showProgress, progressMs)
+// Each core takes two groups that wait. The groups that compute get the processor time that is left.
 await Promise.all([
   ...Array.from({ length: 2 * cores }, () => work([waiting, computing])),
   ...Array.from({ length: cores }, () =>
     work([computing], os.constants.priority.PRIORITY_BELOW_NORMAL),
   ),
 ])
-
-const slowest = durations.sort((a, b) => b.seconds - a.seconds).slice(0, 20)
-for (const { file, seconds } of slowest.filter(({ seconds }) => seconds >= 5)) {
-  console.log(`# slow: ${file} ${seconds} s`)
-}
-const shown = Object.entries(total).filter(([name, count]) => count > 0 || name === 'total')
-console.log(`# { ${shown.map(([name, count]) => `${name}: ${count}`).join(', ')} }`)
-console.log(`# ${files.length} files in ${((performance.now() - startedMs) / 1000).toFixed(0)} s`)
-if (failed.length > 0) console.log(`Failed: ${failed.map((name) => `test/${name}`).join(', ')}`)
-if (failed.length > 0 || files.length === 0) process.exitCode = 1
+clearInterval(progress)
+showResult()
+if (failures.length > 0 || files.length === 0) process.exitCode = 1
