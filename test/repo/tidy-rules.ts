@@ -225,6 +225,21 @@ const contractSuites: TidyRule = (tree) =>
       sentence: `Its contract suite ${suite} is missing.`,
     }))
 
+/** The folders of test/ that have no counterpart in src/. */
+const ownTestFolders = new Set(['system', 'faults', 'bench', 'repo', 'support', 'fixtures'])
+
+const testsMirrorSource: TidyRule = (tree) => {
+  const folders = new Set([...tree.keys()].flatMap(foldersOf))
+  return [...tree.keys()].flatMap((file) => {
+    const [top, first = '', ...rest] = file.split('/')
+    if (top !== 'test' || ownTestFolders.has(first)) return []
+    const source = path.posix.dirname(['src', first, ...rest].join('/'))
+    if (rest.length > 0 && folders.has(source)) return []
+    const sentence = `Move it to the folder that mirrors its source, or to one of ${[...ownTestFolders].join(', ')}.`
+    return [{ file, line: 1, sentence }]
+  })
+}
+
 const decisions: TidyRule = (tree) => {
   const records = [...tree].filter(([file]) => file.startsWith('docs/decisions/'))
   const numbers = new Map<string, string>()
@@ -314,6 +329,6 @@ const printedPages: TidyRule = (tree) =>
 
 export const tidyRules: Readonly<Record<string, TidyRule>> = {
   ...{ vagueName, openEnds, deadCode, sleepingTest, noMachinePath, lockFile, links },
-  ...{ shownCommands, documentedCommands, contractSuites },
+  ...{ shownCommands, documentedCommands, contractSuites, testsMirrorSource },
   ...{ decisions, citedDecisions, citedPages, printedPages, plainWords },
 }

@@ -70,6 +70,17 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     tree: { 'src/storage/log-store.ts': '' },
     at: ['src/storage/log-store.ts:1'],
   },
+  testsMirrorSource: {
+    tree: {
+      'src/raft/log.ts': '',
+      'test/raft/log.test.ts': '',
+      'test/system/process/up.test.ts': '',
+      'test/raft/voting/vote.test.ts': '',
+      'test/paxos/a.test.ts': '',
+      'test/loose.ts': '',
+    },
+    at: ['test/raft/voting/vote.test.ts:1', 'test/paxos/a.test.ts:1', 'test/loose.ts:1'],
+  },
   decisions: {
     tree: {
       'docs/decisions/001-a.md': '# 001 A\n',
