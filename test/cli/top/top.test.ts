@@ -8,12 +8,35 @@ import { drawTop } from '../../../src/cli/top/draw.js'
 import { Rates, type Picture } from '../../../src/cli/top/cluster-watch.js'
 import { openScreen, type Screen, type ScreenEvents } from '../../../src/cli/top/screen.js'
 import { firstView, press, type View } from '../../../src/cli/top/view.js'
+import type { CountersignClient } from '../../../src/client/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import { grpcHarness } from '../../support/grpc-harness.js'
+import { callClock, plentyMs } from '../../client/call-clock.js'
 import { run } from '../terminal.js'
 
+/**
+ * `top` gives a node two seconds to answer, and a busy machine can need longer. The returned client ignores the deadline
+ * of a call unless the call goes to a `stopped` address. It also stays open when a command ends.
+ */
+function withoutDeadlines(
+  client: CountersignClient,
+  stopped: ReadonlySet<unknown>,
+): CountersignClient {
+  const extended = (each: unknown): unknown =>
+    each instanceof Object && 'deadlineMs' in each ? { ...each, deadlineMs: plentyMs } : each
+  return new Proxy(client, {
+    get(target, name): unknown {
+      if (name === 'close') return () => undefined
+      const member: unknown = Reflect.get(target, name)
+      if (typeof member !== 'function') return member
+      return (...given: unknown[]): unknown =>
+        Reflect.apply(member, target, stopped.has(given[0]) ? given : given.map(extended))
+    },
+  })
+}
+
 await t.test('a cluster with open changes, live, while a node goes away', async (t) => {
-  const on = await grpcHarness(t)
+  const on = await grpcHarness(t, { deadlineMs: plentyMs })
   const { harness } = on.cluster
   const { changeId } = harness.propose({
     by: 'alice',
@@ -32,12 +55,10 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
       'ca.pem': '',
     },
   })
-  const here = { workingDirectory, plaintext: true } as const
+  const stopped = new Set<unknown>()
+  const here = { workingDirectory, client: withoutDeadlines(on.client, stopped) }
 
-  const once = async () => (await run('top --once --json --every 10ms'.split(' '), here)).json
-  // `top` waits two seconds for an answer, and on a busy machine the first ones take longer.
-  let json = await once()
-  for (let n = 0; n < 5 && JSON.stringify(json).includes('UNREACHABLE'); n += 1) json = await once()
+  const { json } = await run('top --once --json --every 10ms'.split(' '), here)
   t.match(json.result, {
     leader: on.cluster.leader,
     changes: [{ title: 'Another one' }, { changeId, missing: /^\d of / }],
@@ -74,7 +95,10 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
   press({ name: 'return', text: '' })
   await shows(/author +alice[^]*\+ \/prod\/a/)
   press({ name: 'escape', text: '' })
+  const endCalls = callClock(t)
+  stopped.add(on.addresses[1])
   await on.apis[1]?.stop()
+  endCalls()
   await shows(/node-2 +no answer[^]*node-3 +follower/)
   press({ name: 'q', text: 'q' })
   t.equal((await running).exit, 0)
