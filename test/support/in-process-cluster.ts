@@ -24,7 +24,6 @@ import {
 } from '../../src/client/index.js'
 import { ClusterNode } from '../../src/node/cluster-node.js'
 import type { AuditKeys } from '../../src/node/membership/identity.js'
-import { systemClock } from '../../src/node/clock.js'
 import type { Clock } from '../../src/node/ports/index.js'
 import { recoverNode } from '../../src/node/recovery/recover-node.js'
 import type { Machine } from '../../src/state-machine/index.js'
@@ -47,6 +46,7 @@ import {
   MemoryStateDisk,
 } from './memory-stores.js'
 import { MemoryNetwork } from './memory-network.js'
+import { steadyClock } from './steady-clock.js'
 
 export type PersonId = 'alice' | 'bob' | 'carol' | 'agent'
 
@@ -89,6 +89,7 @@ export class InProcessCluster {
   readonly genesis: Genesis
   readonly clusterId: string
   readonly people: Readonly<Record<PersonId, Signer>>
+  readonly clock: Clock
   readonly network = new MemoryNetwork()
   readonly running = new Map<string, ClusterNode>()
   /** Of each node that was ever started, the latest. */
@@ -103,6 +104,7 @@ export class InProcessCluster {
 
   constructor(options: InProcessOptions = {}) {
     this.#options = options
+    this.clock = options.clock ?? steadyClock()
     const signers = Object.fromEntries(examplePeople.map(({ id }) => [id, generateSigner()]))
     this.people = signers as Record<PersonId, Signer>
     const nodes = Array.from({ length: options.nodes ?? 3 }, (_, at) => this.found(at + 1))
@@ -114,7 +116,6 @@ export class InProcessCluster {
       uses,
       status: 'active' as const,
     }))
-    const clock = options.clock ?? systemClock
     const { analyses = false } = options
     const analysers = analyses === false ? [] : nodes.map(({ id }) => this.#foundAnalyser(id))
     const detectors =
@@ -126,7 +127,7 @@ export class InProcessCluster {
       ),
       detectors,
     )
-    const made = makeGenesis(founding, nodes, clock.wallMs())
+    const made = makeGenesis(founding, nodes, this.clock.wallMs())
     const decoded = decodeGenesis(encodeCanonical(made as unknown as Json))
     if (decoded.kind === 'refused') throw new Error(decoded.refusal.message)
     this.genesis = decoded.genesis
@@ -204,7 +205,7 @@ export class InProcessCluster {
       peers: this.network.peers(id, clusterId),
       known: genesis.nodes,
       addresses: {},
-      clock: this.#options.clock ?? systemClock,
+      clock: this.clock,
       defer: setImmediate,
       turns,
       log: pino({ level: process.env['TEST_LOG'] ?? 'silent', base: { node: id } }),

@@ -1,14 +1,15 @@
 /** A raise of the feature level that waits for its start is asked about again when the start has come. */
 import t from 'tap'
 import { featureLevelMax } from '../../../src/state-machine/index.js'
-import { systemClock } from '../../../src/node/clock.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 const hourMs = 3_600_000
 
 await t.test('log time stands still rather than that a member halts', async (t) => {
   let aheadMs = 0
-  const clock = { ...systemClock, wallMs: () => systemClock.wallMs() + aheadMs }
+  const steady = steadyClock()
+  const clock = { ...steady, wallMs: () => steady.wallMs() + aheadMs }
   const founding = { featureLevel: featureLevelMax - 1 }
   const cluster = new InProcessCluster({ clock, founding })
   t.teardown(() => cluster.stopAll())

@@ -1,19 +1,20 @@
 /** Whatever is on its way through the log, an honest leader appends nothing that counts as forged. */
 import t from 'tap'
-import { systemClock } from '../../../src/node/clock.js'
 import type { ClusterNode } from '../../../src/node/cluster-node.js'
 import { generateSigner } from '../../../src/signing/key-file.js'
 import { composePropose, sign } from '../../../src/client/index.js'
 import type { LogStore } from '../../../src/storage/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
+import { steadyClock } from '../../support/steady-clock.js'
 
 /** A cluster whose disks can be made to wait, and whose wall clock can be moved on. */
 class Setup {
+  readonly #steady = steadyClock()
   aheadMs = 0
   #held: Promise<void> = Promise.resolve()
   release = (): void => undefined
   readonly cluster = new InProcessCluster({
-    clock: { ...systemClock, wallMs: () => systemClock.wallMs() + this.aheadMs },
+    clock: { ...this.#steady, wallMs: () => this.#steady.wallMs() + this.aheadMs },
     logStore: (_id, store) => this.#holding(store),
   })
 

@@ -2,9 +2,9 @@
 import t from 'tap'
 import { isReached, type Reader, type Stage } from '../../../src/approval/index.js'
 import { composePropose, sign } from '../../../src/client/index.js'
-import { systemClock } from '../../../src/node/clock.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { allAgree } from './work.js'
 
 const hourMs = 3_600_000
@@ -34,7 +34,8 @@ await t.test(
   'three of ten units have the new value, then all, and each is told once',
   async (t) => {
     let aheadMs = 0
-    const clock = { ...systemClock, wallMs: () => systemClock.wallMs() + aheadMs }
+    const steady = steadyClock()
+    const clock = { ...steady, wallMs: () => steady.wallMs() + aheadMs }
     const cluster = new InProcessCluster({ clock })
     t.teardown(() => cluster.stopAll())
     await cluster.startAll()

@@ -1,20 +1,21 @@
 /** A voter dies for good, and a standby takes its place: real cores and machines, no human hand. */
 import t from 'tap'
 import { pino } from 'pino'
-import { systemClock } from '../../../src/node/clock.js'
 import type { Clock } from '../../../src/node/ports/index.js'
 import { Healer } from '../../../src/node/incidents/healer.js'
 import type { Json } from '../../../src/signing/index.js'
 import { autopilot } from '../../support/state-machine/healing-harness.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
+import { steadyClock } from '../../support/steady-clock.js'
 import { allAgree, write } from '../engine/work.js'
 
-/** Hours can pass between two looks; what nodes measure of each other takes its real time. */
+/** A clock whose wall time can jump by hours. Its monotonic time, which the nodes use to measure each other, does not. */
 class LeapingClock implements Clock {
+  readonly #steady = steadyClock()
   #leaptMs = 0
-  monotonicMs = (): number => systemClock.monotonicMs()
-  wallMs = (): number => systemClock.wallMs() + this.#leaptMs
-  after = (ms: number, callback: () => void): (() => void) => systemClock.after(ms, callback)
+  monotonicMs = (): number => this.#steady.monotonicMs()
+  wallMs = (): number => this.#steady.wallMs() + this.#leaptMs
+  after = (ms: number, callback: () => void): (() => void) => this.#steady.after(ms, callback)
 
   leap(ms: number): void {
     this.#leaptMs += ms
