@@ -1,6 +1,6 @@
 /**
- * `npm run check`: every check, one for each core at a time, also after one has failed; and a list of those that did.
- * `npm run check -- format` takes those with one of these words in their name.
+ * `npm run check`: runs every check, one per core at a time, and lists those that failed.
+ * `npm run check -- format` runs the checks with one of these words in their name.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -9,9 +9,9 @@ import path from 'node:path'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-/** The arguments of `node` for each. The longest stands first. */
+/** The arguments of `node` for each check, the slowest first. */
 const checks = {
-  // The compiler makes much garbage that is short-lived, and keeps more than Node allows on a small machine.
+  // The compiler creates much short-lived garbage, and needs a larger heap than Node's default on a small machine.
   'types and lint':
     '--max-semi-space-size=64 --max-old-space-size=4096 scripts/test/types-and-lint.js',
   format: 'node_modules/prettier/bin/prettier.cjs --check --log-level warn .',
@@ -32,7 +32,7 @@ if (chosen.length === 0) {
 
 const failed = []
 
-/** What it says is printed at its end, in one piece. */
+/** Runs one check and prints its output in one piece when it ends. */
 async function run(name) {
   const startedMs = performance.now()
   const child = spawn(process.execPath, checks[name].split(' '), {

@@ -1,7 +1,7 @@
 /**
- * For the processes of `npm test`, before tap is loaded: it watches each promise, to know to which test
- * an error belongs that nobody catches. That took a quarter of the time of a test with many promises.
- * Without it such an error ends the process, and scripts/test/test.js says what it was.
+ * Preloaded into the processes of `npm test`, to stop tap from tracking every promise. tap does that to attribute an
+ * uncaught error to its test, at up to a quarter of a test's time. Without the tracking such an error ends the process,
+ * and test.js reports it.
  */
 import asyncHooks from 'node:async_hooks'
 import { syncBuiltinESMExports } from 'node:module'

@@ -1,6 +1,6 @@
 /**
- * `npm run test:page`: the status page in a real browser. It needs Chromium; where there is none
- * it says how to get one, rather than pass without having looked. `-- signing` takes that file alone.
+ * `npm run test:page`: tests the status page in Chromium, and fails with instructions if there is none. `-- signing`
+ * runs only that file.
  */
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, readdirSync, readFileSync } from 'node:fs'
@@ -36,7 +36,7 @@ if (browser === undefined) {
   process.exit(1)
 }
 
-// The build makes one bundle of the page: tests of its modules bring along what they import.
+// The build only bundles the page, so a test that imports one of its modules is bundled here.
 const isAboutModules = (file) => readFileSync(file, 'utf8').includes("'../../src/web/")
 await build({
   entryPoints: readdirSync(path.join(root, 'test/web'))

@@ -1,14 +1,11 @@
-/**
- * What `tsc` and `eslint .` say, for `npm run check`. Both need the types of everything, so here they share the
- * compiler's programs and what it has worked out in them.
- */
+/** Runs `tsc` and `eslint .` for `npm run check`. Both need all types, so they share the compiler's programs. */
 import path from 'node:path'
 import { ESLint } from 'eslint'
 import ts from 'typescript'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
-/** Of the rows whose `files` match a file, the last one is its own. */
+/** A file belongs to the last row whose `files` match it. */
 const projects = [
   { config: 'tsconfig.json', files: ['**/*.ts', '**/*.tsx'] },
   { config: 'src/web/tsconfig.json', files: ['src/web/**/*.ts', 'src/web/**/*.tsx'] },

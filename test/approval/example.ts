@@ -1,4 +1,4 @@
-/** A small company for tests: the example genesis, and the means to bend it. */
+/** The genesis of a small example company, and builders for variations of it. */
 import {
   clusterIdOf,
   decodeGenesis,
@@ -18,7 +18,7 @@ import { signerFromSeed } from '../../src/signing/key-file.js'
 
 const signers = new Map<string, Signer>()
 
-/** The same key for the same name, so that a failing case can be run again. */
+/** Derives the key from the name, so that a failing case can be repeated. */
 export function signerOf(name: string): Signer {
   let signer = signers.get(name)
   if (signer === undefined) {
@@ -92,7 +92,7 @@ export const examplePeople: readonly Person[] = [
 
 export const examplePolicies = { governance: policy(governance), prod: policy(prod) }
 
-/** alice, bob, carol and an agent, unless told otherwise; sets are put in order here. */
+/** Returns a genesis with sorted sets. The default people are alice, bob, carol and an agent. */
 export function genesisOf(company: Company = {}): Genesis {
   const people = [...(company.people ?? examplePeople)].sort(byId)
   const keys =
@@ -143,7 +143,7 @@ export function bytesOf(document: unknown): Uint8Array {
   return encodeCanonical(document as Json)
 }
 
-/** What the company is governed by, without judging it. */
+/** Returns the company's governance without validating it. */
 export function governed(company: Company = {}): Governed {
   return governedBy(genesisOf(company))
 }

@@ -14,12 +14,12 @@ export const authorityOf = (nowMs: number, days = 3650): Promise<Authority> =>
 
 export interface Wish {
   readonly id?: string
-  /** From now; negative: it has ended. */
+  /** Days until the certificate expires; negative if it has expired. */
   readonly days?: number
   readonly names?: readonly string[]
 }
 
-/** Of a node, with the CA that issued it. */
+/** Returns a node's certificate and key, with the CA that issued them. */
 export async function identityOf(
   authority: Authority,
   nowMs: number,

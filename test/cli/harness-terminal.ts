@@ -1,4 +1,6 @@
-/** The command line on a copy of a world as it stands. What it sends is kept, and not applied. */
+/**
+ * Runs the command line against a copy of a harness's current state. Messages that it sends are recorded, not applied.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import type { CountersignClient, SignedMessage } from '../../src/client/index.js'

@@ -1,4 +1,4 @@
-/** A client whose cluster is one real state machine in this process: no network, no time. */
+/** A client backed by one real state machine in this process, without a network or timers. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeGenesis } from '../../src/approval/index.js'
@@ -19,7 +19,7 @@ export interface LoneMachine extends CountersignClient {
   readonly machine: Machine
 }
 
-/** Founded by the genesis that `init` wrote into this directory. */
+/** Creates the machine from the genesis that `init` wrote into `directory`. */
 export async function loneMachine(
   directory: string,
   { certifies = true }: { readonly certifies?: boolean } = {},
@@ -28,7 +28,7 @@ export async function loneMachine(
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const machine = createMachine(decoded.genesis, decoded.clusterId)
   const leaves = [...machine.genesisLeaves()]
-  // Tests apply entries of their own too, and receipts need the leaves of all.
+  // Tests also apply entries directly, and receipts need the leaves of those too.
   const apply = machine.apply.bind(machine)
   machine.apply = (...given) => {
     const applied = apply(...given)
@@ -119,7 +119,7 @@ export async function loneMachine(
   }
 }
 
-/** Moves log time on to what the clocks of the nodes of this directory show. */
+/** Advances log time to `clockMs`, with stamps signed by the nodes in `directory`. */
 export async function tick(
   { machine }: LoneMachine,
   directory: string,

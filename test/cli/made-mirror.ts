@@ -1,4 +1,4 @@
-/** A mirror of a log whose entries are `entry 0`, `entry 1`, ... */
+/** Writes a mirror of a log whose entries are `entry 0`, `entry 1`, ... */
 import { parseCheckpoint } from '../../src/audit/index.js'
 import type { Note } from '../../src/signing/index.js'
 import { LogMirror } from '../../src/storage/index.js'

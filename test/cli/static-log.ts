@@ -1,7 +1,4 @@
-/**
- * A log as static files over HTTP on 127.0.0.1, out of a naive tree: it can grow, and misbehave in the ways
- * that a monitor has to tell apart.
- */
+/** Serves a tiled log over HTTP on 127.0.0.1. It can grow, and misbehave in the ways that a monitor must tell apart. */
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -15,7 +12,7 @@ export class StaticLog {
   entries: readonly Uint8Array[]
   /** Detached parts of a cluster's commands, by digest. */
   readonly parts = new Map<string, Uint8Array>()
-  /** Answers in place of the log when it returns true. */
+  /** A hook that replaces the normal answer when it returns true. */
   instead: Misbehaviour = () => false
   readonly asked: string[] = []
   readonly #server = createServer((request, response) => {
@@ -31,7 +28,7 @@ export class StaticLog {
     this.entries = entries
   }
 
-  /** Returns its prefix. */
+  /** Starts the server and returns the log's URL. */
   async listen(): Promise<string> {
     this.#server.listen(0, '127.0.0.1')
     await once(this.#server, 'listening')
@@ -44,7 +41,7 @@ export class StaticLog {
     await once(this.#server, 'close')
   }
 
-  /** Full bundles, and partial ones only of the size of the checkpoint. */
+  /** Returns a file of the log, or null. Partial tiles exist only at the checkpoint's size. */
   #bytesAt(path: string): Buffer | null {
     if (path === 'checkpoint') return Buffer.from(this.checkpoint)
     if (path.startsWith('parts/')) {

@@ -1,4 +1,4 @@
-/** A process for the command line to live in: what it prints is kept, what it asks is answered. */
+/** Runs the command line in this process, recording its output and answering its prompts. */
 import { Readable } from 'node:stream'
 import { connect, type CountersignClient } from '../../src/client/index.js'
 import { runCommandLine } from '../../src/cli/program.js'
@@ -8,25 +8,25 @@ import type { CliEnvironment } from '../../src/cli/environment.js'
 export interface TerminalOptions {
   readonly workingDirectory: string
   readonly environment?: Readonly<Record<string, string>>
-  /** Stands in for the network; without it the real client dials. */
+  /** Replaces the network client. */
   readonly client?: CountersignClient
-  /** The real client dials without TLS. */
+  /** Makes the real client connect without TLS. */
   readonly plaintext?: true
-  /** Lines that a person types, in order. Given: stdin is a terminal. A function is what happens while they read. */
+  /** The lines that the user types, in order. If given, stdin is a terminal. A function runs while the prompt waits. */
   readonly answers?: readonly (string | (() => Promise<string>))[]
-  /** What another program writes to stdin. */
+  /** Piped input. */
   readonly input?: AsyncIterable<Uint8Array>
-  /** The program that reads stdout, piece by piece. */
+  /** Receives each write to stdout. */
   readonly reader?: (text: string) => void
-  /** Colours and progress are for terminals. */
+  /** Makes stdout and stderr terminals, which turns on colours and progress. */
   readonly isTerminal?: boolean
   /** The width of the terminal; 80 if not given. */
   readonly columns?: number
-  /** What the clock of the machine shows, if not the time. */
+  /** A fixed wall-clock time. */
   readonly wallMs?: number
-  /** What `top` draws on. */
+  /** The screen for `top`. */
   readonly screen?: (events: ScreenEvents) => Screen
-  /** Ctrl-C is pressed as soon as the command listens for it. */
+  /** Presses Ctrl-C as soon as the command listens for it. */
   readonly isInterrupted?: true
 }
 
@@ -51,7 +51,7 @@ export interface JsonLine {
   }
 }
 
-/** Runs one command line and hands back everything that it said. */
+/** Runs one command line and returns its exit code and output. */
 export async function run(argv: readonly string[], options: TerminalOptions): Promise<Ran> {
   let stdout = ''
   let stderr = ''

@@ -1,13 +1,13 @@
 /**
- * The clock by which calls measure their time. A test that needs a call to run out of time gives it
- * plenty, and ends that time when enough has happened: so no slow machine ends it too early.
+ * Controls the clock of the client's deadlines. A test gives a call a long deadline and expires it at a chosen point,
+ * so a slow machine cannot expire it early.
  */
 import type { Test } from 'tap'
 
-/** Longer than any machine needs. */
+/** A deadline that no machine reaches. */
 export const plentyMs = 120_000
 
-/** Returns what ends the time of every call under way. */
+/** Returns a function that expires the deadline of every running call. */
 export function callClock(t: Test): () => void {
   const real = performance.now.bind(performance)
   let aheadMs = 0

@@ -1,13 +1,13 @@
-/** Made-up fleets: units that differ, wander and follow the load, with and without a change that does harm. */
+/** Synthetic fleets: units that differ, drift and follow the load, with and without a harmful change. */
 import { UnitComparison, type Round } from '../../src/incidents/index.js'
 import { noise, uniform } from './signals.js'
 
-/** What one unit measures in one interval. */
+/** Returns the value of one unit in one interval. */
 export type Measured = (unit: number, at: number) => number
 
 export interface Fleet {
   readonly units: number
-  /** The first ones get the change. */
+  /** How many units get the change, counted from the first. */
   readonly having: number
   readonly measured: Measured
 }
@@ -29,7 +29,7 @@ export function begin(fleet: Fleet, direction: 'up' | 'down' = 'up'): UnitCompar
   })
 }
 
-/** After how many intervals it is called worse; undefined: never. */
+/** Returns the number of intervals until the verdict is "worse", or undefined if it never is. */
 export function worseAfter(fleet: Fleet, rounds: number): number | undefined {
   const comparison = begin(fleet)
   for (let at = 1; at <= rounds; at += 1) {
@@ -39,7 +39,7 @@ export function worseAfter(fleet: Fleet, rounds: number): number | undefined {
   return undefined
 }
 
-/** Noise that forgets slowly: the next value keeps this share of the last one. */
+/** Autocorrelated noise: each value keeps `share` of the previous one. */
 function wandering(seed: number, share: number): Measured {
   const draw = noise(seed)
   const last: number[] = []
@@ -50,7 +50,7 @@ function wandering(seed: number, share: number): Measured {
   }
 }
 
-/** Healthy signals as services have them; each fleet is made anew from its seed. */
+/** Typical signals of healthy services. Each fleet is generated from its seed. */
 export const healthy: Readonly<Record<string, (seed: number) => Measured>> = {
   'units that differ': (seed) => {
     const draw = noise(seed)
@@ -74,7 +74,7 @@ export const healthy: Readonly<Record<string, (seed: number) => Measured>> = {
   },
 }
 
-/** Since `from` the units that `whom` names have more of it. */
+/** Adds `by` to the units that `whom` selects, from interval `from` on. */
 export const harmed =
   (measured: Measured, from: number, by: number, whom: (unit: number) => boolean): Measured =>
   (unit, at) =>

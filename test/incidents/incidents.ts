@@ -1,6 +1,6 @@
 /**
- * Incidents that are made up, the same ones for the same seed: ten services that call each other, several
- * rollouts at once, and a fault of one of ten kinds. What a service suffers reaches its callers.
+ * Synthetic incidents, determined by a seed: ten services that call each other, several rollouts at once, and one
+ * fault. A service's latency propagates to its callers.
  */
 import type {
   Call,
@@ -11,7 +11,7 @@ import type {
   Suspect,
 } from '../../src/incidents/index.js'
 
-/** What the guilty change does; the last three have none. */
+/** The kinds of fault. The last three are not caused by a change. */
 export const kinds = [
   'step',
   'slow leak',
@@ -28,7 +28,7 @@ export type Kind = (typeof kinds)[number]
 
 export interface MadeUp {
   readonly kind: Kind
-  /** Undefined: no change did it. */
+  /** The id of the change that caused the incident, if one did. */
   readonly guilty: string | undefined
   readonly incident: Incident
 }
@@ -41,7 +41,7 @@ const lengthMs = 60 * 60_000
 const begin = Date.UTC(2026, 0, 5)
 const signal = 'latency'
 
-/** 0 to below 1 (mulberry32). */
+/** Returns a generator that is uniform in [0, 1) (mulberry32). */
 function randomOf(seed: number): () => number {
   let state = seed
   return () => {
@@ -53,7 +53,7 @@ function randomOf(seed: number): () => number {
 }
 
 export function makeIncident(kind: Kind, seed: number): MadeUp {
-  // Some faults are too small to raise an alert: then another one is drawn.
+  // Some faults are too small to raise an alert, so draw again until one does.
   for (let attempt = 0; ; attempt += 1) {
     const made = tryIncident(kind, randomOf(seed * 1000 + attempt))
     if (made !== undefined) return made
@@ -99,7 +99,7 @@ function tryIncident(kind: Kind, random: () => number): MadeUp | undefined {
   const joined = (unit: string): number =>
     guilty[0]?.stages.find(({ units }) => units === undefined || units.includes(unit))?.at ??
     Number.POSITIVE_INFINITY
-  /** What the fault adds to a unit at a time, in shares of the usual. */
+  /** Returns what the fault adds to a unit's latency, as a multiple of the usual latency. */
   const fault = (service: string, unit: string, at: number): number => {
     if (kind === 'everything slows down') return at > faultAt ? size / 4 : 0
     if (service !== sick) return 0
@@ -131,7 +131,7 @@ function tryIncident(kind: Kind, random: () => number): MadeUp | undefined {
         const worse = fault(service, name, at) * normal
         suffered += worse / unitsEach
         const isHidden = kind === 'only callers suffer' && service === sick
-        // Mostly near the usual, at times far off, as latencies are.
+        // Like real latencies, the noise is mostly small and has rare outliers.
         const noise =
           normal * 0.1 * (random() + random() + random() - 1.5 + (random() < 0.02 ? 3 : 0))
         const value = normal + noise + (isHidden ? 0 : worse) + fromCallees
@@ -157,7 +157,7 @@ function tryIncident(kind: Kind, random: () => number): MadeUp | undefined {
   }
 }
 
-/** A plain threshold: three samples in a row above nearly all of the calm half hour. */
+/** Returns when a plain threshold fires: three samples in a row above the 98th percentile of the calm half hour. */
 function alertTime(samples: readonly Measurement[], faultAt: number): number | undefined {
   const calm = samples.filter(({ at }) => at < begin + historyMs).map(({ value }) => value)
   const limit = calm.toSorted((a, b) => a - b)[Math.floor(calm.length * 0.98)]!

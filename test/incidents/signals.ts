@@ -1,7 +1,7 @@
-/** Made-up signals, the same ones each time. */
+/** Synthetic signals, determined by a seed. */
 import type { Sample } from '../../src/incidents/index.js'
 
-/** Evenly spread between 0 and 1 (Park and Miller's generator). */
+/** Returns a generator that is uniform in (0, 1) (Park and Miller). */
 export function uniform(seed: number): () => number {
   let state = seed
   return () => {
@@ -10,7 +10,7 @@ export function uniform(seed: number): () => number {
   }
 }
 
-/** Mean 0, deviation 1: the sum of twelve (its tails end at 6). */
+/** Returns nearly normal noise with mean 0 and deviation 1: the sum of twelve uniform values, so its tails end at 6. */
 export function noise(seed: number): () => number {
   const draw = uniform(seed)
   return () => {

@@ -1,7 +1,7 @@
 /**
- * A few cores joined by hand for scripted scenarios: messages wait in a queue until `settle`, disks
- * write at once unless held, and nothing happens by itself. Every step is followed by the
- * invariants. The random simulator is test/faults/simulation.
+ * A few Raft cores for scripted tests. Messages wait in a queue until `settle`, disks write at once unless held, and
+ * nothing happens by itself. The invariants are checked after every step. The random simulator is
+ * test/faults/simulation.
  */
 import {
   InvariantChecker,
@@ -71,7 +71,7 @@ export function optionsOf(id: NodeId, voters: readonly NodeId[]): RaftOptions {
   }
 }
 
-/** A snapshot: the whole state of these machines is what they have applied. */
+/** A snapshot. The state of these test machines is the list of applied entries. */
 interface SnapshotFile {
   readonly meta: SnapshotMeta
   readonly applied: readonly Entry[]
@@ -88,15 +88,15 @@ interface Member {
   hardState: HardState
   anchor: LogAnchor
   entries: Entry[]
-  /** Complete ones, by index, as a snapshot store holds them; the newest is found at a restart. */
+  /** The complete snapshots, by index. A restart uses the newest. */
   readonly files: Map<number, SnapshotFile>
   /** Effects that the disk has not written yet. */
   writes: PersistEffect[]
   heldDisk: boolean
-  /** What the state machine has not done yet. */
+  /** Work that the state machine has not done yet. */
   stateWork: StateWork[]
   heldState: boolean
-  /** Asked for by the core and not complete. */
+  /** The snapshot fetch that the core has requested, until it completes. */
   fetch: Output['fetchSnapshot']
   heldFetches: boolean
   applied: Entry[]
@@ -108,11 +108,11 @@ interface Member {
 
 export class Group {
   readonly members = new Map<NodeId, Member>()
-  /** Sent and not delivered, in order. */
+  /** The messages in flight, in order. */
   wire: Message[] = []
-  /** Every message that ever left. */
+  /** Every message that was ever sent. */
   readonly sent: Message[] = []
-  /** Says which messages are lost. */
+  /** Selects the messages that are lost. */
   lost: (message: Message) => boolean = () => false
   private nextId = 1
 
@@ -125,7 +125,7 @@ export class Group {
     }
   }
 
-  /** A node begins to run. One that the founding voters do not name belongs to nothing yet. */
+  /** Starts a node. If it is not among the initial voters, it is not a member yet. */
   add(options: RaftOptions): void {
     this.members.set(options.id, {
       raft: new Raft(options),
@@ -159,7 +159,7 @@ export class Group {
     return this.member(id).raft.status()
   }
 
-  /** Steps one event and carries out what follows on this node; messages wait on the wire. */
+  /** Steps the events and carries out their effects on this node. Messages stay queued. */
   step(id: NodeId, ...events: Event[]): void {
     const member = this.member(id)
     if (!member.alive) return
@@ -170,7 +170,7 @@ export class Group {
     this.drain(member)
   }
 
-  /** Delivers until nothing is on its way. */
+  /** Delivers messages and fetches until none is left. */
   settle(messagesMax = 100_000): void {
     for (let delivered = 0; ; delivered += 1) {
       if (delivered > messagesMax) throw new Error('the group does not come to rest')
@@ -183,7 +183,7 @@ export class Group {
     }
   }
 
-  /** A snapshot of what is applied now is saved, and the core may cut its log. */
+  /** Saves a snapshot of the applied state, so that the core may compact its log. */
   saveSnapshot(id: NodeId): SnapshotMeta {
     const member = this.member(id)
     const last = member.applied.at(-1)
@@ -198,12 +198,12 @@ export class Group {
     this.member(id).heldFetches = true
   }
 
-  /** A fetch that waits goes on with the next `settle`. */
+  /** A pending fetch continues with the next `settle`. */
   releaseFetches(id: NodeId): void {
     this.member(id).heldFetches = false
   }
 
-  /** Neither applies nor restores until released. */
+  /** Stops the node from applying and restoring until `releaseState`. */
   holdState(id: NodeId): void {
     this.member(id).heldState = true
   }
@@ -215,7 +215,7 @@ export class Group {
     this.drain(member)
   }
 
-  /** All living nodes see time pass, one tick at a time, delivering in between. */
+  /** Ticks the running nodes one tick at a time, and delivers all messages in between. */
   run(ticks: number, ids: readonly NodeId[] = [...this.members.keys()]): void {
     for (let tick = 0; tick < ticks; tick += 1) {
       for (const id of ids) this.step(id, { kind: 'tick', ticks: 1 })
@@ -223,20 +223,20 @@ export class Group {
     }
   }
 
-  /** Only this node's election timer runs out. */
+  /** Expires the election timer of this node only. */
   campaign(id: NodeId): void {
     this.step(id, { kind: 'tick', ticks: electionTicksMax })
     this.settle()
   }
 
-  /** The others' memory of the old leader fades first, so that nobody withholds a vote. */
+  /** Elects this node. The other nodes' leases on the old leader expire first, so that they grant their votes. */
   elect(id: NodeId): void {
     this.forgetTime(id)
     this.campaign(id)
     if (this.status(id).role !== 'leader') throw new Error(`${id} was not elected`)
   }
 
-  /** For all but this node the least election timeout passes: less than their own timers have. */
+  /** Advances all other nodes by the minimum election timeout, which is too short for their own timers to fire. */
   forgetTime(except: NodeId): void {
     for (const other of this.members.keys()) {
       if (other !== except) this.step(other, { kind: 'tick', ticks: electionTicksMin })
@@ -249,7 +249,7 @@ export class Group {
     return proposal
   }
 
-  /** Asks this node for a change of the members; what became of the request at once. */
+  /** Requests a membership change from this node and returns the immediate outcome. */
   change(
     id: NodeId,
     voters: readonly NodeId[],
@@ -291,14 +291,14 @@ export class Group {
     this.member(id).heldDisk = true
   }
 
-  /** Writes what waits, oldest first. */
+  /** Completes the pending writes, oldest first. */
   releaseDisk(id: NodeId): void {
     const member = this.member(id)
     member.heldDisk = false
     this.write(member)
   }
 
-  /** What the disk has not written is gone. */
+  /** Stops the node and drops its pending writes. */
   crash(id: NodeId): void {
     const member = this.member(id)
     member.alive = false
@@ -332,7 +332,7 @@ export class Group {
     return this.member(id).entries.map((entry) => entry.term)
   }
 
-  /** Commands applied, as text. */
+  /** Returns the applied commands as text. */
   appliedTexts(id: NodeId): string[] {
     return this.member(id)
       .applied.filter((entry) => entry.kind === 'command')
@@ -378,7 +378,7 @@ export class Group {
     }
   }
 
-  /** One fetch is carried out, or fails without a word. Returns whether there was one. */
+  /** Carries out one pending fetch, which may fail silently. Returns false if there was none. */
   fetchOne(): boolean {
     for (const [id, member] of this.members) {
       if (member.fetch === null || member.heldFetches || !member.alive) continue
@@ -431,7 +431,7 @@ function purge(member: Member, to: number): void {
   member.anchor = { index: last.index, term: last.term }
 }
 
-/** The configuration that the applied entries have brought: the committed one at their end. */
+/** Returns the last configuration among the applied entries. */
 function configurationOfState(member: Member) {
   const entry = member.applied.findLast(({ kind }) => kind === 'configuration')
   const configuration = entry === undefined ? null : decodeConfiguration(entry.payload)

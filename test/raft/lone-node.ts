@@ -35,7 +35,7 @@ export class LoneNode {
     return this.options.limits
   }
 
-  /** Steps without taking what comes of it. */
+  /** Steps the events without taking the output. */
   step(...events: Event[]): void {
     for (const event of events) {
       this.raft.step(event)
@@ -43,7 +43,7 @@ export class LoneNode {
     }
   }
 
-  /** Steps a message of a peer, `to` filled in. */
+  /** Delivers a message from a peer, with `to` filled in. */
   hear(message: Loose<Message>): void {
     this.step({ kind: 'receive', message: { ...message, to: 'a' } as Message })
   }
@@ -52,7 +52,7 @@ export class LoneNode {
     this.step({ kind: 'tick', ticks })
   }
 
-  /** What has come of it, with the disk left to the test. */
+  /** Takes the output. The test completes its write with `persist`. */
   take(): Output {
     const output = this.raft.takeOutput()
     if (output?.persist) this.lastToken = output.persist.token
@@ -77,7 +77,7 @@ export class LoneNode {
     this.step({ kind: 'persisted', token: this.lastToken })
   }
 
-  /** Everything that leaves when the disk writes at once, in order. */
+  /** Returns all messages that the core sends if the disk writes at once, in order. */
   out(): Message[] {
     const messages: Message[] = []
     for (;;) {
@@ -93,7 +93,7 @@ export class LoneNode {
     }
   }
 
-  /** Runs into the pre-vote. */
+  /** Expires the election timer, which starts a pre-vote. */
   timeOut(): void {
     this.ticks(electionTicksMax)
   }
@@ -119,7 +119,7 @@ export class LoneNode {
     }
   }
 
-  /** The peer answers the append as a follower that holds it durably. */
+  /** Delivers the reply of a follower that has stored the log up to `index`. */
   acknowledge(peer: string, index: number, session = this.sessionOf(peer)): void {
     this.hear({
       kind: 'appendReply',
@@ -139,7 +139,7 @@ export class LoneNode {
 
   readonly sessions = new Map<string, number>()
 
-  /** `out`, and remembers the sessions that messages carry. */
+  /** Like `out`, and also records the session of each peer. */
   outWithSessions(): Message[] {
     const messages = this.out()
     for (const message of messages) {
@@ -171,7 +171,7 @@ export function only<K extends Message['kind']>(
 
 export const at = (index: number): LogIndex => logIndex(index)
 
-/** A leader whose no-op is committed and applied. */
+/** Returns a leader whose no-op is committed and applied. */
 export function steadyLeader(change: LoneOptions = {}): LoneNode {
   const node = new LoneNode(change)
   node.becomeLeader()
@@ -183,7 +183,7 @@ export function steadyLeader(change: LoneOptions = {}): LoneNode {
   return node
 }
 
-/** An append of commands after `prev`; each payload says its index and term. */
+/** Returns an append of commands after `prev`. Each payload is the entry's index and term. */
 export function append(
   from: string,
   inTerm: number,

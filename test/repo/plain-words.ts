@@ -1,4 +1,6 @@
-/** Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages and product texts. */
+/**
+ * Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages and product texts.
+ */
 import ts from 'typescript'
 
 const better: readonly (readonly [old: RegExp, instead: string])[] = [
@@ -20,7 +22,7 @@ const better: readonly (readonly [old: RegExp, instead: string])[] = [
   [/\bdetached rationale\b/i, 'reason'],
 ]
 
-/** What to say about the first such word of a line; undefined when it has none. */
+/** Returns advice on the first such word of a line, or undefined if it has none. */
 export function plainerWord(line: string): string | undefined {
   for (const [old, instead] of better) {
     const found = old.exec(line)?.[0].trim()
@@ -29,10 +31,12 @@ export function plainerWord(line: string): string | undefined {
   return undefined
 }
 
-/** No texts for people: the first goes into the ids of proposals, the second is a name in `--json`. */
+/**
+ * These strings are not texts for people: the first goes into the ids of proposals, the second is a name in `--json`.
+ */
 const fixedValues: ReadonlySet<string> = new Set(['take back', 'takes back'])
 
-/** The texts of a program that have several words, each with its line. Names and comments are not for its users. */
+/** Returns a program's string literals of several words, each with its line. */
 export function sentencesIn(file: string, source: string): readonly (readonly [number, string])[] {
   const parsed = ts.createSourceFile(file, source, ts.ScriptTarget.Latest)
   const found: [number, string][] = []

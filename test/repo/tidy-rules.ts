@@ -1,6 +1,6 @@
 /**
- * House rules that no other tool knows. Each looks at the files of the repository (path -> text)
- * and says for each finding where it is and what to do.
+ * House rules that no other tool checks. Each rule takes the repository's files (path -> text) and returns its
+ * findings, each with a line and a remedy.
  */
 import path from 'node:path'
 import { plainerWord, sentencesIn } from './plain-words.js'
@@ -25,7 +25,7 @@ function filesWhere(tree: Tree, wanted: (file: string) => boolean): [string, str
   return [...tree].filter(([file]) => wanted(file) && !isGenerated(file) && !isAboutRules(file))
 }
 
-/** One finding for each line that matches. */
+/** Returns one finding for each line that matches. */
 function linesMatching(
   tree: Tree,
   wanted: (file: string) => boolean,
@@ -95,9 +95,9 @@ const sleepingTest: TidyRule = (tree) =>
         : undefined,
   )
 
-/** The look-behind keeps paths of our own such as docs/home/ out of it. */
+/** The look-behind excludes paths inside the repository, such as docs/work/. */
 const machinePath = /(?<![\w.~-])\/(work|root|farm)\/[\w.]/
-/** These two stand for "somebody's folder" in examples of tests. */
+/** Tests may use these two as examples of a user's folder. */
 const homePath = /(?<![\w.~-])\/(home|Users)\/[\w.]/
 
 const noMachinePath: TidyRule = (tree) =>
@@ -127,7 +127,7 @@ const lockFile: TidyRule = (tree) =>
     },
   )
 
-/** The anchor that a Markdown heading gets, as GitHub makes it. */
+/** Returns the anchor that GitHub gives to a Markdown heading. */
 function anchorOf(heading: string): string {
   return heading
     .toLowerCase()
@@ -165,7 +165,7 @@ function foldersOf(file: string): string[] {
   return parts.map((_, n) => parts.slice(0, n + 1).join('/'))
 }
 
-/** `npm run X`, `npm X` and `countersign X` in pages must be something that one can run. */
+/** Every `npm run X`, `npm X` and `countersign X` in a page must exist. */
 const shownCommands: TidyRule = (tree) => {
   const scripts = Object.keys(
     (JSON.parse(tree.get('package.json') ?? '{}') as { scripts?: Record<string, string> })
@@ -189,7 +189,7 @@ const shownCommands: TidyRule = (tree) => {
   })
 }
 
-/** The names in the table of src/cli/command-table.ts. */
+/** Returns the names in the table of src/cli/command-table.ts. */
 export function commandNames(tree: Tree): ReadonlySet<string> {
   const table = tree.get('src/cli/command-table.ts') ?? ''
   return new Set([
@@ -198,7 +198,7 @@ export function commandNames(tree: Tree): ReadonlySet<string> {
   ])
 }
 
-/** Every command of the table is explained to users somewhere. */
+/** Some page must show each command. */
 const documentedCommands: TidyRule = (tree) => {
   const pages = [...tree].filter(([file]) => isPage(file)).map(([, text]) => text)
   return [...commandNames(tree)]
@@ -210,7 +210,7 @@ const documentedCommands: TidyRule = (tree) => {
     }))
 }
 
-/** What has several implementations, and the suite that each of them must pass. */
+/** Interfaces with several implementations, and the suite that each implementation must pass. */
 const contracts = [
   ['src/storage/log-store.ts', 'test/storage/log-store.test.ts'],
   ['src/storage/state-store.ts', 'test/storage/state-store.test.ts'],
@@ -294,7 +294,7 @@ const isRecorded = (file: string) =>
 const isProse = (file: string) =>
   (isPage(file) && !file.startsWith('test/')) || /^(src|cluster)\/.*\.(html|ya?ml|json)$/.test(file)
 
-/** In pages, and in what the product says. */
+/** Checks the words of pages and of the product's texts. */
 const plainWords: TidyRule = (tree) => [
   ...linesMatching(tree, isProse, plainerWord),
   ...filesWhere(tree, (file) => /^(src|cluster)\/.*\.tsx?$/.test(file) && !isRecorded(file))
@@ -308,7 +308,7 @@ const plainWords: TidyRule = (tree) => [
     ),
 ]
 
-/** Released builds print addresses of pages, so a page that moves leaves one line behind. */
+/** Released builds print the paths of pages, so a page that moves leaves a forwarding line behind. */
 const printedPages: TidyRule = (tree) =>
   linesMatching(
     tree,

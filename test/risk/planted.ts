@@ -1,7 +1,7 @@
-/** Examples with a known rule in them, the same ones each time. */
+/** Deterministic training examples with a known rule in them. */
 import type { Example } from '../../src/risk/models/linear-model.js'
 
-/** Integers from 0 to below `end` (Park and Miller's generator). */
+/** Yields integers in [0, end) (Park and Miller's generator). */
 export function* integers(seed: number, end: number): Generator<number, never> {
   for (let state = seed; ;) {
     state = (state * 48_271) % 2_147_483_647
@@ -10,8 +10,8 @@ export function* integers(seed: number, end: number): Generator<number, never> {
 }
 
 /**
- * Three features below 100 each. Bad is what is above 70 in the first and below 50 in the second (a rule that
- * no weighted sum can say) and one in ten of the rest; the third means nothing.
+ * Returns examples with three features below 100. An example is bad if the first is above 70 and the second below 50,
+ * which no weighted sum can express, and in one of ten other cases. The third feature is noise.
  */
 export function plantedExamples(count: number, seed = 7): Example[] {
   const draw = integers(seed, 100)

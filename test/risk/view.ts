@@ -1,7 +1,7 @@
 import type { ConfigurationView } from '../../src/risk/index.js'
 import { compareCodeUnits, type Json } from '../../src/signing/index.js'
 
-/** A configuration out of plain values by path. */
+/** Returns a ConfigurationView of plain values by path. */
 export function viewOf(values: Readonly<Record<string, Json>>): ConfigurationView {
   const sorted = Object.entries(values).sort(([a], [b]) => compareCodeUnits(a, b))
   const byPath = new Map(sorted)

@@ -1,5 +1,5 @@
 /**
- * The cases of test/fixtures/authenticators.json, each with the answer that the protocol asks for. Written anew by
+ * The cases of test/fixtures/authenticators.json, each with the result that the protocol requires. To write the file:
  *
  *   npm run build && node dist/test/signing/authenticator-vectors.js
  */
@@ -30,14 +30,14 @@ import { littleEndian, order as edOrder } from './edge-signatures.js'
 export interface KeyCase {
   readonly name: string
   readonly key: KeyDescription
-  /** Null: it is refused. */
+  /** Null if the key must be refused. */
   readonly keyId: string | null
 }
 
 export interface SignatureCase {
   readonly name: string
   readonly key: KeyDescription
-  /** Both in hex. */
+  /** The message and the signature are in hex. */
   readonly message: string
   readonly signature: string
   readonly isValid: boolean

@@ -61,7 +61,7 @@ export interface Edge {
   readonly A: Uint8Array
   readonly R: Uint8Array
   readonly S: bigint
-  /** What every node answers, with whatever library, for ever. */
+  /** The result that every node must give, with any library and in any version. */
   readonly valid: boolean
 }
 
@@ -76,7 +76,9 @@ export function edges(): readonly Edge[] {
   const identity = encode([0n, 1n])
   const unreduced = littleEndian(p + 1n)
   const withSign = identity.map((byte, i) => (i === 31 ? byte | 0x80 : byte))
-  /** The first nonce, its R moved by `turns` of the torsion, whose challenge cancels the torsion in A or does not. */
+  /**
+   * Finds the first nonce whose challenge cancels the torsion in A, or does not. R is moved by `turns` of the torsion.
+   */
   const nonceWhose = (turns: bigint, cancels: boolean) => {
     for (let k = nonce; ; k++) {
       const R = encode(add(times(k, base), times(turns, torsion)))
@@ -106,7 +108,7 @@ export function edges(): readonly Edge[] {
     }),
     ofMixed('torsion in A: right only with the cofactor', 0n, false),
     ofMixed('torsion in A and R: right only with the cofactor', 3n, false),
-    // Right by any rule; decodePublicKey never lets such a key be registered.
+    // These are valid under every verification rule, but decodePublicKey never lets such a key be registered.
     ofMixed('torsion in A that the challenge cancels', 0n, true),
     ofMixed('torsion in A that R cancels', 3n, true),
     refused('A and R of small order, S = 0', small, small, 0n),

@@ -1,7 +1,6 @@
 /**
- * Records the log of a cluster at feature level 8 that takes changes from another one, in
- * test/fixtures/logs/federated-at-8.ndjson: proofs that are good, early, old, forged and used again. Recorded anew
- * only by hand, while level 8 has not been released; the format is that of record-level-1.ts:
+ * Records test/fixtures/logs/federated-at-8.ndjson: a cluster at feature level 8 that takes changes from another one,
+ * with valid, early, old, forged and reused proofs. The format and the rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-federated.js
  */

@@ -1,11 +1,10 @@
 /**
- * Records test/fixtures/logs/level-1.ndjson: a log of feature level 1 with the state digest that
- * it leads to. Every later build must come to the same digest. Recorded anew only by hand, while
- * level 1 has not been released:
+ * Records test/fixtures/logs/level-1.ndjson: a log of feature level 1 and the state digest that it leads to. Every
+ * later build must reach the same digest, so a log is never recorded again once its level is released.
  *
  *   npm run build && node dist/test/state-machine/record-level-1.js
  *
- * First line: the genesis bytes. Then one line an entry, null for a no-op. Last line: the digest.
+ * The first line has the genesis bytes. Then comes one line per entry, null for a no-op. The last line has the digest.
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
@@ -31,7 +30,7 @@ export function recordLevelOne(): string {
   return textOfLog(story())
 }
 
-/** A world's genesis, its log and the digest of its state, as a fixture keeps them. */
+/** Returns the genesis, log and state digest of a harness in the format of the fixtures. */
 export function textOfLog(harness: StateMachineHarness): string {
   const lines: Json[] = [
     { genesis: toBase64(encodeCanonical(harness.genesis as unknown as Json)) },
@@ -43,7 +42,7 @@ export function textOfLog(harness: StateMachineHarness): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join('')
 }
 
-/** Every kind, every type and every state of level 1 occurs. */
+/** Uses every kind of change, type of message and state of level 1. */
 function story(): StateMachineHarness {
   const five = ['alice', 'bob', 'carol', 'dave', 'erin']
   const harness = new StateMachineHarness({

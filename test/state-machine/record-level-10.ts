@@ -1,7 +1,7 @@
 /**
  * Records two logs in test/fixtures/logs/. In level-10.ndjson people use passkeys and security keys. In
- * refused-at-9.ndjson they try the same a level too early; a build that knows no level 10 gives that very digest.
- * Recorded anew only by hand, while level 10 has not been released; the format is that of record-level-1.ts:
+ * refused-at-9.ndjson they try the same at level 9; a build without level 10 gives the same digest. The format and the
+ * rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-10.js
  */

@@ -1,6 +1,6 @@
 /**
- * Records test/fixtures/logs/level-11.ndjson: a cluster that is raised to level 11, and meets each of its rules.
- * Record it again only while level 11 has not been released; the format is that of record-level-1.ts:
+ * Records test/fixtures/logs/level-11.ndjson: a cluster that is raised to level 11 and meets each of its rules. The
+ * format and the rules of recording are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-11.js
  */

@@ -1,7 +1,6 @@
 /**
- * Records test/fixtures/logs/level-2.ndjson, a log of a cluster that was founded at feature level 2,
- * and raised-to-2.ndjson, of one that was founded at level 1. Recorded anew only by hand, while
- * level 2 has not been released; the format is that of record-level-1.ts:
+ * Records two logs in test/fixtures/logs/: level-2.ndjson, of a cluster created at feature level 2, and
+ * raised-to-2.ndjson, of one created at level 1. The format and the rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-2.js
  */

@@ -1,7 +1,6 @@
 /**
- * Records test/fixtures/logs/level-3.ndjson, a log of a cluster that was founded at feature level 3: with
- * an audit log, and with rules that ask for the risk of a change when nobody could say it yet. Recorded
- * anew only by hand, while level 3 has not been released; the format is that of record-level-1.ts:
+ * Records test/fixtures/logs/level-3.ndjson: a cluster created at feature level 3, with an audit log, and with rules
+ * that ask for a risk report before any level supports one. The format and the rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-3.js
  */

@@ -1,7 +1,6 @@
 /**
- * Records test/fixtures/logs/level-4.ndjson, a log of a cluster that was founded at feature level 4: with
- * risk reports that count, a bake, services, and a plan for the way back that nothing follows from yet.
- * Recorded anew only by hand, while level 4 has not been released; the format is that of record-level-1.ts:
+ * Records test/fixtures/logs/level-4.ndjson: a cluster created at feature level 4, with risk reports, a bake, services,
+ * and a rollback plan that has no effect yet. The format and the rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-4.js
  */
@@ -49,7 +48,10 @@ export function recordLevelFour(): string {
   return textOfLog(harness)
 }
 
-/** A tier that sets the number, one that is raised later, one that must not be lowered, and none at all. */
+/**
+ * Covers a tier that sets the number of approvals, one that is raised later, one that must not be lowered, and no
+ * report.
+ */
 function reports(harness: StateMachineHarness): void {
   const low = harness.propose({ by: 'alice', set: { '/watched/low': 1 } })
   harness.report('analyser-1', low.changeId, 'low')
@@ -66,7 +68,7 @@ function reports(harness: StateMachineHarness): void {
   harness.tick(2 * minute)
 }
 
-/** What a later level answers with a grant, a message and a kind of change. */
+/** Uses a rollback plan, a rollback and a schema, which only later levels act on. */
 function baked(harness: StateMachineHarness): void {
   const service = { name: 'shop', reads: ['/watched/**'], oneWay: ['/watched/schema'], calls: [] }
   harness.carry(

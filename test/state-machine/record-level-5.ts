@@ -1,7 +1,7 @@
 /**
- * Records test/fixtures/logs/level-5.ndjson, a log of a cluster that was founded at feature level 5: with ways
- * back that are used, refused and proposed, schemas that refuse values, and signals. Recorded anew only by
- * hand, while level 5 has not been released; the format is that of record-level-1.ts:
+ * Records test/fixtures/logs/level-5.ndjson: a cluster created at feature level 5, with rollbacks that are carried out,
+ * refused and proposed, schemas that refuse values, and signals. The format and the rules are those of
+ * record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-5.js
  */
@@ -70,7 +70,10 @@ function governed(harness: StateMachineHarness): void {
   harness.tick(20 * minute)
 }
 
-/** By those who may, twice, after a later write, by a change of its own; what level 6 answers otherwise. */
+/**
+ * Rolls back by request, twice, too late, and by a proposed rollback. Also sends messages that level 6 treats
+ * differently.
+ */
 function takenBack(harness: StateMachineHarness): void {
   const set = { '/watched/a': 1, '/watched/shop/port': 8081 }
   const first = harness.carry({ by: 'alice', set }, quorum)

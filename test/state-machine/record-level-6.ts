@@ -1,8 +1,7 @@
 /**
- * Records test/fixtures/logs/level-6.ndjson, a log of a cluster that was founded at feature level 6: with
- * detectors that take a change back, freeze its paths or are not enough, and emergencies that are ratified,
- * undone, and stand unratified. Recorded anew only by hand, while level 6 has not been released; the format is
- * that of record-level-1.ts:
+ * Records test/fixtures/logs/level-6.ndjson: a cluster created at feature level 6. Detectors roll a change back, freeze
+ * its paths or are too few. Emergencies are ratified, undone and left unratified. The format and the rules are those of
+ * record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-6.js
  */
@@ -54,7 +53,7 @@ export function recordLevelSix(): string {
   return textOfLog(harness)
 }
 
-/** By one node, by two of them, by two that hang on one source, and where the value cannot go back. */
+/** Detectors blame changes: one alone, two that agree, two that depend on one source, and with automation off. */
 function blamed(harness: StateMachineHarness): void {
   const signal = { '/sys/signals/errors': signalOf(['metrics', 'probe']) }
   harness.carry({ by: 'alice', set: signal, kind: 'policy' }, quorum)
@@ -80,7 +79,7 @@ function blamed(harness: StateMachineHarness): void {
   harness.askBack('dave', third.changeId)
 }
 
-/** One that people stand behind, one that is undone, and one that cannot be. */
+/** One emergency is ratified, one is undone, and one cannot be undone. */
 function emergencies(harness: StateMachineHarness): void {
   const good = harness.carry(emergency({ '/prod/good': 1 }), ['bob'])
   for (const by of ['dave', 'carol', 'erin']) harness.decide('ratify', by, good.changeId)
@@ -91,7 +90,7 @@ function emergencies(harness: StateMachineHarness): void {
   harness.tick(2 * day)
 }
 
-/** Approved, and a schema that came in between does not let it through before it is loosened. */
+/** A schema that arrives between two approvals blocks the change until the schema is loosened. */
 function barred(harness: StateMachineHarness): void {
   const only = (type: string): ProposeFields => ({
     ...{ by: 'alice', kind: 'schema' },
@@ -107,7 +106,7 @@ function barred(harness: StateMachineHarness): void {
   harness.tick(minute)
 }
 
-/** What level 7 answers otherwise. */
+/** Sends messages that level 7 treats differently. */
 function later(harness: StateMachineHarness): void {
   const stages = [
     { share: 10, bake: '5m' },

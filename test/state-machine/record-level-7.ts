@@ -1,8 +1,7 @@
 /**
- * Records two logs of clusters that were founded at feature level 7: in test/fixtures/logs/level-7.ndjson
- * changes go out in stages, are paused, held, taken back and written over; in healed-at-7.ndjson detectors
- * isolate nodes and replace one. Recorded anew only by hand, while level 7 has not been released; the format is
- * that of record-level-1.ts:
+ * Records two logs in test/fixtures/logs/, of clusters created at feature level 7. In level-7.ndjson changes roll out
+ * in stages and are paused, held, rolled back and overwritten. In healed-at-7.ndjson detectors isolate nodes and
+ * replace one. The format and the rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-7.js
  */

@@ -1,7 +1,6 @@
 /**
- * Records the log of a cluster that was founded at feature level 9 and whose people set log time back, in
- * test/fixtures/logs/level-9.ndjson. Recorded anew only by hand, while level 9 has not been released; the format is
- * that of record-level-1.ts:
+ * Records test/fixtures/logs/level-9.ndjson: a cluster created at feature level 9 whose people set log time back. The
+ * format and the rules are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-9.js
  */

@@ -1,4 +1,4 @@
-/** Random stories for property tests: what people and clocks may do, allowed or not. */
+/** Random scripts for property tests: actions of people and clocks, allowed or not. */
 import fc from 'fast-check'
 import type { Applied, Command } from '../../src/state-machine/index.js'
 import { group, hour, json, keyOf, person, policy, rule } from '../support/state-machine/harness.js'
@@ -36,7 +36,7 @@ export type Move =
 const by = fc.constantFrom(...people, 'agent')
 const change = fc.nat({ max: 3 })
 
-/** Weighted towards what leads somewhere. */
+/** The weights favour moves that make progress. */
 const move: fc.Arbitrary<Move> = fc.oneof(
   {
     weight: 4,
@@ -88,7 +88,7 @@ const move: fc.Arbitrary<Move> = fc.oneof(
 
 export const scripts = fc.array(move, { minLength: 1, maxLength: 40, size: 'max' })
 
-/** Applies each move; `before` may look at the command and hand back a look at the outcome. */
+/** Applies each move. `before` sees each command, and may return a function that sees its outcome. */
 export function play(
   harness: StateMachineHarness,
   script: readonly Move[],
@@ -102,7 +102,7 @@ export function play(
     return applied
   }
   for (const one of script) {
-    // Mostly about one of the latest changes, at times about none at all.
+    // A move refers to one of the latest changes, or sometimes to an unknown one.
     const changeId = 'change' in one ? (changes.at(-1 - one.change) ?? 'ee'.repeat(16)) : ''
     switch (one.kind) {
       case 'propose': {

@@ -1,4 +1,4 @@
-/** A machine as it is right after a start: its state lies in a store, and each read of a record is counted. */
+/** A state machine as it is just after a start: its state is in a store, and every record that it reads is counted. */
 import type { Steps } from '../../src/base/steps.js'
 import { replaceStore, sourceIn } from '../../src/node/recovery/fill-store.js'
 import { openMachine, type Machine } from '../../src/state-machine/index.js'
@@ -7,9 +7,9 @@ import type { StateMachineHarness } from '../support/state-machine/harness.js'
 
 export interface StoredCopy {
   readonly machine: Machine
-  /** How many records this work reads from the store. */
+  /** Returns how many records `work` reads from the store. */
   readonly readsOf: (work: () => unknown) => number
-  /** Takes all steps, and says how many records they read together and the most that one of them reads. */
+  /** Runs all steps, and returns how many records they read in all and at most in one step. */
   readonly take: <T>(steps: Steps<T>) => {
     readonly result: T
     readonly all: number
@@ -34,7 +34,7 @@ export async function storedCopyOf(
   let bytes = 0
   const get = (key: string): Uint8Array | undefined => {
     const found = stored.get(key)
-    // Pages of the indexes begin so; their number grows with the logarithm.
+    // Index pages have this prefix. They are not counted, because their number grows only logarithmically.
     if (key.startsWith('~')) return found
     reads += 1
     bytes += found?.length ?? 0

@@ -1,7 +1,6 @@
 /**
- * `npm run corruption-sweep`: every kind of file of a data directory hurt in every way, on one node
- * and on two of five. `--json` prints one object. The last line sums up; the exit status is 1 when a
- * start found something else than it must.
+ * `npm run corruption-sweep`: damages every kind of file of a data directory in every way, on one node and on two of
+ * five. `--json` prints one object. The exit code is 1 if a start had a wrong outcome.
  */
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -1,7 +1,7 @@
 /**
- * Every kind of file of a data directory, hurt in eight ways: the damage is found and reported with
- * its file, or it was none. What is repaired from a peer is whole again, with the same term and
- * vote. Never a start on less, never on something else.
+ * Damages each kind of file of a data directory in several ways. A start must report the damage with its file, unless
+ * it was harmless. A repair from a peer must restore everything, with the same term and vote. A node never starts with
+ * missing or altered data.
  */
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -32,7 +32,7 @@ export type Outcome = 'whole' | 'repaired' | 'refused'
 
 export interface Seen {
   readonly outcome: Outcome
-  /** What was not as it must be; each a sentence. */
+  /** One sentence for each violation. */
   readonly wrong: readonly string[]
 }
 
@@ -58,7 +58,7 @@ export const hurts: Readonly<Record<string, Hurt>> = {
 export interface Kind {
   readonly name: string
   readonly find: (directory: string) => Promise<string>
-  /** The first is what most damage of this kind comes to. */
+  /** The allowed outcomes, the most common one first. */
   readonly allowed: readonly Outcome[]
 }
 
@@ -86,11 +86,11 @@ export const kinds: readonly Kind[] = [
   inStore('table of the state store', ['state', /\.ldb$/], ['whole']),
   inStore('MANIFEST of the state store', ['state', /^MANIFEST/], ['whole']),
   inStore('CURRENT of the state store', ['state', /^CURRENT$/], ['whole']),
-  // It holds nothing: it is only made again, whatever is in it.
+  // This file holds no data and is simply created again.
   inFolder('reserve', ['whole']),
 ]
 
-/** One directory to hurt copies of, and a sound peer. */
+/** A data directory whose copies get damaged, and a healthy peer. */
 export class Original {
   readonly directory: string
   readonly older: string
@@ -129,7 +129,7 @@ export class Original {
     }
   }
 
-  /** Starts on a hurt directory, with a repair when it asks for one. */
+  /** Opens a damaged directory, and repairs it if it asks for that. */
   async started(
     directory: string,
     hurtFile: string,
@@ -183,7 +183,7 @@ export class Original {
   }
 }
 
-/** The state store may be older, or empty: it is built again. What it must not do is mix. */
+/** Checks that the state matches its applied index. An older or empty state store is fine, because it is rebuilt. */
 async function holdsWhatItApplied({ stateStore }: OpenedStores): Promise<boolean> {
   const applied = await stateStore.readApplied()
   const values: string[] = []

@@ -1,7 +1,6 @@
 /**
- * Lives of a data directory, step by step, for crash-points.ts. What is alike in all: an index is in
- * the state store only when the log holds it durably, and the state store's record `n` is the index
- * that it has applied, so that one without the other shows.
+ * Histories of a data directory, step by step, for crash-points.ts. In all of them an index is applied only when the
+ * log holds it durably. The state's record `n` holds the applied index, which exposes a write that was not atomic.
  */
 import { Buffer } from 'node:buffer'
 import { logIndex, type Entry } from '../../src/raft/index.js'
@@ -10,7 +9,7 @@ import { batch, entry, saveSnapshot } from './log-store.js'
 
 export interface Step {
   readonly run: (stores: OpenedStores) => Promise<unknown>
-  /** What a restart in front of this step drops and this step needs is made again. */
+  /** Recreates what this step needs and a restart just before it would drop. */
   readonly again?: (stores: OpenedStores) => Promise<unknown>
 }
 
@@ -27,7 +26,7 @@ function entries(first: number, last: number, term: number): readonly Entry[] {
   return Array.from({ length: last - first + 1 }, (_, at) => entry(first + at, term))
 }
 
-/** Of the log as it stands. */
+/** Saves a snapshot of the current log. */
 const snapshot = (index: number, term: number): Step => ({
   run: async ({ logStore, snapshots }) => {
     const chain = (await logStore.chainAt(logIndex(index))) ?? ''
@@ -35,7 +34,7 @@ const snapshot = (index: number, term: number): Step => ({
   },
 })
 
-/** As if it came from a peer: of entries that this log does not hold. */
+/** Stores a snapshot as if fetched from a peer, of entries that this log does not hold. */
 const fetched = (index: number, term: number): Step => ({
   run: ({ snapshots }) => saveSnapshot(snapshots, { index, term, chain: 'ee'.repeat(32) }),
 })
@@ -76,7 +75,7 @@ const upTo = <T>(count: number, make: (at: number) => T): readonly T[] =>
   Array.from({ length: count }, (_, at) => make(at + 1))
 
 const begun = write({ term: 1, vote: 'node-1' })
-/** In term 1. */
+/** Advances the commit index in term 1. */
 const committed = (index: number): Step => write({ term: 1, vote: 'node-1', commit: index })
 
 export const lives: readonly Life[] = [

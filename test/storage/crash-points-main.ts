@@ -1,7 +1,7 @@
 /**
- * `npm run crash-points`: every life of crash-lives.ts and of audit-log-crash-points.ts, ended before
- * each of its disk operations and with each cut of the power. `--only TEXT` takes those whose name contains it, `--json` prints one
- * object. The last line sums up; the exit status is 1 when a start found what it must not.
+ * `npm run crash-points`: stops every history of crash-lives.ts and audit-log-crash-points.ts before each of its disk
+ * operations, with each kind of power cut. `--only TEXT` selects histories by name, and `--json` prints one object. The
+ * exit code is 1 if a start found wrong data.
  */
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -32,7 +32,7 @@ const sweeps: readonly {
   })),
 ]
 const chosen = sweeps.filter(({ name }) => name.includes(values.only))
-/** The power is cut in this program's mind: a real disk would only make it slow. */
+/** Power cuts are simulated, so a real disk would only be slower. */
 const base = existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 const startedMs = performance.now()
 const failures: string[] = []
@@ -47,7 +47,7 @@ for (const { name, run } of chosen) {
     console.log(`${String(found.points).padStart(6)}  ${name}`)
     for (const failure of found.failures) console.log(`FAILED ${failure}`)
   } catch (thrown) {
-    // The other lives go on, and the last line sums up all the same.
+    // The other histories still run, and the summary is still printed.
     failures.push(`${name}: ${thrown instanceof Error ? (thrown.stack ?? '') : String(thrown)}`)
     if (!values.json) console.log(`FAILED ${failures.at(-1) ?? ''}`)
   } finally {

@@ -1,7 +1,7 @@
 /**
- * The process ends before each operation that changes the disk, of one life (crash-lives.ts); then
- * the power may be cut too. Whatever the point: the next start finds the log before the running step
- * or after it, all that was acknowledged, and the state at an index with what belongs to it.
+ * Stops a history (crash-lives.ts) before each operation that changes the disk, with or without a power cut. The next
+ * start must find the log as it was before or after the running step, all that was acknowledged, and a state that
+ * matches its applied index.
  */
 import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import type { Life } from './crash-lives.js'
 import { closeAll, found, identity, reserveBytes } from './data.js'
 import { StoppingDisk } from './stopping-disk.js'
 
-/** How much of what was not synced survives, one operation after the other. */
+/** The kinds of power cut. Each gives the share of an unsynced write that survives, write by write. */
 export const cuts: Readonly<Record<string, (point: number) => () => number>> = {
   'all unsynced lost': () => () => 0,
   'all unsynced there': () => () => 1,
@@ -26,11 +26,11 @@ export const cuts: Readonly<Record<string, (point: number) => () => number>> = {
 
 export interface CrashPoints {
   readonly points: number
-  /** Each says cut, point and step. */
+  /** Each failure names the cut, the point and the step. */
   readonly failures: readonly string[]
 }
 
-/** `folder`: an empty one, to work in. */
+/** `folder` must be empty. */
 export async function crashPointsOf(life: Life, folder: string): Promise<CrashPoints> {
   const empty = join(folder, 'empty')
   await found(empty)
@@ -53,7 +53,7 @@ export async function crashPointsOf(life: Life, folder: string): Promise<CrashPo
   return { points, failures }
 }
 
-/** What the log is at first and after each step, each of which a restart goes before. */
+/** Returns the expected log at the start and after each step, with a restart between the steps. */
 async function statesOf(
   { steps }: Life,
   empty: string,
@@ -97,7 +97,7 @@ async function livedUntil(
   return { done, isOver }
 }
 
-/** Null when a start finds what it may find. */
+/** Opens the directory, and returns what is wrong with it or null. */
 async function wrongIn(directory: string, allowed: readonly string[]): Promise<string | null> {
   let stores: OpenedStores
   try {
@@ -130,7 +130,7 @@ function logOf({ recovered }: OpenedStores): string {
   return JSON.stringify([hardState.term, hardState.votedFor, anchor.index, ...lines])
 }
 
-/** Null when the applied index and the record that was written with it belong together. */
+/** Returns a complaint unless the applied index matches the record that was written with it. */
 async function stateOf({ stateStore }: OpenedStores): Promise<string | null> {
   const applied = await stateStore.readApplied()
   let written: number | null = null

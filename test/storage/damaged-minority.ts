@@ -1,6 +1,6 @@
 /**
- * Two of five nodes are hurt, each in another way: each is repaired from what the other still has and
- * from the three that are sound, or says that nothing has to be repaired.
+ * Damages two of five nodes in different ways. Each must be repaired from the other's remaining entries and the three
+ * healthy nodes, or need no repair.
  */
 import { rm } from 'node:fs/promises'
 import { examineStores, soundEntry, type RepairSources } from '../../src/storage/index.js'
@@ -12,10 +12,10 @@ export interface Swept {
   readonly failures: readonly string[]
 }
 
-/** The other kinds are refused (guard, identity) or built again (state) without a peer. */
+/** The other kinds are refused (guard, identity) or rebuilt (state) without a peer. */
 const repairable = kinds.filter(({ allowed }) => allowed.includes('repaired'))
 
-/** `pairsMax`: of the ways to hurt two nodes. */
+/** Tries at most `pairsMax` pairs of damage. */
 export async function damagedMinority(original: Original, pairsMax: number): Promise<Swept> {
   const ways = Object.entries(hurts)
   const pairs = repairable.flatMap((kind, k) =>
@@ -50,7 +50,7 @@ export async function damagedMinority(original: Original, pairsMax: number): Pro
   return { points, failures }
 }
 
-/** The hurt node is asked first: what it lacks is a gap in its answer. */
+/** Returns sources that ask the other damaged node first. Its answer leaves out the entries that it has lost. */
 async function alsoFrom(directory: string, sound: RepairSources): Promise<RepairSources> {
   const examined = await examineStores({ directory, identity, reserveBytes })
   if (examined.kind === 'sound') {

@@ -1,4 +1,4 @@
-/** A data directory with a known log in it, and ways to hurt a copy of it. */
+/** Creates data directories with a known log, and damages copies of them. */
 import { createHash } from 'node:crypto'
 import { cp, open, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ function incompressible(at: number): string {
   return createHash('shake256', { outputLength: 150 }).update(String(at)).digest('base64')
 }
 
-/** Everything in the write-ahead log; the hard state goes with each batch. */
+/** Creates a directory with all entries in LevelDB's write-ahead log. */
 export async function foundWithLog(directory: string): Promise<void> {
   await found(directory)
   const { logStore, stateStore } = await openAt(directory)
@@ -52,7 +52,7 @@ export async function foundWithLog(directory: string): Promise<void> {
   await stateStore.close()
 }
 
-/** Opened once more: LevelDB has moved what was in its write-ahead log into a table. */
+/** Creates a directory and reopens it, which makes LevelDB move the write-ahead log into a table. */
 export async function foundWithTable(directory: string): Promise<void> {
   await foundWithLog(directory)
   const { logStore, stateStore } = await openAt(directory)
@@ -61,8 +61,8 @@ export async function foundWithTable(directory: string): Promise<void> {
 }
 
 /**
- * Cut off at 50 behind a snapshot at 60, most in tables, the rest in the write-ahead log. `older`:
- * a copy of before the last entries.
+ * Creates a directory whose log is compacted at 50 behind a snapshot at 60. Most entries are in tables, the rest in the
+ * write-ahead log. `older` receives a copy from before the last entries.
  */
 export async function foundCompacted(directory: string, older: string): Promise<void> {
   await found(directory)

@@ -1,4 +1,4 @@
-/** Runs one case of a contract suite apart from the report: did it fail, as it must on a fault? */
+/** Runs one case of a contract suite outside the report, and returns true if it failed. */
 import { Test } from 'tap'
 
 export async function caseFails(name: string, run: (t: Test) => Promise<void>): Promise<boolean> {

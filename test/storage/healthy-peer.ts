@@ -1,10 +1,10 @@
-/** What a sound peer gives to a repair, in one process. */
+/** Repair sources that act like a healthy peer, in this process. */
 import type { Entry } from '../../src/raft/index.js'
 import type { RepairSources, SnapshotInfo, SnapshotStore } from '../../src/storage/index.js'
 
 const transferBytes = 1_000_000
 
-/** `firstKept`: what is below it the peer has compacted. */
+/** The peer has compacted the entries before `firstKept`. */
 export function healthyPeer(peer: {
   readonly entries: readonly Entry[]
   readonly firstKept: number
@@ -39,7 +39,7 @@ async function transferred(
   return receiver.finish()
 }
 
-/** Nobody answers. */
+/** Repair sources for a node that reaches no peer. */
 export const noPeer: RepairSources = {
   entries: () => none(),
   snapshot: () => Promise.resolve(null),

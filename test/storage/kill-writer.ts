@@ -1,4 +1,4 @@
-/** A process that writes entries until it is killed, and says what was acknowledged. */
+/** A process that writes entries until it is killed, and sends each acknowledged index to its parent. */
 import { batch, entry } from './log-store.js'
 import { openAt } from './data.js'
 

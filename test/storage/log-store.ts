@@ -1,6 +1,6 @@
 /**
- * What every log store must do. `open` gives a store on an empty disk; `reopen` closes nothing by
- * itself: the suite closes a store before it opens the disk again.
+ * The contract suite that every log store must pass. A disk starts empty, and the suite closes a store before it opens
+ * the disk again.
  */
 import type { Test } from 'tap'
 import { logIndex, term, type Entry, type SnapshotMeta } from '../../src/raft/index.js'
@@ -58,7 +58,7 @@ export function batch(parts: {
 
 export const clusterId = 'c1'.repeat(32)
 
-/** A small snapshot; `chain` is that of the log which it stands for. */
+/** Saves a small snapshot. `chain` is the log's chain value at its index. */
 export async function saveSnapshot(
   snapshots: SnapshotStore,
   at: { readonly index: number; readonly term: number; readonly chain: string },
@@ -306,7 +306,7 @@ async function chainsOf(
   return chains
 }
 
-/** Writes the batches, closes, and gives what the next opening finds. */
+/** Writes the batches, reopens the store and returns what it recovered. */
 async function reopened(
   t: Test,
   disk: LogDisk,

@@ -1,4 +1,4 @@
-/** What every state store must do. */
+/** The contract suite that every state store must pass. */
 import type { Test } from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
 import type { StateReader, StateStore } from '../../src/storage/index.js'
@@ -175,7 +175,7 @@ function read(reader: StateReader, keys: readonly string[]): readonly (string | 
   return keys.map((key) => reader.get(key)).map((value) => value && Buffer.from(value).toString())
 }
 
-/** In two writes, as a state store is filled: the applied point does not move between them. */
+/** Fills the store as a restore does: in two writes with the same applied point. */
 async function fill(store: StateStore): Promise<void> {
   const applied = { index: 3, term: 1, digest: digest(1) }
   await store.write([{ key: 'a', value: bytes('1') }], applied)

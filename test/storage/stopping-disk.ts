@@ -1,10 +1,10 @@
-/** A disk on which the process ends at a chosen operation: nothing after it reaches the disk. */
+/** A disk that simulates the end of the process at a chosen operation. No later operation reaches the disk. */
 import type { BinaryLevel, Disk } from '../../src/storage/disk.js'
 import type { Files, OpenFile } from '../../src/storage/files.js'
 
 export class StoppingDisk implements Disk {
   readonly files: Files
-  /** Operations that changed something so far. */
+  /** The number of modifying operations so far. */
   operations = 0
   readonly #below: Disk
   readonly #stopBefore: number
@@ -44,12 +44,12 @@ export class StoppingDisk implements Disk {
     return this.operations >= this.#stopBefore
   }
 
-  /** Of what was done side by side, some may still be under way when the process ends. */
+  /** Waits for concurrent operations that began before the stop. */
   async settled(): Promise<void> {
     while (this.#running.size > 0) await Promise.allSettled(this.#running)
   }
 
-  /** What the system does for a process that ended. */
+  /** Closes all files, as the operating system does when a process ends. */
   async release(): Promise<void> {
     for (const db of this.#opened) await db.close()
     for (const file of this.#files) await file.close().catch(() => undefined)

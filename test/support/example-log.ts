@@ -1,4 +1,4 @@
-/** A log with its own key, and the witnesses around it: checkpoints and proof files as others make them. */
+/** A transparency log with its own key, which makes checkpoints, proof files and witness requests as other logs do. */
 import {
   cosign,
   cosignerKeyOf,
@@ -39,7 +39,7 @@ export class ExampleLog {
     return signNote(text, this.key.name, this.#signer)
   }
 
-  /** A checkpoint with the log's signature, and cosigned by these at second 1,700,000,000. */
+  /** Returns a checkpoint signed by the log, and cosigned by `cosigners` at second 1,700,000,000. */
   note(tree: NaiveTree, size: number, cosigners: readonly Cosigner[] = []): Note {
     const text = this.text(tree, size)
     const cosignatures = cosigners.map((cosigner) => cosign(text, 1_700_000_000n, cosigner))
@@ -51,7 +51,7 @@ export class ExampleLog {
     return renderProofFile({ index: BigInt(index), path: tree.path(index, size), note })
   }
 
-  /** What a client posts to a witness. */
+  /** Returns the body that a log posts to a witness. */
   submission(tree: NaiveTree, old: number, size: number, note = this.note(tree, size)): string {
     const path = old === 0 ? [] : tree.proof(old, size)
     return submissionOf(String(old), path, renderNote(note))

@@ -111,7 +111,9 @@ export interface FakeChange {
   readonly reason?: { readonly code: 'STALE_BASE' | 'NOT_APPROVED'; readonly message: string }
 }
 
-/** A node whose view the test sets; what it does not need is missing on purpose. */
+/**
+ * A node for tests of the status server. The test sets what it reports. Methods that the server must not call throw.
+ */
 export class FakeNode implements NodePort {
   refuseClients = (): void => undefined
   readonly present = {
@@ -123,7 +125,7 @@ export class FakeNode implements NodePort {
   connected = true
   noiseAcknowledged = true
   setBack: readonly string[] = []
-  /** By node: the address of its page, as it has said. */
+  /** The URL of each peer's page, by node. */
   pageUrls: Readonly<Record<string, string>> = {}
   changes: FakeChange[] = []
   incidents: IncidentSummary[] = []
@@ -131,9 +133,9 @@ export class FakeNode implements NodePort {
   note: string | null = null
   witnessed: string | null = null
   witnesses: readonly WitnessFacts[] = []
-  /** By path, below the prefix of the log. */
+  /** The audit log's files, by path under the log's prefix. */
   readonly resources = new Map<string, Uint8Array>()
-  /** By change. */
+  /** Receipts by change id. */
   readonly receipts = new Map<string, Uint8Array>()
   clusterId = 'c1'.repeat(32)
   audit: AuditPort = {
@@ -144,9 +146,9 @@ export class FakeNode implements NodePort {
     entriesFrom: () => 0,
     consistency: () => Promise.resolve(null),
   }
-  /** Set: what is read comes from a real state machine. */
+  /** If set, reads go to this real state machine. */
   machine: { readonly reads: ConfigReads; readonly logTime: number } | null = null
-  /** Set: reads fail with it. */
+  /** If set, reads fail with this error. */
   failure: Error | null = null
   readonly filters: ChangeFilter[] = []
   readonly #listeners = new Set<AppliedListener>()
@@ -315,7 +317,7 @@ export class FakeNode implements NodePort {
     }
   }
 
-  /** The first of the changes is the latest. */
+  /** `changes` is ordered newest first. */
   #openedIndexAt(place: number): number {
     return Math.max(100, this.changes.length) - place
   }

@@ -1,6 +1,6 @@
 /**
- * Nodes without consensus: several NodePorts over one real state machine, with a leader that the
- * test names. What a node does with the next command can be scripted.
+ * Nodes without consensus: several NodePorts over one real state machine. The test names the leader, and can script
+ * what a node does with its next commands.
  */
 import type { Command, CommandResult } from '../../src/state-machine/index.js'
 import { CountersignError } from '../../src/base/errors.js'
@@ -32,7 +32,7 @@ interface Watcher {
 
 export interface FakeClusterOptions extends HarnessOptions {
   readonly size?: number
-  /** Instead of a new one with these options. */
+  /** An existing harness to use instead of a new one. */
   readonly harness?: StateMachineHarness
 }
 
@@ -41,7 +41,7 @@ export class FakeCluster {
   readonly nodes: readonly FakeNode[]
   leader: string | null = 'node-1'
   term = 1
-  /** Revisions below it are no longer kept. */
+  /** Revisions below this one are compacted. */
   compactedBelow = 0
   readonly #watchers = new Set<Watcher>()
 
@@ -85,7 +85,7 @@ export class FakeCluster {
     return this.apply(command)
   }
 
-  /** Without the leader's look at it. */
+  /** Applies a command without the leader's admission check. */
   apply(command: Command): CommandResult {
     const { result } = this.harness.apply(command)
     this.deliver()
@@ -93,7 +93,7 @@ export class FakeCluster {
     return result
   }
 
-  /** A Tick, which may activate several changes at one index. */
+  /** Applies a Tick, which may activate several changes at one index. */
   tick(ms: number): void {
     this.harness.tick(ms)
     this.deliver()
@@ -147,9 +147,9 @@ export class FakeNode implements NodePort {
   readonly #cluster: FakeCluster
   isReady = true
   clientAddress = ''
-  /** What happens to the next commands instead. */
+  /** Scripted handlers for the next commands, one each. */
   readonly twists: Twist[] = []
-  /** Everything that arrived, in order. */
+  /** Every command that arrived, in order. */
   readonly received: Command[] = []
   reads = 0
 

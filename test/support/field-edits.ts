@@ -1,6 +1,6 @@
 /**
- * Edits of signed documents, one field at a time. The fields come from the decoder, so a new one fails here until an
- * example has it.
+ * Edits signed documents one field at a time. The list of fields comes from the decoder, so a new field fails the tests
+ * until an example has it.
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
@@ -9,7 +9,7 @@ import { sha256Hex, type Json } from '../../src/signing/index.js'
 import './property-seed.js'
 
 export interface FieldEdit<Document> {
-  /** As the decoder's table names it: `.ops[].path`. */
+  /** The field's name in the decoder's table, such as `.ops[].path`. */
   readonly field: string
   readonly how: 'changed' | 'removed'
   readonly before: Document
@@ -21,17 +21,17 @@ type Place = readonly (string | number)[]
 export interface Editing<Document> {
   readonly form: Check
   readonly examples: readonly Document[]
-  /** Fields that are left alone, with all inside them. Each has its reason. */
+  /** Fields that are not edited, including their members, each with the reason. */
   readonly withoutEffect: Readonly<Record<string, string>>
-  /** For fields whose other values cannot be guessed. */
+  /** Custom edits for fields whose valid values cannot be guessed. */
   readonly special?: Readonly<Record<string, (document: Document, place: Place) => unknown>>
-  /** What else a node checks, beside the form. */
+  /** Further checks that a node makes besides `form`. */
   readonly isTaken?: (document: Document) => boolean
-  /** Of the other values for each place. */
+  /** How many other values to try at each position. */
   readonly count: number
 }
 
-/** Each place of each example gets other values, and is removed where it may be absent. Throws for a field without an edit. */
+/** Changes each value of each example, and removes it where it is optional. Throws if a field gets no edit. */
 export function fieldEdits<Document>(editing: Editing<Document>): readonly FieldEdit<Document>[] {
   const { form, examples, withoutEffect, special = {}, isTaken = () => true, count } = editing
   const checks = fieldsOf(form)
@@ -48,7 +48,7 @@ export function fieldEdits<Document>(editing: Editing<Document>): readonly Field
     if (!isValid(json)) throw new Error(`An example is invalid: ${form(json, '')?.message ?? ''}`)
     for (const { field, place, value } of placesIn(json, leaves)) {
       if (!hasEffect(field)) continue
-      /** Makes edits from these values until it has enough valid ones. False: none was valid. */
+      /** Adds up to `count` valid edits from these values. Returns false if none was valid. */
       const add = (
         how: FieldEdit<Document>['how'],
         values: readonly unknown[],
@@ -92,7 +92,7 @@ export function fieldEdits<Document>(editing: Editing<Document>): readonly Field
   return edits
 }
 
-/** The edits that `show` shows nothing of. */
+/** Returns the edits that leave the output of `show` unchanged. */
 export async function unseen<Document>(
   edits: readonly FieldEdit<Document>[],
   show: (document: Document) => string | Promise<string>,
@@ -128,7 +128,7 @@ function* placesIn(
   }
 }
 
-/** Undefined removes what is at the place. */
+/** Returns a copy with `other` at this path. If `other` is undefined, the member is removed. */
 export function replaced(value: unknown, [step, ...rest]: Place, other: unknown): Json {
   if (step === undefined) return other as Json
   const entries = Object.entries(value as Record<string, Json>)
@@ -140,16 +140,19 @@ export function replaced(value: unknown, [step, ...rest]: Place, other: unknown)
   return Array.isArray(value) ? entries.map(([, inner]) => inner) : Object.fromEntries(entries)
 }
 
-/** A check that takes a few words names them when it refuses. */
+/** Returns the values of an enum, taken from its check's error message. */
 function wordsOf(check: Check): readonly string[] {
   return /must be one of (.*)$/.exec(check(null, '')?.message ?? '')?.[1]?.split(', ') ?? []
 }
 
-/** As small an edit as an author could make: one character anywhere. Nobody can choose a single digit of a digest. */
+/**
+ * Makes the smallest edit that an author could: one character. A digest is replaced whole, since its digits cannot be
+ * chosen.
+ */
 function otherThan(value: Json, die: number): Json {
   if (typeof value === 'number') {
     const step = (1 + (die % 3)) * (die % 2 === 0 ? 1 : -1)
-    // Moments are shown to the second.
+    // Times are shown to the second.
     return value + step * (value > 1e12 ? 1000 : 1)
   }
   if (typeof value === 'string') {

@@ -1,4 +1,4 @@
-/** A fake cluster with its client ports on loopback, and a client; all of it closed at the end. */
+/** A FakeCluster with gRPC servers on loopback, and a client. All of them are closed when the test ends. */
 import type { Test } from 'tap'
 import { startApi, type Api, type ApiLimits } from '../../src/server/grpc/index.js'
 import {
@@ -16,7 +16,7 @@ import { FakeCluster, type FakeClusterOptions, type FakeNode } from './fake-clus
 export interface GrpcHarness {
   readonly cluster: FakeCluster
   readonly client: CountersignClient
-  /** In order of the nodes. */
+  /** The client address of each node, in order. */
   readonly addresses: readonly string[]
   readonly apis: readonly Api[]
   /** Starts the client port of a node again, on its old address. */

@@ -1,4 +1,4 @@
-/** Three nodes in one process: real cores and machines, memory stores, peers in memory. */
+/** A cluster in one process: real Raft cores and state machines, with stores and network in memory. */
 import { turns } from '../../src/base/turns.js'
 import { analysesBeside } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
@@ -52,7 +52,7 @@ export type PersonId = 'alice' | 'bob' | 'carol' | 'agent'
 
 const mebibyte = 1024 * 1024
 
-/** What survives when a node goes. */
+/** The stores of a node, which survive its restart. */
 export interface Disk {
   readonly log: MemoryLogDisk
   readonly state: MemoryStateDisk
@@ -65,23 +65,23 @@ export interface InProcessOptions {
   readonly nodes?: number
   readonly clock?: Clock
   readonly admitForged?: boolean
-  /** Applied entries after which a snapshot is saved; none is, when left out. */
+  /** The number of applied entries between snapshots. By default none is saved. */
   readonly snapshotEntries?: number
   /** Entries kept behind a snapshot. */
   readonly keptEntries?: number
-  /** In the place of what the example's has. */
+  /** Overrides for the example's genesis. */
   readonly founding?: Partial<GenesisPlan>
-  /** The nodes make risk reports; `unregistered`: their keys are not in genesis. */
+  /** Makes the nodes write risk reports. With `unregistered` their keys are not in genesis. */
   readonly analyses?: boolean | 'unregistered'
   /** Each node has the key of a detector. */
   readonly detectors?: boolean
-  /** The nodes have their keys for the audit log, and certify it; so there are entries of their own. */
+  /** Gives the nodes their audit keys. They then certify the audit log, which adds entries of their own. */
   readonly certifies?: boolean
-  /** Nodes whose audit keys are missing all the same; looked at when they start. */
+  /** Nodes that start without audit keys despite `certifies`. The set is read at each start. */
   readonly keyless?: ReadonlySet<string>
-  /** Changes the state machine of a node, as another build would: for faults. */
+  /** Modifies a node's state machine, to act like a faulty build. */
   readonly patch?: (id: string, machine: Machine) => void
-  /** Wraps the log store of a node: for faults. */
+  /** Wraps a node's log store, to inject faults. */
   readonly logStore?: (id: string, store: LogStore) => LogStore
 }
 
@@ -92,7 +92,7 @@ export class InProcessCluster {
   readonly clock: Clock
   readonly network = new MemoryNetwork()
   readonly running = new Map<string, ClusterNode>()
-  /** Of each node that was ever started, the latest. */
+  /** The latest state machine of each node that was ever started. */
   readonly machines = new Map<string, Machine>()
   readonly failures = new Map<string, unknown>()
   readonly #options: InProcessOptions
@@ -242,7 +242,7 @@ export class InProcessCluster {
     return disk
   }
 
-  /** As SIGKILL: nothing is handed over, the others find the port closed. */
+  /** Stops a node as SIGKILL would: without a handover, and its peers find the port closed. */
   async kill(id: string): Promise<void> {
     const node = this.running.get(id)
     this.running.delete(id)
@@ -260,7 +260,7 @@ export class InProcessCluster {
     return node
   }
 
-  /** Waits for one leader that is ready and that all running nodes (but one) follow. */
+  /** Waits for a ready leader that all running nodes follow, apart from `except`. */
   async leader(except?: string): Promise<ClusterNode> {
     let found: ClusterNode | undefined
     await until(() => {
@@ -275,7 +275,7 @@ export class InProcessCluster {
     return found
   }
 
-  /** Neither cut off by a test, nor removed, nor waiting to be taken in. */
+  /** Checks that a node is a member and not isolated. */
   #takesPart(id: string, node: ClusterNode): boolean {
     const { raft, removed } = node.status()
     const isMember = membersOf(raft.configuration).includes(id)
@@ -295,7 +295,7 @@ export class InProcessCluster {
     return { changeId: composed.body.changeId, message: sign(composed, signer) }
   }
 
-  /** Alice changes what governs the cluster (null deletes), bob and carol approve it. */
+  /** Has alice propose these values (null deletes), and bob and carol approve them. */
   async govern(changes: Readonly<Record<string, Json | null>>, notBefore?: number): Promise<void> {
     const leader = await this.leader()
     const signer = this.people.alice
@@ -325,7 +325,7 @@ export class InProcessCluster {
     if (last?.kind !== 'accepted') throw new Error(JSON.stringify(results))
   }
 
-  /** Signs what the change looks like on this node. */
+  /** Signs an approval of the change as this node shows it. */
   async approve(person: PersonId, changeId: string, node: ClusterNode): Promise<SignedMessage> {
     const signer = this.people[person]
     const { value: change } = await node.read('linearizable', (reads) =>
@@ -349,7 +349,7 @@ export class InProcessCluster {
     return genesisKey(analyserId, signer, ['analyse'])
   }
 
-  /** The document of a node that is to be added; its key is known from now on. */
+  /** Generates the keys of a new node and returns its document. */
   found(number: number, role: 'voter' | 'learner' = 'voter'): GenesisNode {
     const id = `node-${number}`
     const nodeKey = generateSigner()
@@ -382,7 +382,7 @@ export function command(message: SignedMessage): {
   return { kind: 'submit', envelope: message.envelope, detached: message.detached }
 }
 
-/** Polls a condition that other turns of the loop bring about; the test's time limit ends it. */
+/** Polls until the condition holds. Only the test's time limit ends the wait otherwise. */
 export async function until(holds: () => boolean): Promise<void> {
   while (!holds()) await new Promise((next) => setTimeout(next, 2))
 }

@@ -1,9 +1,9 @@
 import type { Clock } from '../../src/node/ports/index.js'
 
-/** What the wall clock shows at first. */
+/** The wall-clock time at the start. */
 export const startMs = 1_700_000_000_000
 
-/** Time that moves only by `pass`; timers fire in order. */
+/** A clock that advances only in `pass`. Timers fire in order. */
 export class ManualClock implements Clock {
   nowMs = 0
   skewMs = 0

@@ -1,4 +1,4 @@
-/** `Peers` in memory: each direction is FIFO; a node that is cut refuses every dial. */
+/** `Peers` in memory. Each direction is FIFO, and a node that is cut refuses every connection. */
 import type {
   KnownMembers,
   PeerEvents,
@@ -18,16 +18,16 @@ interface Member {
 
 export class MemoryNetwork {
   readonly #members = new Map<string, Member>()
-  /** Pairs `from>to` between which nothing passes. */
+  /** The blocked directions, as `from>to`. */
   readonly #blocked = new Set<string>()
 
-  /** Calls of {@link Peers.fetch}: who, from whom, what. */
+  /** Every call of {@link Peers.fetch}. */
   readonly fetches: { readonly by: string; readonly from: string; readonly wanted: Wanted }[] = []
 
-  /** Feature levels of nodes with another build than this one. */
+  /** The highest feature level of nodes that act like another build. */
   readonly builds = new Map<string, number>()
 
-  /** What a node that lies makes of its answers, by its id. */
+  /** Functions that falsify a node's answers to fetches, by node. */
   readonly lies = new Map<string, (answer: FetchAnswer) => FetchAnswer>()
 
   peers(nodeId: string, clusterId: string): Peers {
@@ -122,7 +122,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** The process is gone: everybody's stream to it breaks, and redials are refused. */
+  /** Simulates the end of a process: all streams to it break, and new connections are refused. */
   cut(id: string): void {
     if (!this.#members.delete(id)) return
     const why = new CountersignError('UNREACHABLE', `${id} is gone.`)
@@ -134,14 +134,14 @@ export class MemoryNetwork {
     }
   }
 
-  /** Nothing passes between this node and the others, and nobody is told. */
+  /** Silently drops all traffic between this node and the others. */
   isolate(id: string): void {
     for (const other of this.#members.keys()) {
       this.#blocked.add(`${id}>${other}`).add(`${other}>${id}`)
     }
   }
 
-  /** Nothing passes between these two, and nobody is told; each still hears the others. */
+  /** Silently drops all traffic between these two nodes. */
   separate(one: string, other: string): void {
     this.#blocked.add(`${one}>${other}`).add(`${other}>${one}`)
   }
@@ -151,7 +151,7 @@ export class MemoryNetwork {
     return others.length > 0 && others.every((other) => this.#blocked.has(`${id}>${other}`))
   }
 
-  /** Its streams to everybody are made anew, both ways: new replication sessions. */
+  /** Reconnects this node with all others, which starts new replication sessions. */
   reconnect(id: string): void {
     for (const other of this.#members.keys()) if (other !== id) this.#meet(id, other)
   }
@@ -171,7 +171,7 @@ export class MemoryNetwork {
     throw new CountersignError('UNREACHABLE', `${from} is gone.`)
   }
 
-  /** Two meet as soon as each knows the other; one that joins lets everybody in. */
+  /** Connects two nodes if each knows the other. A joining node accepts every peer. */
   #meet(a: string, b: string): void {
     const first = this.#members.get(a)
     const second = this.#members.get(b)

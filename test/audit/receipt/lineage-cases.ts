@@ -1,4 +1,4 @@
-/** Receipts whose lineage holds, and receipts that all nodes together have made up. */
+/** Receipts with a valid lineage, and receipts that all nodes have forged together. */
 import {
   effectiveRules,
   governedBy,
@@ -68,7 +68,7 @@ export function companyHarness(options: HarnessOptions = {}, level = 11): Receip
   return harness
 }
 
-/** Lets the bake of the last change end. */
+/** Advances time past the bake of the last change. */
 export function settle(harness: ReceiptHarness): void {
   harness.tick(minute)
   harness.tick(20 * minute)
@@ -250,7 +250,7 @@ const copy = signerOf('a key of the founder')
 const copyKey = keyOf('a key of the founder', { person: 'bob' })
 const copyPath = `/sys/keys/${copy.keyId}`
 
-/** "Approved by bob and carol", but bob's key is one that the nodes have made up. */
+/** Returns a receipt that says "approved by bob and carol", where bob's key was made up by the nodes. */
 export async function withInventedKey(options: HarnessOptions = {}, level = 11) {
   const harness = new RiggedHarness(({ keys }) => ({ keys: [...keys, copyKey] }), options, level)
   const { changeId } = harness.propose({ by: 'alice', set: { '/prod/account': 'mine' } })
@@ -261,11 +261,11 @@ export async function withInventedKey(options: HarnessOptions = {}, level = 11) 
 
 interface StepFields extends Partial<ProposeFields> {
   readonly approvers?: readonly string[]
-  /** In each approval. */
+  /** Extra fields for each approval. */
   readonly named?: JsonObject
 }
 
-/** Signed by people under the rules of genesis, and never sent to a state machine. */
+/** Returns a step that people signed under the rules of genesis. It is never sent to a state machine. */
 export function signedStep(harness: ReceiptHarness, fields: StepFields): ChangeStep {
   const { approvers = quorum, named = {}, ...proposal } = fields
   const body = harness.proposeBody({ by: 'alice', ...proposal })
@@ -458,7 +458,7 @@ async function forgedStates(): Promise<readonly ForgedLineage[]> {
   ]
 }
 
-/** What the nodes say happened after the activation. */
+/** Forges the events after the activation: rollbacks and ratifications. */
 async function forgedOutcomes(): Promise<readonly ForgedLineage[]> {
   const back = await restoredValues()
   const withRestored = (path: string, fields: JsonObject): Receipt => {

@@ -1,6 +1,6 @@
 /**
- * Receipts of nodes that lie together: whatever leaf and state they invent, tree and signatures fit. What
- * they do not have are the keys of people.
+ * Receipts from colluding nodes. The tree and the node signatures match any leaf and state that they invent, but they
+ * lack the keys of people.
  */
 import {
   cosign,
@@ -23,14 +23,14 @@ import {
 import { signerOf } from '../../support/state-machine/harness.js'
 
 export interface Lie {
-  /** Fields of the body of the leaf. */
+  /** Fields to replace in the leaf's body. */
   readonly body?: JsonObject
   readonly leaf?: JsonObject
-  /** By key; null: not there. */
+  /** State records to replace, by key. Null removes a record. */
   readonly records?: Readonly<Record<string, JsonObject | null>>
 }
 
-/** The same receipt with other facts, certified anew by the majority of the nodes. */
+/** Returns the receipt with the lie applied, certified again by a majority of the nodes. */
 export function certifiedLie(receipt: Receipt, lie: Lie): Receipt {
   const records = Object.fromEntries(
     Object.entries({ ...receipt.state.records, ...lie.records }).filter(

@@ -5,7 +5,7 @@ export interface Mutation {
   readonly changed: Json
 }
 
-/** The whole with one thing in it changed or missing, for each thing in it. */
+/** Yields a copy of `value` for each of its members, with that member changed or removed. */
 export function* mutations(value: Json, name = ''): Generator<Mutation> {
   if (typeof value === 'string') {
     const middle = Math.floor(value.length / 2)

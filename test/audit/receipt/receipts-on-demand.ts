@@ -1,4 +1,4 @@
-/** Receipts of a state machine that no node runs: the tree is cosigned when one is asked for, outside of the log. */
+/** Builds receipts for a state machine without a node. The tree is cosigned on request, outside the log. */
 import { turns } from '../../../src/base/turns.js'
 import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
 import { CountersignError } from '../../../src/base/errors.js'

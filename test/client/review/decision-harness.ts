@@ -1,4 +1,4 @@
-/** For each decision a change on which carol can make it, and what she must have read of the message that she signs. */
+/** One change for each decision that carol can make, and a check that she was shown every field that she signs. */
 import { bodyForms } from '../../../src/approval/bodies/decode-body.js'
 import { fieldsOf, type Check } from '../../../src/approval/forms/shape.js'
 import { featureLevelMax } from '../../../src/approval/index.js'
@@ -91,7 +91,7 @@ const withoutEffect: Readonly<Record<string, string>> = {
   '.seen.root': 'It says what the signer had seen. It can only make a message invalid.',
 }
 
-/** The fields of a message that a sheet does not show. A field that is unknown here counts as not shown. */
+/** Returns the fields of a message that `sheet` does not show. A field that is unknown here counts as not shown. */
 export function notShown(
   sheet: string,
   { envelope, detached }: Sent,
@@ -107,7 +107,7 @@ export function notShown(
   const tierOf = (digest: string) =>
     reports?.find(({ messageDigest }) => messageDigest === digest)?.tier
   const isApproval = ['approve', 'ratify'].includes(String(body['decision']))
-  // What stands for a value. An empty text: there is nothing to show.
+  // The text that must appear for each field. An empty text means that nothing has to.
   const textOf: Readonly<Record<string, (value: string) => string>> = {
     '.clusterId': (id) => id.slice(0, 8),
     '.person': (id) => `sign as ${id}`,

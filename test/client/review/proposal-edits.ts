@@ -1,4 +1,4 @@
-/** Proposals that have every field between them, their edits, and a node that hands each one out. */
+/** Example proposals that together use every field, edits of each field, and a node's view of each proposal. */
 import { bodyForms } from '../../../src/approval/bodies/decode-body.js'
 import { decodeBody, featureLevelMax, type ProposeBody } from '../../../src/approval/index.js'
 import {
@@ -97,7 +97,9 @@ const examples: readonly ProposeBody[] = [
 const followsFromTheId = 'The nodes take only that of the change with this id, which is shown.'
 const isReadOnlyByItsAuthor = 'It says what the author used. Nothing reads it.'
 
-/** For those who approve. The author is shown the first four as the signer of any message is. */
+/**
+ * Fields that approvers are not shown, with the reason. The author sees the first four, like the signer of any message.
+ */
 const withoutEffect = {
   '.v': 'It has one value.',
   '.clusterId': 'A revision of another cluster is refused before anything is shown.',
@@ -146,7 +148,7 @@ export function proposalEdits(count: number): readonly FieldEdit<ProposeBody>[] 
   })
 }
 
-/** What the node adds is the same for every body, so a difference can only come from the signed bytes. */
+/** Returns a node's view of the proposal. Only the signed bytes differ between views. */
 export function viewOf(body: ProposeBody): ChangeView {
   const envelope = envelopeOf(body)
   const contentDigest = messageDigest(envelope.type, envelope.body)
@@ -161,7 +163,7 @@ export function viewOf(body: ProposeBody): ChangeView {
   }
 }
 
-/** The fingerprint changes with every byte, and tells a reader nothing. */
+/** Removes the fingerprint, which changes with every byte and would hide a field that is not shown. */
 export function withoutFingerprint(text: string, body: ProposeBody): string {
   const { contentDigest } = viewOf(body)
   if (!text.includes(shortCode(contentDigest))) throw new Error(`This is no sheet: ${text}`)

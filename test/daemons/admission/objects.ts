@@ -11,7 +11,7 @@ export const imageOf = (n: number): string => `registry.example/shop@${digestOf(
 export const pathOf = (n: number, target = 'prod/shop'): string =>
   deploymentPath({ target, digest: digestOf(n) })
 
-/** What a change sets to approve these images. */
+/** Returns the values that a change sets to approve these images. */
 export function approvalsOf(
   numbers: readonly number[],
   target = 'prod/shop',
@@ -32,7 +32,7 @@ export function pod(image: unknown, more: object = {}, name = 'web'): object {
   return { metadata: { name }, spec: podSpec(image, more) }
 }
 
-/** As the API server posts it. */
+/** Returns an AdmissionReview as the API server posts it. */
 export function reviewBody(object: object, request: object = {}): object {
   return {
     ...{ apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview' },
@@ -52,7 +52,7 @@ export interface Response {
   readonly auditAnnotations: { readonly reason: string; readonly changes?: string }
 }
 
-/** Text is sent as it is. */
+/** Posts a review. A string body is sent unchanged. */
 export async function post(
   url: string,
   body: object | string,

@@ -1,4 +1,4 @@
-/** Whoever is above an edge: a node whose audit log and receipts are those of a signed world. */
+/** The upstream of an edge: a fake node that serves the audit log and receipts of a ReceiptHarness. */
 import type { Test } from 'tap'
 import { proveConsistency } from '../../../src/audit/index.js'
 import { startEdge, type Edge, type EdgeOptions } from '../../../src/daemons/edge/index.js'
@@ -14,13 +14,13 @@ export interface Upstream extends GrpcHarness {
   readonly node: FakeNode
   readonly address: string
   readonly harness: ReceiptHarness
-  /** False: it answers no question for its latest checkpoint. */
+  /** If false, the node has no checkpoint to return. */
   showsCheckpoint: boolean
-  /** Something takes effect, certified; its revision. */
+  /** Activates and certifies a change, and returns its revision. */
   write(path: string, value: Json): number
 }
 
-/** Worlds in which the same has happened have the same log. */
+/** Harnesses are deterministic: the same calls give the same log. */
 export function newHarness(): ReceiptHarness {
   const harness = new ReceiptHarness()
   harness.tick(minute)
@@ -68,13 +68,13 @@ export async function upstream(t: Test, harness = newHarness()): Promise<Upstrea
 export interface EdgeHarness {
   readonly edge: Edge
   readonly alarms: string[]
-  /** How often it was told that there is a whole configuration. */
+  /** How often the edge has reported a complete configuration. */
   completions(): number
-  /** Status and body of an answer. */
+  /** Returns the status and body of a GET request. */
   get(path: string, headers?: Record<string, string>): Promise<readonly [number, unknown]>
 }
 
-/** An edge of this world's cluster; it stops at the end of the test, or before. */
+/** Starts an edge for the harness's cluster, and stops it when the test ends. */
 export async function edgeBelow(
   t: Test,
   harness: ReceiptHarness,

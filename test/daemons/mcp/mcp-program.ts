@@ -1,6 +1,6 @@
 /**
- * `countersign mcp` as a process of its own, for clients that start one: `node mcp-program.js DIRECTORY ...`. It
- * has the real streams, and one state machine in the place of the cluster.
+ * `countersign mcp` as a process, for MCP clients that start their server: `node mcp-program.js DIRECTORY ...`. It uses
+ * the real streams, and one state machine instead of a cluster.
  */
 import path from 'node:path'
 import { runCommandLine } from '../../../src/cli/program.js'

@@ -1,4 +1,4 @@
-/** The audit log of a world: the leaves that its machine has made, in a store that peers can be shown. */
+/** The audit log of a StateMachineHarness, in a store that a node could serve to its peers. */
 import { createMachine, type Leaf, type Machine } from '../../../src/state-machine/index.js'
 import type { HeldAuditLog } from '../../../src/node/recovery/peer-answers.js'
 import { verifyStrict } from '../../../src/signing/index.js'
@@ -22,11 +22,11 @@ export function auditHarness(options: HarnessOptions = {}): StateMachineHarness 
 export interface ToldLog {
   readonly machine: Machine
   readonly leaves: readonly Leaf[]
-  /** Of the state, by key. */
+  /** The state's records, by key. */
   readonly records: ReadonlyMap<string, Uint8Array>
 }
 
-/** Another machine, which applies the first entries again. */
+/** Replays the first `entries` of the harness's log on a new machine. */
 export function tell(harness: StateMachineHarness, entries = harness.log.length): ToldLog {
   const machine = createMachine(harness.genesis, harness.clusterId)
   const leaves = [...machine.genesisLeaves()]
@@ -54,7 +54,7 @@ export function treeIn(machine: Machine): TreePoint {
   return { size: facts.size, frontier: facts.frontier }
 }
 
-/** As a node holds it that has applied all of it. */
+/** Returns the audit log as a node holds it after applying all entries. */
 export async function holderOf({ machine, leaves }: ToldLog): Promise<HeldAuditLog> {
   const store = new MemoryAuditLogDisk().open()
   await store.continueAt({ size: 0, frontier: [] })

@@ -1,4 +1,4 @@
-/** Facts of an audit log as the state machine tells them, for nodes with real keys. */
+/** Builds the AuditFacts that a state machine would report, for nodes with real keys. */
 import type { AuditFacts } from '../../../src/state-machine/index.js'
 import type { AuditKeys } from '../../../src/node/membership/identity.js'
 import { rawPublicKey, sha256, type Signer } from '../../../src/signing/index.js'
@@ -24,7 +24,7 @@ export function factsOf(
   }
 }
 
-/** A root for each size, and another one for each `branch`. */
+/** Returns a made-up root that differs for each size and `branch`. */
 export function rootAt(size: number, branch = 'main'): Uint8Array {
   return sha256(Buffer.from(`${branch} ${size}`))
 }

@@ -1,4 +1,4 @@
-/** A cluster whose nodes are only their state and their leaves, and real witnesses for it over HTTP. */
+/** Nodes reduced to their state and leaves, and real witnesses for them over HTTP. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -25,7 +25,7 @@ import { monday, nodeAt, StateMachineHarness } from '../../support/state-machine
 
 const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
-/** Time that the test lets pass. */
+/** A clock that advances only in `pass`. */
 export class HandClock implements Clock {
   nowMs = 0
   #timers: { readonly at: number; readonly callback: () => void }[] = []
@@ -48,7 +48,7 @@ export class HandClock implements Clock {
   }
 }
 
-/** State and leaves of one node, as far as it has applied what is committed. */
+/** The state and leaves of one node. */
 export class ClusterImage implements WitnessedNode {
   readonly harness = new StateMachineHarness({ genesis: { featureLevel: 3, nodes: founders } })
   readonly leaves: AuditLogStore = new MemoryAuditLogDisk().open()
@@ -73,7 +73,7 @@ export class ClusterImage implements WitnessedNode {
     return applied
   }
 
-  /** So many changes are proposed, and the tree is certified. */
+  /** Proposes this many changes, certifies the tree unless told not to, and returns the certified size. */
   async grow(changes: number, certified = true): Promise<number> {
     for (let i = 0; i < changes; i++) {
       await this.apply(this.harness.proposeCommand({ by: 'alice' }))
@@ -82,7 +82,7 @@ export class ClusterImage implements WitnessedNode {
     return this.audit()?.certified?.size ?? 0
   }
 
-  /** Applies what the other one has applied, up to this entry of the log. */
+  /** Applies the log of `other` up to index `to`. */
   async follow(other: ClusterImage, to = other.harness.index): Promise<void> {
     for (const command of other.harness.log.slice(this.harness.index, to)) {
       if (command !== null) await this.apply(command)
@@ -96,7 +96,7 @@ export interface RealWitness {
   readonly answers: string[]
 }
 
-/** A witness that knows the log of this cluster by the keys of genesis. */
+/** Starts a witness that knows the cluster's log by the keys in genesis. */
 export async function realWitness(t: Test, of: ClusterImage, seed = 1): Promise<RealWitness> {
   const data = await mkdtemp(path.join(tmpdir(), 'witness-'))
   await WitnessState.create(data)
@@ -135,7 +135,7 @@ export interface LogLine {
   readonly code?: string
 }
 
-/** What a node does with its witnesses, a step of time after the other. */
+/** Runs a node's witness clients under a manual clock. */
 export class Asking {
   readonly witnesses: Witnesses
   readonly clock: HandClock
@@ -168,7 +168,7 @@ export class Asking {
     this.witnesses.start()
   }
 
-  /** Lets time pass in short steps; whatever was asked is answered before the next one. */
+  /** Advances time in short steps, and waits for all requests to be answered between them. */
   async pass(ms: number): Promise<void> {
     await this.settled()
     for (let passed = 0; passed < ms; passed += 200) {

@@ -1,4 +1,4 @@
-/** Submissions without a node around them: what they propose, and what comes of it, is up to the test. */
+/** Submissions without a node: the test receives the proposals and decides their outcomes. */
 import { Submissions } from '../../../src/node/engine/submissions.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { Event } from '../../../src/raft/index.js'
@@ -29,7 +29,7 @@ export function submissionsOf(commandsInFlightMax: number): {
       if (event.kind === 'propose') proposals.push(event)
     },
   }
-  // Whatever else they ask for is asked before a command is proposed.
+  // The missing parts are needed only before a command is proposed.
   const submissions = new Submissions(
     parts as unknown as ConstructorParameters<typeof Submissions>[0],
   )

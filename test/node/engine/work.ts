@@ -1,4 +1,4 @@
-/** Everyday work on a cluster in one process. */
+/** Ordinary writes on an InProcessCluster. */
 import { CountersignError } from '../../../src/base/errors.js'
 import { command, type InProcessCluster } from '../../support/in-process-cluster.js'
 
@@ -10,7 +10,7 @@ export async function write(
 ): Promise<void> {
   for (let at = first; at < first + count; at += 1) {
     let leader = await cluster.leader()
-    // On a busy machine a slow leader hands over, so this follows the leader as a client does.
+    // Some tests make the leader hand over meanwhile, so follow the leader as a client does.
     const atLeader = async <T>(call: () => Promise<T>): Promise<T> => {
       const endAtMs = performance.now() + 30_000
       for (;;) {
@@ -36,7 +36,7 @@ function isHandover(thrown: unknown): boolean {
   return thrown instanceof CountersignError && ['BUSY', 'NOT_LEADER'].includes(thrown.code)
 }
 
-/** One applied index and one state on every running node. */
+/** Checks that all running nodes have the same applied index and state digest. */
 export function allAgree(cluster: InProcessCluster): boolean {
   const all = [...cluster.running.values()].map((node) => node.status())
   const states = all.map(({ machine }) => `${machine.appliedIndex} ${machine.stateDigest}`)

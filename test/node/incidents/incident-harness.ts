@@ -1,4 +1,4 @@
-/** Detectors of three nodes over one real state machine, with samples and time as a test says. */
+/** The detectors of three nodes on one real state machine. The test supplies the samples and the time. */
 import type { DetectBody, Rule, Signal } from '../../../src/approval/index.js'
 import { refusal } from '../../../src/base/errors.js'
 import type { Applied, Command, MachineEvent } from '../../../src/state-machine/index.js'
@@ -41,7 +41,7 @@ export const errors: Signal = {
   threshold: { milli: 500, of: 2, samples: 3 },
 }
 
-/** Tells what is applied, as a node does. */
+/** Notifies listeners of each applied entry, as a node does. */
 class ObservedHarness extends StateMachineHarness {
   readonly listeners = new Set<AppliedListener>()
 
@@ -62,10 +62,10 @@ export class IncidentHarness {
   readonly harness: ObservedHarness
   readonly clock = new ManualClock()
   readonly lines: string[] = []
-  /** What was handed over to the leader; while `isLost`, it does not arrive. */
+  /** The statements sent to the leader. While `isLost` is set, they are dropped. */
   readonly passed: Statement[] = []
   isLost = false
-  /** The way back of every change is: as after an emergency that wrote there. */
+  /** If set, every rollback is refused with a conflict, as after an emergency change of the same paths. */
   isClosed = false
   readonly #listeners = new Set<(taken: TakenSample) => void>()
   readonly #watched: ReturnType<typeof watchSignal>
@@ -135,12 +135,12 @@ export class IncidentHarness {
     for (const listener of this.harness.listeners) listener({ index: 0, events: [event] })
   }
 
-  /** Seconds in which each sample is this; null: there is none. */
+  /** Advances time with one sample of `value` per second, or with none if it is null. */
   pass(seconds: number, value: number | null): void {
     this.#pass(seconds, () => value)
   }
 
-  /** Seconds in which each unit measures what it is told to. */
+  /** Advances time with one sample per second and unit. */
   passUnits(seconds: number, units: readonly string[], valueOf: (unit: string) => number): void {
     const rounds = this.#watched.feeds.get('prom')?.units
     this.#pass(seconds, () => {
@@ -171,7 +171,7 @@ export class IncidentHarness {
     return this.harness.carry({ by: 'alice', set: { [path]: value } }, quorum).changeId
   }
 
-  /** What detectors have said so far, as the log has it. */
+  /** Returns the detectors' statements about a change that are in the log. */
   said(changeId: string): readonly string[] {
     return this.harness.log.flatMap((command) => {
       if (command?.kind !== 'submit' || !command.envelope.type.includes('.detect.')) return []

@@ -1,4 +1,4 @@
-/** A receiver of webhooks on this machine, as slow or broken as a test wants it. */
+/** A local webhook receiver that a test can make slow or broken. */
 import { createHmac } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer, type ServerResponse } from 'node:http'
@@ -14,16 +14,16 @@ export interface Received {
 export interface Receiver {
   readonly url: string
   readonly received: readonly Received[]
-  /** False of one that takes requests and never says a word. */
+  /** False if the receiver accepts requests and never responds. */
   readonly isAnswering: boolean
-  /** Resolves once so many requests have come. */
+  /** Resolves once `count` requests have arrived. */
   until(count: number): Promise<void>
   close(): void
 }
 
 export const secret = Buffer.alloc(32, 7)
 
-/** `answer`: to the n-th request, from 0; null: it never does. */
+/** `answer` responds to the n-th request, counted from 0. If it is null, no request gets a response. */
 export async function receiver(
   answer: ((n: number, response: ServerResponse) => void) | null,
 ): Promise<Receiver> {

@@ -1,4 +1,4 @@
-/** Logs for the tests of the state store, whose signatures are not the subject. */
+/** Recorded logs for the tests of the state store. Their signatures are not checked. */
 import assert from 'node:assert/strict'
 import { decodeGenesis, type Genesis } from '../../../src/approval/index.js'
 import type { Applied, Command, Machine } from '../../../src/state-machine/index.js'
@@ -11,7 +11,7 @@ export interface History {
   readonly log: readonly (Command | null)[]
 }
 
-/** One of test/fixtures/logs/. */
+/** Reads a log from test/fixtures/logs/. */
 export function recorded(name: string): History {
   const [first, ...lines] = readRepositoryFile(`test/fixtures/logs/${name}`)
     .trimEnd()

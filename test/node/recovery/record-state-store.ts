@@ -19,7 +19,7 @@ if (file === undefined) throw new Error('Name the file to write.')
 const head = { log: 'level-9.ndjson', index: 20 }
 const { genesis, clusterId, log } = recorded(head.log)
 const folder = await mkdtemp(path.join(tmpdir(), 'countersign-record-'))
-// The store turns to page files on the way, so that pages lie in both places.
+// With these sizes the store switches to page files midway, so pages end up both in LevelDB and in files.
 const sizes = { smallBytesMax: 32 * 1024, pageFileBytes: 16 * 1024 }
 const stateStore = await openLevelStateStore(folder, systemDisk, sizes)
 const { machine } = await recoverState({

@@ -1,11 +1,11 @@
-/** A collector of OpenTelemetry that keeps what it is sent (OTLP over HTTP, as JSON). */
+/** An OpenTelemetry collector that keeps the spans it receives (OTLP over HTTP, as JSON). */
 import { once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 
 export interface CollectedSpan {
-  /** The `service.instance.id` of whoever sent it. */
+  /** The sender's `service.instance.id`. */
   readonly from: string
   readonly name: string
   readonly traceId: string

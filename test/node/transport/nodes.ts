@@ -36,7 +36,7 @@ import {
 
 export const clusterId = 'c1'.repeat(32)
 
-/** A loopback address for each test process, so that ports never collide. */
+/** Loopback addresses include the process id, so that ports never collide between test processes. */
 let lastHost = 0
 export function freshHost(): string {
   lastHost += 1
@@ -55,13 +55,13 @@ export async function tlsOf(authority: Authority, id: string): Promise<PeersOpti
   return { ca: ca.certificate, certificate: pair.certificate, key: pair.privateKey }
 }
 
-/** A busy machine takes its time to answer: that must not look like a dead peer. */
+/** Long timeouts, so that a busy machine does not look like a dead peer. */
 export const patient = {
   ...{ backoffMaxMs: 100, keepaliveMs: 30_000 },
   ...{ helloTimeoutMs: 30_000, helloTimeoutMaxMs: 30_000, fetchStallMs: 60_000 },
 }
 
-/** Options of `count` nodes that know each other; not started. */
+/** Returns the options of `count` nodes that know each other. */
 export async function group(count: number): Promise<PeersOptions[]> {
   const authority = await newAuthority('transport')
   const places = Array.from({ length: count }, (_, number) => ({
@@ -87,10 +87,10 @@ export async function group(count: number): Promise<PeersOptions[]> {
   )
 }
 
-/** Remembers what the transport said, in order. */
+/** Records the transport's events in order. */
 export class Recorder implements PeerEvents {
   readonly received: Message[] = []
-  /** Lengths of the drains in which messages came. */
+  /** The number of messages in each received frame. */
   readonly drains: number[] = []
   readonly happened: string[] = []
   readonly hellos = new Map<string, PeerHello>()
@@ -104,9 +104,9 @@ export class Recorder implements PeerEvents {
   readonly stands: { from: string; stand: DiskReport }[] = []
   readonly statements: ({ from: string } & Statement)[] = []
   readonly fetches: { from: string; wanted: Wanted }[] = []
-  /** What a peer that fetches is answered. */
+  /** Answers the fetches of peers. */
   answers: (wanted: Wanted) => AsyncIterable<FetchAnswer> = nothing
-  /** What the wish for another leader is answered. */
+  /** Answers requests for a leadership transfer. */
   leaderKnown: () => Promise<LeaderKnown> = () =>
     Promise.resolve({ asked: false, leader: null, term: term(0), address: null })
   readonly #changed = new EventEmitter()
@@ -191,7 +191,7 @@ export class Recorder implements PeerEvents {
     return this.happened.filter((one) => one === event).length
   }
 
-  /** Waits for the events that make it true; the test's own time limit ends a wait in vain. */
+  /** Waits until the recorded events make the condition true. Only the test's time limit ends the wait otherwise. */
   async until(isTrue: () => boolean): Promise<void> {
     while (!isTrue()) await once(this.#changed, 'changed')
   }
@@ -250,7 +250,7 @@ export function appendOf(from: string, to: string, index: number, payload: Uint8
   }
 }
 
-/** Waits until something outside the recorded events is true; polls, for state without events. */
+/** Polls a condition that no recorded event announces. */
 export async function eventually(isTrue: () => boolean): Promise<void> {
   while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 5))
 }

@@ -1,6 +1,6 @@
 /**
- * A discrete-event simulation of services that call each other, to hold the queueing model against: real
- * queues, timers and retries in the place of formulas. The same seed is the same run.
+ * A discrete-event simulation of services that call each other, with real queues, timeouts and retries. Tests compare
+ * the queueing model with it. A seed determines the run.
  */
 import type { Service } from '../../../src/approval/index.js'
 
@@ -12,11 +12,11 @@ export interface Measured {
 
 export interface Run {
   readonly seed: number
-  /** Requests that reach the services, without those of the warm-up. */
+  /** The number of external requests, not counting the warm-up. */
   readonly requests: number
 }
 
-/** All amounts of the services must be numbers, and all must have a capacity. */
+/** Every service must have a capacity, and all its amounts must be numbers. */
 export function simulateCalls(
   services: readonly Service[],
   { seed, requests }: Run,
@@ -70,7 +70,7 @@ export function simulateCalls(
     next()
   }
 
-  /** Nobody tells the called service that its caller has given up: it works to the end. */
+  /** The callee does not learn that its caller has timed out, so it finishes the work. */
   const attempt = (callee: Station, call: Attempted, failed: number, done: () => void): void => {
     let isOver = false
     serve(callee, () => {
@@ -140,7 +140,7 @@ class Station {
   }
 }
 
-/** First come, first served; a plain array would move all others at each step. */
+/** A FIFO queue. `Array.shift` would move all other items each time. */
 class Waiting {
   #items: (() => void)[] = []
   #next = 0
@@ -178,7 +178,7 @@ class EventQueue {
     this.#put(at, time, action)
   }
 
-  /** False when nothing is left to happen. */
+  /** Runs the earliest event. Returns false if there is none. */
   runNext(): boolean {
     const action = this.#actions[0]
     if (action === undefined) return false

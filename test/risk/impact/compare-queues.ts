@@ -5,14 +5,14 @@ import { viewOf } from '../view.js'
 
 export interface Comparison {
   readonly service: string
-  /** As measured. */
+  /** The utilisation measured in the simulation. */
   readonly utilisation: number
-  /** The model's error as a share of what was measured. */
+  /** The model's error, relative to the measured value. */
   readonly utilisationError: number
   readonly responseError: number
 }
 
-/** The model beside a simulation of the same services, one row a service. */
+/** Compares the model with a simulation of the same services, one row per service. */
 export function compareQueues(services: readonly Service[], run: Run): readonly Comparison[] {
   const measured = simulateCalls(services, run)
   const byName = new Map(services.map((service) => [service.name, service]))

@@ -17,7 +17,7 @@ const service = (name: string, { servers, workMs, perSecond, calls = [] }: Stati
 
 const patient = { timeoutMs: 10_000, retries: 0 }
 
-/** Call graphs by name; `load` is the utilisation of the busiest service, with every retry that can be. */
+/** Call graphs by name. `load` is the utilisation of the busiest service if all possible retries happen. */
 export const queueCases: Readonly<Record<string, (load: number) => readonly Service[]>> = {
   'one server': (load) => [service('a', { servers: 1, workMs: 10, perSecond: 100 * load })],
   'eight servers': (load) => [service('a', { servers: 8, workMs: 40, perSecond: 200 * load })],
@@ -49,7 +49,7 @@ export const queueCases: Readonly<Record<string, (load: number) => readonly Serv
   'rare timeouts': (load) => retried(load, 60),
 }
 
-/** Where the model is known to say too little: whoever comes back finds the queue that he fled from. */
+/** A case that the model is known to underestimate: a retry meets the same long queue that made it time out. */
 export const frequentTimeouts = (load: number): readonly Service[] => retried(load, 20)
 
 const retried = (load: number, timeoutMs: number): readonly Service[] => [

@@ -1,4 +1,4 @@
-/** Small configurations to judge, written as `name: value`. */
+/** Small configurations for the value checks, written as `name: value`. */
 import { checkSettings, type Setting } from '../../../src/risk/index.js'
 
 export type Written = Readonly<Record<string, string>>
@@ -6,7 +6,7 @@ export type Written = Readonly<Record<string, string>>
 export const settingsFrom = (written: Written): readonly Setting[] =>
   Object.entries(written).map(([name, text]) => ({ name, text }))
 
-/** What is said of a configuration beside good ones: `name rule`, in the order of the findings. */
+/** Checks a configuration against good ones, and returns the findings as `name rule`. */
 export function judged(written: Written, ...good: readonly Written[]): readonly string[] {
   return checkSettings(settingsFrom(written), good.map(settingsFrom)).map(
     ({ path = '', ruleId }) => `${path} ${ruleId.replace('values.', '')}`,

@@ -1,4 +1,4 @@
-/** HTTP/2 without a gRPC library, for callers that do what no library does. */
+/** Plain HTTP/2, for tests that send what no gRPC library would. */
 import type { EventEmitter } from 'node:events'
 import http2 from 'node:http2'
 import type { Test } from 'tap'
@@ -20,7 +20,7 @@ export function session(
   return opened
 }
 
-/** Whoever wants to know what comes back listens or reads; errors are no surprise here. */
+/** Starts a call. Stream errors are expected and ignored. */
 export function call(of: http2.ClientHttp2Session, path: string): http2.ClientHttp2Stream {
   const stream = of.request({
     ':method': 'POST',
@@ -32,7 +32,7 @@ export function call(of: http2.ClientHttp2Session, path: string): http2.ClientHt
   return stream
 }
 
-/** One message as gRPC frames it. */
+/** Wraps one message in a gRPC frame. */
 export function framed(message: Uint8Array): Buffer {
   const head = Buffer.alloc(5)
   head.writeUInt32BE(message.length, 1)
@@ -43,7 +43,7 @@ export function refusalIn(headers: http2.IncomingHttpHeaders): Refusal {
   return decodeRefusal(Buffer.from(String(headers[refusalTrailer]), 'base64'))
 }
 
-/** Not events.once, which rejects when the cut connection ends with a reset. */
+/** Resolves on 'close'. `events.once` would reject when the connection ends with a reset. */
 export const isClosed = (of: EventEmitter): Promise<void> =>
   new Promise((resolve) => {
     of.once('error', () => undefined).once('close', () => {

@@ -1,6 +1,6 @@
 /**
- * An ssh-agent with one security key, since tests have no hardware. It is written after OpenSSH's `PROTOCOL.u2f` and
- * shares no format with the product, so real OpenSSH can be asked whether it signs as it should.
+ * An ssh-agent with one simulated security key. It follows OpenSSH's `PROTOCOL.u2f` and shares no format code with the
+ * product, so real OpenSSH can check its signatures.
  */
 import { createHash, generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
@@ -19,9 +19,9 @@ export const securityKeyTypes = [
 export interface SecurityKeyAgent {
   readonly socket: string
   readonly publicKeyFile: string
-  /** Of its last signature: so many touches it has asked for. */
+  /** The counter of the last signature, which is the number of touches so far. */
   counter: number
-  /** Of its next signatures. */
+  /** The flags of the next signatures. */
   flags: number
 }
 
@@ -41,7 +41,7 @@ export async function startSecurityKeyAgent(
   const spki = publicKey.export({ type: 'spki', format: 'der' })
   const point = isEcdsa ? ['nistp256', spki.subarray(-65)] : [spki.subarray(-32)]
   const blob = strings(type, ...point, application)
-  // The path of a socket has room for about 100 bytes.
+  // A socket's path is limited to about 100 bytes.
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-sk-'))
   const [socket, publicKeyFile] = [path.join(folder, 'agent'), path.join(folder, 'key.pub')]
   await writeFile(publicKeyFile, `${type} ${blob.toString('base64')} token\n`)
@@ -54,7 +54,7 @@ export async function startSecurityKeyAgent(
     const trailer = Buffer.concat([Buffer.of(agent.flags), uint32(++agent.counter)])
     const signed = Buffer.concat([sha256(application), trailer, sha256(request.string())])
     const raw = sign(isEcdsa ? 'sha256' : null, signed, privateKey)
-    // An integer of DER is written like one of SSH.
+    // DER and SSH encode the bytes of an integer in the same way.
     const sAt = 4 + raw[3]!
     const signature = isEcdsa ? strings(raw.subarray(4, sAt), raw.subarray(sAt + 2)) : raw
     return Buffer.concat([

@@ -1,4 +1,4 @@
-/** Real OpenSSH for a test: keys by ssh-keygen, and an agent of its own on a socket of its own. */
+/** Real OpenSSH for a test: keys from ssh-keygen, and a private agent on its own socket. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -16,15 +16,15 @@ export const withoutOpenSsh = await execute('ssh', ['-V']).then(
 
 export interface TestAgent {
   readonly socket: string
-  /** Returns the private key's file. Its comment is its name. */
+  /** Generates a key with `name` as its comment, and returns the path of the private key. */
   readonly keygen: (name: string, ...options: readonly string[]) => Promise<string>
   readonly add: (...parameters: readonly string[]) => Promise<string>
-  /** What its owner does when it asks about a key that was added with `-c`, as a shell script. */
+  /** Sets the shell script that answers the agent's confirmation prompt for a key added with `-c`. */
   readonly owner: (script: string) => Promise<void>
 }
 
 export async function startAgent(t: Test): Promise<TestAgent> {
-  // The path of a socket has room for about 100 bytes, which a test's own folder may exceed.
+  // A socket's path is limited to about 100 bytes, which a test's own folder may exceed.
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-ssh-'))
   const [socket, askpass] = [path.join(folder, 'agent'), path.join(folder, 'askpass')]
   const env = { PATH: process.env['PATH'], HOME: folder, SSH_AUTH_SOCK: socket }

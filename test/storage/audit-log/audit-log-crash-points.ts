@@ -1,8 +1,7 @@
 /**
- * The process ends before each operation of the store of the audit log that changes the disk, of one
- * life; then the power may go too. Whatever the point: a killed process has all that it appended, and
- * after a power cut an older state tells which leaves it has to make again, none of them among those that
- * were durable.
+ * Crash points of the audit log's store. The process stops before each disk operation of a history, with or without a
+ * power cut. After a kill all appended leaves must be there. After a power cut the node may have to make leaves again
+ * from an older state, but never a leaf that was durable.
  */
 import { leafHash } from '../../../src/audit/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
@@ -15,11 +14,11 @@ import { leavesOf, pointAt, wrongIn } from './audit-log-store.js'
 import { cuts, type CrashPoints } from '../crash-points.js'
 import { StoppingDisk } from '../stopping-disk.js'
 
-/** What a node knows of itself beside the log. */
+/** The tree sizes that a node stores outside the audit log. */
 export interface Node {
-  /** Of the state, which may be in the page cache only. */
+  /** The size in the applied state, which may not be synced. */
   applied: number
-  /** Of the newest snapshot; the log of consensus is cut up to there. */
+  /** The size in the newest snapshot. The Raft log is compacted up to there. */
   snapshot: number
 }
 
@@ -40,7 +39,7 @@ const saveSnapshot: Step = async (log, node) => {
   node.snapshot = size
 }
 
-/** The snapshot of a peer is in the store of snapshots before it is installed. */
+/** A peer's snapshot is stored before it is installed. */
 const install =
   (size: number): Step =>
   async (log, node) => {
@@ -97,14 +96,14 @@ export const auditLogLives: Readonly<Record<string, readonly Step[]>> = {
   ],
 }
 
-/** As a start does: the stored state if the log has it, else the newest snapshot. */
+/** Recovers as a node's start does: from the stored state if the log covers it, else from the newest snapshot. */
 async function recover(log: AuditLogStore, node: Node): Promise<void> {
   if ((await log.continueAt(pointAt(node.applied))) === 'ready') return
   await log.startAt(pointAt(node.snapshot))
   node.applied = node.snapshot
 }
 
-/** With each cut of the power one point out of `every`; the seed says which one. */
+/** Tries one point in `every` for each kind of power cut. The seed selects which. */
 export async function auditLogCrashPoints(
   life: string,
   { every = 1, seed = 0 } = {},
@@ -130,7 +129,7 @@ export async function auditLogCrashPoints(
   return { points, failures }
 }
 
-/** The next start goes on, closes a gap and grows. */
+/** Checks that the next start recovers, fills any gap and appends more leaves. */
 async function wrongAfter(
   files: PowerCutFiles,
   parts: Map<string, Uint8Array>,

@@ -1,4 +1,4 @@
-/** What every store of the audit log must do. */
+/** The contract suite that every store of the audit log must pass. */
 import type { Test } from 'tap'
 import {
   appendLeaf,
@@ -24,10 +24,10 @@ export type AuditLogCase = readonly [
   run: (t: Test, disk: AuditLogDisk) => Promise<void>,
 ]
 
-/** Made once: the same few hundred are compared again and again. */
+/** Leaves are cached, because the same few hundred are compared many times. */
 const leaves: AuditLeaf[] = []
 
-/** The leaf of this index; every third brings a part. */
+/** Returns the leaf at this index. Every third leaf has a detached part. */
 export function leafAt(index: number): AuditLeaf {
   return (leaves[index] ??= {
     bytes: Buffer.from(`leaf ${index} ${'.'.repeat(index % 40)}`),
@@ -44,7 +44,7 @@ export function leavesOf(from: number, to: number): readonly AuditLeaf[] {
   return Array.from({ length: to - from }, (_, at) => leafAt(from + at))
 }
 
-/** Trees of the first leaves, by size. */
+/** The tree of the first n leaves, at index n. */
 const trees: Frontier[] = [emptyFrontier]
 
 export function treeOf(size: number): Frontier {
@@ -62,12 +62,14 @@ async function begun(disk: AuditLogDisk, size = 0): Promise<AuditLogStore> {
   return store
 }
 
-/** Everything that the store tells about leaves below `size` is right, and only what may lack does. */
+/**
+ * Asserts that the store's answers about the first `size` leaves are right, and that only removed entries are missing.
+ */
 export async function isWhole(t: Test, store: AuditLogStore, size: number): Promise<void> {
   t.same(await wrongIn(store, size), [])
 }
 
-/** What of it is not. */
+/** Lists the store's wrong answers about the first `size` leaves. */
 export async function wrongIn(store: AuditLogStore, size: number): Promise<readonly string[]> {
   const root = rootOf(treeOf(size))
   const wrong: string[] = []
@@ -130,7 +132,7 @@ const rest = (): Promise<void> => Promise.resolve()
 const hashesOf = (from: number, to: number): readonly Uint8Array[] =>
   leavesOf(from, to).map(({ bytes }) => leafHash(bytes))
 
-/** Which of these bundles are there. */
+/** Returns those of the bundles that exist. */
 async function bundlesIn(store: AuditLogStore, paths: readonly string[]): Promise<string> {
   const found = await Promise.all(paths.map((path) => store.resource(`tile/entries/${path}`)))
   return paths.filter((_, at) => found[at] !== null).join(' ')

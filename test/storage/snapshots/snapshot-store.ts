@@ -1,12 +1,12 @@
-/** What every snapshot store must do. */
+/** The contract suite that every snapshot store must pass. */
 import type { Test } from 'tap'
 import { logIndex, term } from '../../../src/raft/index.js'
 import type { SnapshotHead, SnapshotInfo, SnapshotStore } from '../../../src/storage/index.js'
 
 export interface SnapshotDisk {
-  /** A new process: what was being written or received is gone. */
+  /** Opens the store as a new process would: unfinished snapshots are gone. */
   open(): Promise<SnapshotStore>
-  /** Moves the clock of the stores. */
+  /** Advances the stores' clock. */
   pass(ms: number): void
 }
 
@@ -36,7 +36,7 @@ export function headAt(index: number): SnapshotHead {
   }
 }
 
-/** Names of every kind, an empty value, and one longer than several parts. */
+/** Unusual keys, an empty value, and a value that spans several parts. */
 export const manyRecords: Records = [
   ['', bytes('the empty key')],
   ['/a', bytes('')],
@@ -204,7 +204,7 @@ export const snapshotStoreCases: readonly SnapshotCase[] = [
   ],
 ]
 
-/** The bytes of a snapshot as a peer has them; the disk is left empty. */
+/** Returns the bytes of a snapshot as a peer would send them, and leaves the disk empty. */
 async function source(
   disk: SnapshotDisk,
 ): Promise<{ readonly info: SnapshotInfo; readonly file: Buffer }> {
