@@ -110,7 +110,7 @@ async function run(group, priority) {
       return
     }
     times.push({ file: left.shift(), wall: Number(wall), processor: Number(processor) })
-    if (lines.some((each) => /^not ok (?!.* # (TODO|SKIP))/.test(each))) noteFailure(file, lines)
+    if (lines.some((each) => each.startsWith('not ok '))) noteFailure(file, lines)
     lines = []
   }
   for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', read)

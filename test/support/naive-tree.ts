@@ -14,7 +14,7 @@ export class NaiveTree {
   readonly #leaves: readonly Uint8Array[]
   readonly #known = new Map<number, Uint8Array>()
 
-  /** Over entries, not over their hashes. */
+  /** Takes the entries, not their hashes. */
   constructor(entries: readonly Uint8Array[]) {
     this.#leaves = entries.map((entry) => sha256(Uint8Array.of(0), entry))
   }
@@ -54,7 +54,7 @@ export class NaiveTree {
     return this.#subproof(m, n, 0, true)
   }
 
-  /** Perfect subtrees, for what makes proofs. */
+  /** Returns the hash of a perfect subtree, for the product's proof builders. */
   readonly read: HashReader = (level, index) => {
     const start = Number(index) * 2 ** level
     return this.root(start + 2 ** level, start)

@@ -34,14 +34,14 @@ export class SeededRandom {
     return item
   }
 
-  /** Some of the items, in their order, `count` of them. */
+  /** Returns `count` random items in their original order. */
   sample<T>(items: readonly T[], count: number): T[] {
     const left = [...items]
     while (left.length > count) left.splice(this.int(0, left.length - 1), 1)
     return left
   }
 
-  /** In another order (Fisher and Yates). */
+  /** Returns the items in random order (Fisher and Yates). */
   shuffled<T>(items: readonly T[]): T[] {
     const left = [...items]
     return items.map(() => left.splice(this.int(0, left.length - 1), 1)).flat()

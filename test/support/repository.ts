@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 
-/** A test runs as it is written, in test/, or compiled, in dist/test/. */
+/** Searches upwards, because a test runs either from test/ or from dist/test/. */
 function rootAbove(folder: string): string {
   return existsSync(path.join(folder, 'package.json')) ? folder : rootAbove(path.dirname(folder))
 }
@@ -21,10 +21,10 @@ const made = new Set([
   '.countersign',
 ])
 
-/** What Python and pip leave beside the client. */
+/** Files that Python and pip generate beside the client. */
 const madeByPython = /^proto\/clients\/python\/(.*\/)?(__pycache__|build|\.?venv|[^/]*\.egg-info)\//
 
-/** Every file of the repository, made ones left out, by its path with `/`. */
+/** Returns the path of every file of the repository that is not generated, with `/` as the separator. */
 export function repositoryFiles(): readonly string[] {
   return readdirSync(repositoryRoot, { withFileTypes: true })
     .filter((entry) => !made.has(entry.name))

@@ -1,4 +1,4 @@
-/** A text as other programs save it: each is the same text to whoever opens it. */
+/** The encodings and line endings in which other programs save a text. */
 export const savedForms: Readonly<Record<string, (text: string) => Uint8Array>> = {
   'with a byte order mark': (text) => Buffer.from(`\ufeff${text}`),
   'with Windows line ends': (text) => Buffer.from(text.replaceAll('\n', '\r\n')),

@@ -1,8 +1,5 @@
-/**
- * Of a slow test with many cases of one kind, `npm test` runs a sample. `npm run test:all` runs all of them, and so
- * does CI.
- */
+/** True in `npm run test:all` and CI. Otherwise a slow test with many similar cases runs only a sample. */
 export const isThorough = process.env['TEST_ALL'] === '1'
 
-/** Options of a test that `npm test` leaves out. A quicker one of its kind must stay. */
+/** The options of a test that `npm test` skips. A quicker test of the same kind must remain. */
 export const onlyThorough = { skip: isThorough ? false : 'runs in `npm run test:all`' }

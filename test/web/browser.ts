@@ -16,7 +16,7 @@ export interface PageHarness {
   readonly node: FakeNode
   readonly status: StatusServer
   readonly page: Page
-  /** Whatever the browser complained about. */
+  /** The browser's errors, warnings and failed requests. */
   readonly complaints: string[]
 }
 
@@ -25,18 +25,18 @@ export interface PageOptions {
   readonly changes?: FakeChange[]
   readonly width?: number
   readonly dark?: boolean
-  /** Behind the `#`. */
+  /** The route after the `#`. */
   readonly view?: string
-  /** Takes what is signed in the page. */
+  /** Receives the messages that are signed in the page. */
   readonly messages?: MessagesPort
-  /** What else the node gives to its status port. */
+  /** Further options of the status server. */
   readonly status?: Partial<StatusOptions>
 }
 
 const browser = await launch()
 t.teardown(() => browser.close())
 
-/** A browser with a profile of its own, which goes when it closes. */
+/** Launches a browser with a temporary profile. */
 async function launch(): Promise<Browser> {
   const executablePath =
     process.env['CHROMIUM_PATH'] ?? process.env['CHROMIUM'] ?? '/usr/bin/chromium'
@@ -70,7 +70,7 @@ export async function pageHarness(t: Test, options: PageOptions = {}): Promise<P
   return { node, status, ...(await visit(t, `${status.url}/#${view}`, options)) }
 }
 
-/** In a browser context of its own, as on somebody's own laptop. */
+/** Opens the URL in a new browser context, like a person on their own laptop. */
 export async function visit(
   t: Test,
   url: string,
@@ -80,13 +80,13 @@ export async function visit(
   t.teardown(() => page.close())
   const complaints: string[] = []
   page.on('console', (message) => {
-    // That a receipt is not there yet is an answer, and the browser notes it as an error.
+    // "No receipt yet" is a normal answer, although the browser logs it as an error.
     const isReceipt = message.location().url.includes('/receipts/')
     const isComplaint = ['error', 'warning'].includes(message.type()) && !isReceipt
     if (isComplaint) complaints.push(message.text())
   })
   page.on('pageerror', (error) => complaints.push(String(error)))
-  // The page gives up what is under way when the reader leaves a view, and a search when they type on.
+  // The page aborts its requests when the user leaves a view, and a search when they keep typing.
   const ofThisView = new Set<Request>()
   let isLeaving = false
   const leave = (isUnderWay: boolean): void => {
@@ -96,7 +96,7 @@ export async function visit(
   page.on('framenavigated', () => leave(false))
   page.on('request', (request) => {
     if (request.isNavigationRequest()) leave(true)
-    // The browser itself asks for the icon at each new address, and gives that up as it likes.
+    // The browser requests the icon at each new address, and may abort that at any time.
     if (isLeaving || request.url().endsWith('/icon.svg')) return
     const isList = /\/(changes|search|waiting|rollbacks|deployments|values)\?/.test(request.url())
     if (!isList) ofThisView.add(request)
@@ -112,9 +112,9 @@ export async function visit(
   return { page, complaints }
 }
 
-/** What axe finds wrong with the page as it stands, as rule and place. */
+/** Returns the accessibility violations that axe finds, as rule and element. */
 export async function faultsOf(page: Page): Promise<readonly string[]> {
-  // The policy of the page lets no script in from elsewhere: it is evaluated from outside.
+  // The page's content security policy blocks injected script tags, so axe is evaluated directly.
   await page.evaluate(axe.source)
   return page.evaluate<string[]>(
     `axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa', 'best-practice'] })
@@ -122,7 +122,7 @@ export async function faultsOf(page: Page): Promise<readonly string[]> {
   )
 }
 
-/** Set SCREENSHOTS to a folder to look at what the test sees. */
+/** Saves a screenshot if SCREENSHOTS names a folder. */
 export async function picture(page: Page, name: string): Promise<void> {
   const folder = process.env['SCREENSHOTS']
   if (folder !== undefined) {
@@ -130,7 +130,7 @@ export async function picture(page: Page, name: string): Promise<void> {
   }
 }
 
-/** Clicks the button, and keeps what it saves in the folder. The name of the file. */
+/** Clicks the button, saves the download in `folder` and returns its path. */
 export async function downloaded(page: Page, button: string, folder: string): Promise<string> {
   const [download] = await Promise.all([
     page.waitForEvent('download'),

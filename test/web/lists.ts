@@ -1,4 +1,4 @@
-/** What tests ask of a view with lists. */
+/** Assertions about views with lists. */
 import type { Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { faultsOf, picture } from './browser.js'
@@ -14,7 +14,7 @@ export async function shows(page: Page, name: string, titles: readonly string[])
   await table.waitFor()
 }
 
-/** On a phone in the dark and on a desk: axe finds nothing, and nothing is wider than the screen. */
+/** Asserts that axe finds nothing and nothing overflows, on a phone in dark mode and on a desktop. */
 export async function looksRight(t: Test, page: Page, name: string): Promise<void> {
   for (const [width, colorScheme] of [
     [390, 'dark'],

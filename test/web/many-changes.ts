@@ -1,4 +1,4 @@
-/** A morning in a cluster as people know it: changes of every kind, an emergency, a rollback. */
+/** A realistic few days in a cluster: changes of every kind, an emergency and a rollback. */
 import type { Json } from '../../src/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
 import { breakGlass, emergency } from '../support/state-machine/emergencies.js'
@@ -18,7 +18,7 @@ import { sha256Hex } from '../../src/signing/index.js'
 
 const humans = ['alice', 'bob', 'carol', 'dave', 'erin']
 
-/** Its log time is some minutes behind the clock. */
+/** Its log time ends a few minutes behind the real clock. */
 export function busyHarness() {
   const harness = new AuditHarness(
     {

@@ -1,4 +1,4 @@
-/** A shop's configuration, and changes to it with what the real analyses find in them. */
+/** A shop's configuration, and changes to it with reports from the real risk analyses. */
 import { atOnce } from '../../src/base/steps.js'
 import type { DecisionWord } from '../../src/approval/index.js'
 import { deploymentPath } from '../../src/client/deployments/index.js'
@@ -75,7 +75,7 @@ export class ReviewHarness extends AuditHarness {
     this.tick(hour)
   }
 
-  /** By an agent, in its second revision. Carol approved the first, bob this one. */
+  /** Returns an agent's change in its second revision. Carol approved the first revision, bob the second. */
   discussed(): string {
     const reason = detach(
       'The provider answers slowly since their migration.\nCheckout gives up too early. 🐢',

@@ -1,4 +1,4 @@
-/** A node whose audit log is real: leaves of a state machine, certified by the keys of its nodes. */
+/** Gives a fake node a real audit log: the leaves of a state machine, certified with its nodes' keys. */
 import { AuditView } from '../../src/node/certification/audit-view.js'
 import { systemClock } from '../../src/node/clock.js'
 import type { AuditPort } from '../../src/node/ports/index.js'
@@ -10,10 +10,10 @@ import type { FakeNode } from '../support/fake-admin-node.js'
 export const genesisOf = (harness: AuditHarness): Buffer =>
   Buffer.from(encodeCanonical(harness.genesis as unknown as Json))
 
-/** What the node hands out in place of a file below `/tlog/`. */
+/** Replaces a file that the node serves under `/tlog/`. */
 export type Tampering = (path: string, bytes: Uint8Array) => Uint8Array
 
-/** From now on the node shows the log of this world as it stands. */
+/** Makes the node serve the harness's current log. */
 export async function serve(
   node: FakeNode,
   harness: AuditHarness,
@@ -44,7 +44,7 @@ export async function serve(
       return bytes && tampered(path, bytes)
     },
   }
-  // The status port holds on to what the node had when it was started.
+  // The status server keeps the object that the node had at its start.
   Object.assign(node.audit, shown)
   node.clusterId = harness.clusterId
   const size = machine.audit()?.certified?.size ?? 0

@@ -1,4 +1,4 @@
-/** A person with a key in the browser, before a change whose node takes what is signed there. */
+/** A page on which a person can sign with a key in the browser, and a node that accepts the messages. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -19,7 +19,7 @@ const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-page-'))
 t.teardown(() => {
   rmSync(folder, { recursive: true, force: true })
 })
-/** Key files: of carol, of carol under a passphrase, of dave. */
+/** The key files of carol, of carol with a passphrase, and of dave. */
 export const plain = path.join(folder, 'carol.key.pem')
 export const sealed = path.join(folder, 'sealed.key.pem')
 export const oncall = path.join(folder, 'dave.key.pem')
@@ -32,7 +32,7 @@ export interface Signing<W extends StateMachineHarness = StateMachineHarness> ex
   readonly changeId: string
 }
 
-/** One approval of two is there; whoever opens the key of carol can give the other. */
+/** Opens a change that has one of two approvals. Carol's key can give the other. */
 export async function signing(
   t: Test,
   view: (changeId: string) => string,
@@ -51,7 +51,7 @@ export async function signing(
   return { ...(await pageHarnessOf(t, harness, view(changeId), callers)), changeId }
 }
 
-/** What is signed in the page reaches this world. */
+/** Opens a page whose signed messages are applied to `harness`. */
 export async function pageHarnessOf<W extends StateMachineHarness>(
   t: Test,
   harness: W,

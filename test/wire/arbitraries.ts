@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { logIndex, term, type SnapshotMeta } from '../../src/raft/index.js'
 
-/** Pure noise, and good bytes with a few of them changed, cut off, or doubled. */
+/** Generates random bytes, and valid bytes that are altered, truncated or concatenated. */
 export function hostileBytes(good: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8Array> {
   const noise = fc.uint8Array({ maxLength: 200 })
   const flipped = fc
@@ -22,7 +22,7 @@ export function hostileBytes(good: fc.Arbitrary<Uint8Array>): fc.Arbitrary<Uint8
   return fc.oneof(noise, flipped, cut, doubled)
 }
 
-/** A record with the usual prototype, so that it can equal what a decoder makes. */
+/** Generates records with the normal prototype, so that they can equal a decoder's output. */
 export function record<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
   return fc.record(model, { noNullPrototype: true })
 }

@@ -1,4 +1,4 @@
-/** A world whose machine makes an audit log, and a story in which everything happens that makes a leaf. */
+/** A harness whose state machine keeps an audit log, and a story that produces every kind of leaf. */
 import { decodeLeaf, type LeafFields } from '../../../src/audit/index.js'
 import type { Applied, AuditFacts, Leaf, Machine } from '../../../src/state-machine/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
@@ -16,7 +16,7 @@ import {
 export const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 export const quorum = ['bob', 'carol']
 
-/** A world that keeps what its machine made. */
+/** Keeps the leaves and records that its state machine produces. */
 export class AuditHarness extends StateMachineHarness {
   readonly leaves: Leaf[]
   readonly records = new Map<string, Uint8Array>()
@@ -36,7 +36,7 @@ export class AuditHarness extends StateMachineHarness {
   }
 
   private kept(applied: Applied): Applied {
-    // The constructor of World skips an entry before this one's fields are there.
+    // The base constructor skips an entry before the fields of this class exist.
     if ((this.leaves as unknown) !== undefined) this.leaves.push(...applied.leaves)
     if ((this.records as unknown) !== undefined)
       for (const write of applied.writes) this.keep(write)
@@ -65,7 +65,7 @@ export function factsOf(machine: Machine): AuditFacts {
   return facts
 }
 
-/** One of everything that makes a leaf. */
+/** Does one of everything that produces a leaf. */
 export function story(harness: StateMachineHarness): void {
   harness.tick(minute)
   const detached = encodeDetached({ 'a long value': 'x'.repeat(200) }, '11'.repeat(16))

@@ -1,4 +1,4 @@
-/** A world whose people have passkeys and security keys beside their key files. */
+/** People with passkeys and security keys in addition to their key files. */
 import { SoftAuthenticator } from '../../../cluster/harness/soft-authenticator.js'
 import type { PersonKey } from '../../../src/approval/index.js'
 import type { Signer } from '../../../src/signing/index.js'
@@ -27,7 +27,7 @@ export function proposeKey(harness: StateMachineHarness, document: PersonKey) {
   return harness.propose({ by: 'alice', set: { [`/sys/keys/${document.keyId}`]: json(document) } })
 }
 
-/** Registered by an approved change, and acknowledged. */
+/** Registers the key by an approved change, and acknowledges it. */
 export function register(
   harness: StateMachineHarness,
   by: string,
@@ -49,7 +49,7 @@ export function approve(
   return harness.decide('approve', by, changeId, {}, signer)
 }
 
-/** Each of the three has a device-bound key, and carol a synced passkey too. */
+/** Returns a harness in which each person has a device-bound key, and carol also a synced passkey. */
 export function keyedHarness(options: HarnessOptions = {}) {
   const harness = new ReceiptHarness(options, 10)
   harness.tick(minute)

@@ -1,4 +1,4 @@
-/** A world whose clocks were ahead for a while, and whose people set log time back. */
+/** Clocks that run ahead for a while, and people who set log time back. */
 import type { Command } from '../../../src/state-machine/index.js'
 import type { AuditHarness } from './audit-harness.js'
 import { approvers, stagedHarness } from './staged-changes.js'
@@ -9,12 +9,12 @@ export const year = 365 * day
 
 export const aheadHarness = (): AuditHarness => stagedHarness(clockLevel)
 
-/** The clocks of a majority are so much ahead, and a Tick takes it over. */
+/** Advances the clocks of a majority by `ms`, and log time with them. */
 export function jump(harness: AuditHarness, ms: number): void {
   harness.tick(ms)
 }
 
-/** The clocks are right again, and people set log time back to what they show. */
+/** Resets the clocks to `now`, and has people set log time back to it. */
 export function setBack(harness: AuditHarness, now: number): Proposed {
   harness.now = now
   const proposed = harness.propose({ by: 'alice', set: { '/sys/cluster/clock': now } })
@@ -22,14 +22,14 @@ export function setBack(harness: AuditHarness, now: number): Proposed {
   return proposed
 }
 
-/** Everything that anybody has signed so far. */
+/** Returns every signed message in the log. */
 export function signedBefore(
   harness: AuditHarness,
 ): readonly Extract<Command, { kind: 'submit' }>[] {
   return harness.log.flatMap((command) => (command?.kind === 'submit' ? [command] : []))
 }
 
-/** The story of a jump by a year and of the way back, with something of everything that waits for time. */
+/** Jumps a year ahead and back, with one of everything that depends on time in between. */
 export function clockStory(harness: AuditHarness): void {
   const right = harness.now
   const waiting = harness.propose({ by: 'alice', set: { '/prod/waits': 1 } })

@@ -1,4 +1,4 @@
-/** A world with a rule for emergencies: two on call act, two leads ratify within a day. */
+/** A policy for emergencies: two people on call activate a change, and two leads ratify it within a day. */
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { exampleAgent, group, minute, person, policy } from './harness.js'
@@ -38,7 +38,7 @@ export function harnessOf(options: HarnessOptions = {}, level = 6): AuditHarness
   return harness
 }
 
-/** One that is active: alice proposed it, bob approved. */
+/** Activates an emergency change that alice proposes and bob approves, and returns its id. */
 export function broken(
   harness: StateMachineHarness,
   set: Readonly<Record<string, Json>> = { '/prod/a': 2 },

@@ -1,4 +1,4 @@
-/** Two clusters in memory: what takes effect in `eu` may be proposed in `us` with proof. */
+/** Two federated clusters in memory. A change that is active in `eu` may be proposed in `us` with its proof. */
 import type { FederatedCluster, Origin, ProposeBody, Rule } from '../../../src/approval/index.js'
 import { carriedOps } from '../../../src/state-machine/federation/index.js'
 import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audit/receipt/index.js'
@@ -20,7 +20,7 @@ export const documentOfEu = '/sys/federation/eu'
 export const usQuorum = ['vic', 'wes']
 const humans = ['uma', 'vic', 'wes']
 
-/** One seat in the place of two, once a change has stood in `eu` for an hour. */
+/** Requires two approvals instead of three once a change has been active in `eu` for an hour. */
 export const hourInEu: Partial<Rule> = {
   propose: { groups: ['operators', 'couriers'] },
   need: [{ count: 3, group: 'everybody' }],
@@ -33,7 +33,7 @@ export function euHarness(): ReceiptHarness {
   return eu
 }
 
-/** People of its own, and a service that may bring what is proven. */
+/** Returns a cluster with its own people, and a courier service that may propose changes from `eu`. */
 export function usHarness(prod: Partial<Rule> = {}): ReceiptHarness {
   const extra = ['xan', 'yve']
   const people = [...humans, ...extra].map((id) => person(id))
@@ -77,7 +77,7 @@ export function follow(us: StateMachineHarness, document: FederatedCluster): voi
   us.carry({ by: 'uma', set: { [documentOfEu]: json(document) } }, usQuorum)
 }
 
-/** As a courier makes it: out of the receipt that a node of `eu` gives. */
+/** Builds the proof as a courier does, from the receipt of `eu`. */
 export async function proofOf(eu: ReceiptHarness, changeId: string): Promise<ReceiptExcerpt> {
   return excerptOf(await eu.receipt(changeId), () => true)
 }
@@ -86,7 +86,7 @@ export interface Brought extends Omit<Partial<ProposeFields>, 'origin'> {
   readonly origin?: Partial<Origin>
 }
 
-/** The proposal of the courier, right in everything that `fields` do not alter. */
+/** Returns the courier's proposal, which is valid unless `fields` alter it. */
 export function bringFields(
   { eu, us }: { readonly eu: StateMachineHarness; readonly us: StateMachineHarness },
   proof: ReceiptExcerpt,

@@ -1,7 +1,7 @@
 /**
- * A small builder of signed worlds: a genesis with keys from fixed seeds, people who propose and
- * decide, nodes that stamp, and one machine that applies it all. The default world is the example
- * genesis (alice, bob, carol and an agent sponsored by alice; two seats of operators everywhere).
+ * StateMachineHarness: one real state machine, with people who propose and decide and nodes that stamp time. All keys
+ * come from fixed seeds. The default genesis has alice, bob, carol and an agent sponsored by alice, and requires two
+ * operators for every change.
  */
 import { clockPath, decodeGenesis, epochPath, originOf } from '../../../src/approval/index.js'
 import type {
@@ -59,14 +59,14 @@ export function signerOf(name: string): Signer {
   return signer
 }
 
-/** A typed document as the value of an op. */
+/** Casts a typed document to the value of an op. */
 export const json = (document: unknown): Json => document as Json
 
 export function person(id: string, fields: Partial<Person> = {}): Person {
   return { id, kind: 'human', displayName: id, status: 'active', ...fields }
 }
 
-/** The key that `signerOf(name)` holds. */
+/** Returns the key document for `signerOf(name)`. */
 export function keyOf(name: string, fields: Partial<PersonKey> = {}): PersonKey {
   const signer = signerOf(name)
   return {
@@ -88,7 +88,7 @@ export function policy(...rules: readonly Rule[]): PolicyDocument {
   return { format: 1, rules }
 }
 
-/** A rule that opens its paths to the operators and asks for two of them. */
+/** Returns a rule that lets operators propose on `paths` and requires two of them to approve. */
 export function rule(id: string, paths: readonly string[], fields: Partial<Rule> = {}): Rule {
   return {
     id,
@@ -186,14 +186,14 @@ export function nodeOf(id: string): GenesisNode {
   }
 }
 
-/** A node document that can stand beside the others: an address of its own. */
+/** Returns a node document with its own port, since nodes may not share an address. */
 export function nodeAt(id: string, port: number, fields: Partial<GenesisNode> = {}): GenesisNode {
   return { ...nodeOf(id), address: `127.0.0.1:${port}`, ...fields }
 }
 
 export type ProposeFields = Omit<Partial<ProposeBody>, 'ops'> & {
   readonly by: string
-  /** A shorthand: paths to values; null deletes. */
+  /** A shorthand for `ops`: values by path, where null deletes. */
   readonly set?: Readonly<Record<string, Json>>
   readonly ops?: readonly Op[]
   readonly detached?: readonly Uint8Array[]
@@ -218,9 +218,9 @@ export class StateMachineHarness {
   readonly clusterId: string
   machine: Machine
   index = 0
-  /** Everything applied so far, in order; null: a no-op. */
+  /** Every applied entry, in order. Null is a no-op. */
   readonly log: (Command | null)[] = []
-  /** What the clocks of the nodes show. */
+  /** The time on the nodes' clocks. */
   now: number
   private nextChange = 1
   private readonly sequences = new Map<string, number>()
@@ -252,7 +252,7 @@ export class StateMachineHarness {
     return this.apply({ kind: 'submit', envelope, detached })
   }
 
-  /** Moves the clocks of the nodes on and puts a Tick into the log. */
+  /** Advances the nodes' clocks and applies a Tick. */
   tick(ms = second): Applied {
     this.now += ms
     return this.apply(this.tickCommand())
@@ -272,10 +272,10 @@ export class StateMachineHarness {
     }
   }
 
-  /** A checkpoint of the tree as it stands, or another one, signed by one node, cosigned by some. */
-  /** Nodes that sign checkpoints. */
+  /** The nodes that sign checkpoints by default. */
   majority: readonly string[] = ['node-1', 'node-2']
 
+  /** Returns a checkpoint of the current tree, or of the given one, signed by one node and cosigned by some. */
   checkpointCommand(
     fields: {
       readonly size?: number
@@ -304,7 +304,7 @@ export class StateMachineHarness {
     return { kind: 'checkpoint', note }
   }
 
-  /** Of somebody who trusts a majority of the nodes of genesis. */
+  /** Returns a trust policy that requires a majority of the nodes in genesis. */
   trustPolicy(): string {
     const { genesis, clusterId } = this
     return renderTrustPolicy(policyOfNodes(originOf(genesis, clusterId), genesis.nodes))
@@ -371,7 +371,7 @@ export class StateMachineHarness {
     return { ...applied, changeId, contentDigest: messageDigest(type, body), command }
   }
 
-  /** The next revision of a change, on the current base. */
+  /** Proposes the next revision of a change, on the current base. */
   revise(changeId: string, fields: ProposeFields): Proposed {
     const change = this.change(changeId)
     return this.propose({
@@ -473,7 +473,7 @@ export class StateMachineHarness {
     return this.apply(this.actionCommand('activate', by, changeId, fields))
   }
 
-  /** Asks for the way back that was approved with the change. */
+  /** Requests the rollback that was approved with the change. */
   askBack(by: string, changeId: string, fields: JsonObject = {}): Applied {
     return this.apply(this.actionCommand('rollback', by, changeId, fields))
   }
@@ -500,12 +500,12 @@ export class StateMachineHarness {
     return { kind: 'submit', envelope: signBody(payloadType('stage'), body, signer), detached: [] }
   }
 
-  /** Stops the next stages of a change, or lets them come again. */
+  /** Pauses or resumes the rollout of a change. */
   steer(action: 'pause' | 'resume', by: string, changeId: string, fields: JsonObject = {}) {
     return this.apply(this.stageCommand(action, by, changeId, fields))
   }
 
-  /** A report of an analyser on the current revision. */
+  /** Returns an analyser's risk report on the current revision. */
   riskCommand(
     by: string,
     changeId: string,
@@ -537,7 +537,7 @@ export class StateMachineHarness {
     return this.apply(this.riskCommand(by, changeId, tier, fields))
   }
 
-  /** A detector blames an active change. */
+  /** Returns a detector's statement that blames an active change. */
   detectCommand(
     by: string,
     changeId: string,
@@ -591,20 +591,20 @@ export class StateMachineHarness {
     return this.submit(this.ackEnvelope(by, signer))
   }
 
-  /** The document of a new key, with its proof of possession. */
+  /** Returns the document of a new key, with its proof of possession. */
   newKey(by: string, signer: Signer = signerOf(by)): PersonKey {
     return {
       ...keyOf(by),
       keyId: signer.keyId,
       publicKey: toBase64(signer.publicKeySpki),
-      // Another `notAfter` than that of the later ack, so that the two are different messages.
+      // `notAfter` differs from that of the later ack, so that the two are different messages.
       proof: envelopeToJson(
         this.ackEnvelope(by, signer, { notAfter: this.machine.logTime + 2 * day }),
       ),
     }
   }
 
-  /** Proposes and approves by as many of `approvers` as it takes; the change has to activate. */
+  /** Proposes a change and has `approvers` approve it. Throws unless it becomes active. */
   carry(fields: ProposeFields, approvers: readonly string[]): Proposed {
     const proposed = this.propose(fields)
     for (const by of approvers) this.approve(by, proposed.changeId)
@@ -635,10 +635,10 @@ export class StateMachineHarness {
     return this.machine.reads.get(path, 'tree')?.modRevision ?? 0
   }
 
-  /** A fresh number for this person on this change, whatever came of the earlier ones. */
+  /** Returns an unused sequence number for this person and change, whether or not earlier ones were accepted. */
   private nextSeq(changeId: string, by: string): number {
     const key = `${changeId}/${by}`
-    // After log time went back the nodes ask for a higher one than was ever used.
+    // After log time was set back, the state machine requires a number above all earlier ones.
     const asked =
       this.modRevision(clockPath) === 0 ? 1 : this.machine.reads.change(changeId, by)?.nextSeq
     const seq = Math.max((this.sequences.get(key) ?? 0) + 1, asked ?? 1)
@@ -647,7 +647,7 @@ export class StateMachineHarness {
   }
 }
 
-/** Code of the refusal, or the state that the answer names. */
+/** Returns the code of the refusal, or the state of the change. */
 export function outcome(applied: Applied): string {
   const { result } = applied
   if (result === null) return 'none'
@@ -655,7 +655,7 @@ export function outcome(applied: Applied): string {
   return result.state ?? 'accepted'
 }
 
-/** `CHANGE FROM->TO CODE` of each transition, the change by its last four digits. */
+/** Returns each transition as `CHANGE FROM->TO CODE`, with the last four digits of the change's id. */
 export function transitions(applied: Applied): readonly string[] {
   return applied.events.flatMap((event) =>
     event.kind === 'stateChanged'

@@ -1,4 +1,4 @@
-/** A world with a detector beside each node, a learner that stands by, and an autopilot that people have set. */
+/** A harness with a detector on each node, standby learners and an approved autopilot. */
 import type { Autopilot } from '../../../src/approval/index.js'
 import type { Applied } from '../../../src/state-machine/index.js'
 import {
@@ -47,7 +47,7 @@ export class HealingHarness extends AuditHarness {
     return this.carry({ by: 'alice', set }, quorum).changeId
   }
 
-  /** The detector beside `speaker` speaks about a node; `node-1` leads. */
+  /** Applies a statement about `node` from the detector on `speaker`. The leader is node-1. */
   say(speaker: string, action: string, node: string, fields: JsonObject = {}): Applied {
     const person = `at-${speaker}`
     const signer = signerOf(person)
@@ -77,7 +77,7 @@ export class HealingHarness extends AuditHarness {
     return this.submit(signBody(payloadType('detect'), body, signer), [evidence.bytes])
   }
 
-  /** Two detectors say the same. */
+  /** Applies the same statement from two detectors. */
   agree(action: string, node: string, fields: JsonObject = {}): Applied {
     const speakers = ['node-1', 'node-2', 'node-3'].filter((speaker) => speaker !== node)
     this.say(speakers[0] ?? '', action, node, fields)

@@ -1,6 +1,6 @@
 /**
- * Random stories of everything that may write a value at the newest feature level: changes, their ways back,
- * detectors, schemas, services and policies under them.
+ * Random stories of everything that can write a value at feature level 6: changes, rollbacks, detectors, and the
+ * schemas, services and policies that govern them.
  */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
@@ -71,7 +71,7 @@ export const move: fc.Arbitrary<Move> = fc.tuple(
   fc.nat({ max: 999 }),
 )
 
-/** A model of what may be written: what the signed revision says, or what stood before it. */
+/** A model of the allowed writes: the values of the signed revision, or the values before it. */
 class Book {
   readonly modes = new Set<string>()
   readonly #stands: Map<string, string>
@@ -84,7 +84,7 @@ class Book {
     this.#stands = new Map(texts)
   }
 
-  /** Undefined, or why nobody had approved what was written. */
+  /** Records the entry's writes. Returns a complaint if one of them was not approved. */
   take({ events }: Applied, bodyOf: (changeId: string) => Signed): string | undefined {
     for (const event of events) {
       if (event.kind !== 'activated') continue
@@ -129,7 +129,9 @@ export class Story {
   readonly changes: string[] = []
   readonly evidence = new Map<string, Uint8Array>()
   readonly book: Book
-  /** Restored from the records of the other at some moment; it must not differ from then on. */
+  /**
+   * A second machine, restored from the records of the first at some point. It must give the same results from then on.
+   */
   twin: Machine | null = null
 
   constructor() {

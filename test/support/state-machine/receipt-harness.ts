@@ -1,4 +1,4 @@
-/** A signed world whose audit log is kept, so that receipts can be made of it without a cluster. */
+/** A harness that stores its audit log, so that it can issue receipts without a cluster. */
 import { turns } from '../../../src/base/turns.js'
 import { restoreName, stateOldCluster, type OldCluster } from '../../../src/approval/index.js'
 import { cosign, type Cosigner } from '../../../src/audit/index.js'
@@ -20,16 +20,19 @@ export class ReceiptHarness extends AuditHarness {
   #stored = 0
   #witness: Cosigner | null = null
 
-  /** In place of memory, from the first leaf on. */
+  /** Stores the audit log in `store` instead of memory, from the first leaf on. */
   keepIn(store: AuditLogStore): void {
     this.#store = store
     this.#stored = 0
   }
 
-  /** Names of its restores so far. */
+  /** The names of the restores so far. */
   readonly restores: string[] = []
 
-  /** People go on with other nodes, from all that there is. `old`: null as in builds that said nothing of it. */
+  /**
+   * Restores the cluster from its whole state, on new nodes. With `old` null the reason does not state the old
+   * cluster's fate, as in older builds.
+   */
   restore(old: OldCluster | null = 'gone', by: readonly string[] = quorum): void {
     const epoch = begun(this, by, old === null ? 'Fire' : stateOldCluster('Fire', old))
     this.restores.push(restoreName(signed(epoch.body, []), epoch.body))
@@ -39,13 +42,15 @@ export class ReceiptHarness extends AuditHarness {
     this.certify()
   }
 
-  /** By the nodes that lead and cosign; the tree as it stands. */
+  /** Certifies the current tree, by default with the nodes in `majority`. */
   certify(fields: Parameters<AuditHarness['checkpointCommand']>[0] = {}): void {
     const { result } = this.apply(this.checkpointCommand(fields))
     if (result?.kind !== 'accepted') throw new Error(JSON.stringify(result))
   }
 
-  /** Alice changes something, bob and carol approve, the nodes certify it. */
+  /**
+   * Has alice propose these values, bob and carol approve them and the nodes certify the log. Returns the change's id.
+   */
   activated(set: ProposeFields['set'], fields: Partial<ProposeFields> = {}): string {
     const { changeId } = this.carry({ by: 'alice', ...(set && { set }), ...fields }, quorum)
     this.certify()
@@ -91,7 +96,7 @@ export class ReceiptHarness extends AuditHarness {
     return decoded.value.receipt
   }
 
-  /** From now on somebody outside cosigns what the nodes have certified. */
+  /** Makes this witness cosign every certified checkpoint. */
   witnessBy(name: string, signer: Signer): void {
     this.#witness = { name, signer }
   }
@@ -119,7 +124,7 @@ export class ReceiptHarness extends AuditHarness {
   }
 }
 
-/** Time passes as fast as somebody waits for it. */
+/** Returns a clock that jumps ahead to each timer. */
 function impatient() {
   let now = 0
   return {

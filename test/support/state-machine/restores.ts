@@ -1,4 +1,4 @@
-/** A cluster that is restored: people sign the end of its log, and go on with other nodes. */
+/** Restoring a cluster: people sign the end of its log and continue on new nodes. */
 import { epochPath, type RecoverBody } from '../../../src/approval/index.js'
 import {
   beginEpoch,
@@ -38,7 +38,7 @@ export function signed(body: RecoverBody, by: readonly string[]): JointEnvelope 
   return by.map(signerOf).reduce(signJointly, bare)
 }
 
-/** The same people in a cluster that goes on from the state of this one. */
+/** Switches the harness to the restored state, with the same people. */
 export function restored<W extends AuditHarness>(harness: W, begun: BegunEpoch): W {
   harness.machine = restoreMachine(harness.genesis, harness.clusterId, begun.records)
   harness.index = begun.body.index

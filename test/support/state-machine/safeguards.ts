@@ -1,4 +1,4 @@
-/** A world of five operators, each of whom has a veto and can roll back alone, and the changes that remove one. */
+/** Five operators who can each veto and roll back alone, and the changes that remove one of them. */
 import type { Group } from '../../../src/approval/index.js'
 import type { Json } from '../../../src/signing/index.js'
 import {

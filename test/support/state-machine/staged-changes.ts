@@ -1,4 +1,4 @@
-/** A world in which changes below `/prod/` may go out in stages, be blamed for harm, and be written over. */
+/** A harness in which changes under `/prod/` can roll out in stages, be blamed by detectors and be overwritten. */
 import type { Reader, Stage } from '../../../src/approval/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { breakGlass } from './emergencies.js'
@@ -42,7 +42,7 @@ export function stagedHarness(level = 7): AuditHarness {
   return harness
 }
 
-/** One that is active, and has reached its first stage. */
+/** Activates a staged change, which then is in its first stage. Returns its id. */
 export function goingOut(
   harness: AuditHarness,
   set: Readonly<Record<string, number | null>> = { '/prod/a': 2 },
@@ -51,7 +51,7 @@ export function goingOut(
   return harness.carry({ by: 'alice', set, stages }, approvers).changeId
 }
 
-/** Whoever is among the first tenth of this change, and whoever is not. */
+/** Enough readers that some are in the first tenth of a rollout and some are not. */
 export const units = Array.from({ length: 40 }, (_, n): Reader => ({ unit: `shop-${n}` }))
 
 export const inEurope = (reader: Reader): Reader => ({

@@ -1,4 +1,4 @@
-/** A world in which a detector beside each node may blame what bakes below `/prod/`. */
+/** A harness in which a detector on each node can blame a change that bakes under `/prod/`. */
 import type { Rule } from '../../../src/approval/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { exampleAgent, group, json, minute, person, second } from './harness.js'
@@ -7,7 +7,7 @@ const humans = ['alice', 'bob', 'carol', 'dave']
 export const quorum = ['bob', 'carol']
 export const detectors = ['detector-1', 'detector-2', 'detector-3']
 
-/** Two detectors take a change back, or one on call; or they freeze its paths. */
+/** Two detectors or one person on call can roll a change back. Detectors can also freeze its paths. */
 export const watched = {
   bake: { for: '15m', watch: ['errors'] },
   rollback: {
@@ -20,7 +20,7 @@ export const watched = {
   },
 } as const satisfies Partial<Rule>
 
-/** What the policies above watch; each source answers by itself. */
+/** Returns the signal that `watched` names, with independent sources. */
 export const signalOf = (sources: readonly string[]) =>
   json({
     name: 'errors',
@@ -45,7 +45,7 @@ export function watchedHarness(): AuditHarness {
   return harness
 }
 
-/** It has begun to bake. */
+/** Activates a change and starts its bake. Returns its id. */
 export function badChange(harness: AuditHarness, value = 2): string {
   const { changeId } = harness.carry({ by: 'alice', set: { '/prod/a': value } }, quorum)
   harness.tick(second)

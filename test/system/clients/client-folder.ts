@@ -1,4 +1,4 @@
-/** A copy of a client to build and test, so that nothing is left in the repository. */
+/** Builds and tests a client in a copy, so that nothing is left in the repository. */
 import { execFile } from 'node:child_process'
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -8,7 +8,7 @@ import { linesOf, receiptCases } from './receipt-cases.js'
 export interface Ran {
   readonly isOk: boolean
   readonly stdout: string
-  /** With stderr, for the report of a failure. */
+  /** Stdout and stderr, for the report of a failure. */
   readonly output: string
 }
 
@@ -26,13 +26,13 @@ export function run(
   })
 }
 
-/** Copies proto/ into `folder`, and returns where the client is. */
+/** Copies proto/ into `folder`, and returns the client's folder. */
 export function copyClient(folder: string, language: 'python' | 'go'): string {
   cpSync(path.join(repositoryRoot, 'proto'), path.join(folder, 'proto'), { recursive: true })
   return path.join(folder, 'proto/clients', language)
 }
 
-/** What differs from the repository after generate.sh has run in the copy, or what that complained of. */
+/** Runs generate.sh in the copy. Returns the files that differ from the repository, or the script's complaints. */
 export async function staleMessages(client: string, messages: string): Promise<readonly string[]> {
   const language = path.basename(client)
   const { isOk, output } = await run(['sh', '../generate.sh', language], client)
@@ -45,7 +45,7 @@ export async function staleMessages(client: string, messages: string): Promise<r
   )
 }
 
-/** The variables by which the tests of a client find their vectors. */
+/** Writes the receipt cases, and returns the variables that tell a client's tests where their vectors are. */
 export async function vectorsIn(folder: string): Promise<Record<string, string>> {
   const receipts = path.join(folder, 'receipts.ndjson')
   writeFileSync(receipts, linesOf(await receiptCases()))
@@ -55,7 +55,7 @@ export async function vectorsIn(folder: string): Promise<Record<string, string>>
   }
 }
 
-/** What the README of a client says that its example prints. */
+/** Returns the output that a client's README shows for its example. */
 export function exampleOutput(client: string): string {
   const readme = readFileSync(path.join(client, 'README.md'), 'utf8')
   return /^alice proposed: .*?^verified: .*?\n/ms.exec(readme)?.[0] ?? 'nothing'

@@ -1,4 +1,4 @@
-/** Receipts that nodes and people make up together: every digest and signature fits, whatever it says. */
+/** Receipts forged by nodes and people together: every digest and signature is valid, whatever the content. */
 import type { Receipt } from '../../../src/audit/receipt/index.js'
 import {
   encodeCanonical,
@@ -16,13 +16,13 @@ import { signerOf } from '../../support/state-machine/harness.js'
 export interface Forgery extends Lie {
   readonly proposal?: JsonObject
   readonly rules?: Json
-  /** The keys of the receipt that are not the usual ones of their owners. */
+  /** Signers for keys in the receipt that are not their owners' default keys. */
   readonly signers?: readonly Signer[]
-  /** Default: all of the receipt. */
+  /** The approvals to keep. By default all are kept. */
   readonly approvers?: readonly string[]
-  /** Applied to the body of the first approval, after its digests were put right. */
+  /** Edits the body of the first approval, after its digests were updated. */
   readonly approval?: (body: JsonObject) => JsonObject
-  /** The same for the risk report. Null: there is none. */
+  /** Edits the body of the risk report. Null removes the report. */
   readonly report?: ((body: JsonObject) => JsonObject) | null
 }
 

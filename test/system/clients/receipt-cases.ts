@@ -1,6 +1,6 @@
 /**
- * Receipts for the verifiers in Python and Go, each with what this build's verifier says of it. They are made for
- * each run, so a change of the rules here shows in the tests of the clients.
+ * Receipts for the verifiers in Python and Go, each with the verdict of this build's verifier. They are generated in
+ * each run, so a change of the rules shows in the clients' tests.
  */
 import fc from 'fast-check'
 import type { Rule, Tier } from '../../../src/approval/index.js'
@@ -32,13 +32,13 @@ import { provenBy, type ReceiptCase } from './receipt-verdict.js'
 import { withOneMoreStep } from './step-cases.js'
 import { wrongForms } from './wrong-forms.js'
 
-/** A case that is not made yet: most are left out unless all are asked for. */
+/** A case that is built lazily, because most are skipped outside `npm run test:all`. */
 type Draft = () => ReceiptCase
 
 export const linesOf = (cases: readonly ReceiptCase[]): string =>
   cases.map((each) => `${JSON.stringify(each)}\n`).join('')
 
-/** The few that are kept in test/fixtures/receipts.ndjson. */
+/** Returns the few cases that are kept in test/fixtures/receipts.ndjson. */
 export async function publishedCases(): Promise<readonly ReceiptCase[]> {
   const { plain, risky, rolledBack, moved } = await honestReceipts()
   const { generations } = await honestLineages()
@@ -52,7 +52,7 @@ export async function publishedCases(): Promise<readonly ReceiptCase[]> {
   )
 }
 
-/** With TEST_ALL=1 some thousands; else all honest ones and every eighth of the others. */
+/** Returns thousands of cases with TEST_ALL=1. Otherwise it returns all honest ones and every eighth generated one. */
 export async function receiptCases(): Promise<readonly ReceiptCase[]> {
   const honest = await honestReceipts()
   const { plain, risky, rolledBack, planned, moved } = honest
@@ -134,7 +134,7 @@ async function ofAgent(): Promise<Receipt> {
   return harness.receipt(harness.activated({ '/prod/limit': 1 }, fields))
 }
 
-/** Below feature level 11 a change could take the id that stands for a restore. */
+/** Before feature level 11 a change could use the id that is reserved for a restore. */
 async function withZeroId(): Promise<Receipt> {
   const harness = begun({}, 10)
   return harness.receipt(harness.activated({ '/prod/limit': 1 }, { changeId: '0'.repeat(32) }))
@@ -175,13 +175,13 @@ async function rolledBack(isPlanned: boolean): Promise<Receipt> {
   return harness.receipt(changeId)
 }
 
-/** Rolled back by a change of its own. */
+/** Returns the receipt of a change that another change has rolled back. */
 async function undone(): Promise<Receipt> {
   const harness = begun({}, 5)
   return harness.receipt(harness.undone({ '/prod/a': 1 }))
 }
 
-/** The record of each still says ROLLED_BACK. */
+/** Removes the proof of the rollback from receipts whose record still says ROLLED_BACK. */
 function withoutRollback(rolledBack: Receipt, undone: Receipt): readonly ReceiptCase[] {
   const kept = Object.entries(undone.state.records).filter(
     ([key]) => !key.startsWith('activation/'),
@@ -194,7 +194,7 @@ function withoutRollback(rolledBack: Receipt, undone: Receipt): readonly Receipt
   ]
 }
 
-/** An approver is suspended and his key revoked later. */
+/** An approver is later suspended, and their key revoked. */
 async function afterLeave(): Promise<Receipt> {
   const harness = begun({ humans: ['alice', 'bob', 'carol', 'dave', 'erin'] })
   const changeId = harness.activated({ '/prod/limit': 1 })
@@ -309,7 +309,7 @@ async function beyondTheClients(): Promise<readonly ReceiptCase[]> {
   ]
 }
 
-/** By somebody without any key. */
+/** Yields the alterations that need no key. */
 function* altered(receipt: Receipt): Generator<Draft> {
   const text = renderReceipt(receipt)
   const whole = JSON.parse(text) as JsonObject
@@ -327,7 +327,7 @@ function* altered(receipt: Receipt): Generator<Draft> {
       ),
     ),
   ]
-  // Only the first receipt is altered in what all of them have.
+  // The parts that all receipts share are altered only in the first receipt.
   const isCommon = (name: string): boolean => /^\/(genesis|state\/records|rules)\//.test(name)
   const hasMore = receipt.risk !== null || receipt.takenBack !== null || members.length > 0
   for (const [name, changed] of others) {
@@ -487,7 +487,7 @@ function* madeUpState(receipt: Receipt): Generator<Draft> {
   }
 }
 
-/** Well-formed records by which somebody could not propose or approve. */
+/** Forges well-formed records under which a signer could not have proposed or approved. */
 function madeUpStandings(receipt: Receipt): readonly ReceiptCase[] {
   const cases: ReceiptCase[] = []
   const { keyId } = signerOf('bob')
@@ -515,7 +515,7 @@ function madeUpStandings(receipt: Receipt): readonly ReceiptCase[] {
   return cases
 }
 
-/** `like`: the document that it is made from. */
+/** Returns a record for `path`, made from the document at `like` and `fields`. */
 function withDocument(receipt: Receipt, path: string, fields: JsonObject, like = path) {
   const row = receipt.state.records[`entry/${like}`] as { content: { value: JsonObject } }
   const content = { kind: 'value', value: { ...row.content.value, ...fields } }
@@ -526,7 +526,7 @@ function* madeUpRollbacks(receipt: Receipt): Generator<Draft> {
   const { takenBack, state } = receipt
   if (takenBack === null) return
   for (const [name, body] of wrongForms(takenBack.leaf['body'] as JsonObject)) {
-    // `verify.mjs` does not expect the nodes to certify a list of other things, and fails on it.
+    // `verify.mjs` throws on a certified list of writes that contains null.
     if (/^\/written\/\d null$/.test(name)) continue
     const other = { ...receipt, takenBack: { ...takenBack, leaf: { ...takenBack.leaf, body } } }
     yield draftOf(`rollback ${name}`, other, {}, true)

@@ -1,4 +1,4 @@
-/** What `verify.mjs` says of a receipt, in the form of test/fixtures/receipts.ndjson. */
+/** The verdict of `verify.mjs` on a receipt, in the format of test/fixtures/receipts.ndjson. */
 import { checkReceiptFile, decodeReceiptFile } from '../../../src/audit/receipt/index.js'
 import type { Json, JsonObject } from '../../../src/signing/index.js'
 
@@ -7,9 +7,11 @@ export interface ReceiptCase {
   readonly clusterId: string
   /** The text of the file. */
   readonly receipt: string
-  /** Null: every verifier has to refuse it. */
+  /** What the receipt proves, or null if every verifier must refuse it. */
   readonly proves: JsonObject | null
-  /** The code that the Python and Go clients refuse it with, where that matters. Also if it is valid. */
+  /**
+   * The code with which the Python and Go clients refuse it, where that matters. They refuse some valid receipts too.
+   */
   readonly code?: string
   /** No node makes such a receipt, and a verifier that is stricter than `verify.mjs` may refuse it. */
   readonly isOdd?: true

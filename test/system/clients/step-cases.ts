@@ -1,6 +1,6 @@
 /**
- * A good receipt with one more step in its lineage, which it does not need. It stays valid exactly if that step holds,
- * so these cases compare how the verifiers judge authors, rules and documents.
+ * A valid receipt with one needless step added to its lineage. It stays valid exactly if that step is, so these cases
+ * compare how the verifiers check authors, rules and documents.
  */
 import {
   boundBy,
@@ -107,7 +107,7 @@ interface Situation {
   readonly paths: readonly string[]
   readonly kind: 'config' | 'rollback' | 'emergency'
   readonly sponsor: string | null
-  /** How long it has stood in the cluster that it comes from. */
+  /** How long the change has been active in the cluster that it comes from. */
   readonly stood: string | null
 }
 
@@ -116,7 +116,7 @@ const usual: Situation = {
   ...{ kind: 'config', sponsor: null, stood: null },
 }
 
-/** Each holds with no approval to spare. */
+/** Each of these is valid, with no approval to spare. */
 const holding: readonly Partial<Situation>[] = [
   { paths: ['/prod/b/c/a-z'] },
   { paths: ['/flags'], approvers: ['bob'] },

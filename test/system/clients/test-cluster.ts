@@ -1,6 +1,6 @@
 /**
- * An example cluster for the tests of a client in another language. They learn its folder from COUNTERSIGN_DIR, and
- * ask for faults with a POST to COUNTERSIGN_FAULTS.
+ * An example cluster for the tests of a client in another language. They find its folder in COUNTERSIGN_DIR, and
+ * request faults with a POST to COUNTERSIGN_FAULTS.
  */
 import { once } from 'node:events'
 import { createServer } from 'node:http'

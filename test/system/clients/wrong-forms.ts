@@ -1,7 +1,7 @@
 import type { Json, JsonObject } from '../../../src/signing/index.js'
 import { mutations, type Mutation } from '../../audit/receipt/mutations.js'
 
-/** The whole with one thing in it changed, left out, added or of another type. */
+/** Yields copies of `value` with one member changed, removed, added or of another type. */
 export function* wrongForms<T extends Json>(value: T): Generator<readonly [string, T]> {
   for (const { name, changed } of [...mutations(value), ...misfits(value, '')]) {
     const isSameType = typeof changed === 'object' && changed !== null

@@ -1,4 +1,4 @@
-/** Histories for tests of the checker: recorded from an imaginary register that is linearizable. */
+/** Histories for tests of the checker, recorded from a simulated linearizable register. */
 import type { Json, Operation } from '../../../cluster/chaos/linearizability/index.js'
 import type { SeededRandom } from '../../support/random.js'
 
@@ -6,13 +6,13 @@ export interface HistoryShape {
   readonly clients: number
   readonly operations: number
   readonly keys: number
-  /** Share of the writes whose answer is lost. */
+  /** The share of writes whose answer is lost. */
   readonly lost: number
 }
 
 /**
- * Clients that are always busy. Each operation takes effect at a random instant between its call
- * and its return; values are unique.
+ * Returns a history of clients that are always busy. Each operation takes effect at a random instant between its call
+ * and its return. Values are unique.
  */
 export function correctHistory(random: SeededRandom, shape: HistoryShape): Operation[] {
   const drawn = Array.from({ length: shape.clients }, () => {
@@ -33,7 +33,7 @@ export function correctHistory(random: SeededRandom, shape: HistoryShape): Opera
     const kind = random.next()
     if (kind < 0.5) return { ...about, op: 'get', result: found }
     const isLost = random.chance(shape.lost)
-    // Half of what is lost never had an effect.
+    // Half of the writes with a lost answer never took effect.
     const happens = !isLost || random.chance(0.5)
     const answer = isLost ? ({ status: 'info', end: null } as const) : {}
     if (kind < 0.85) {
@@ -52,8 +52,8 @@ export function correctHistory(random: SeededRandom, shape: HistoryShape): Opera
 }
 
 /**
- * The same with one read that gives a value which certainly was overwritten before it began.
- * Undefined when no read of the history could be stale.
+ * Changes one read to return a value that was certainly overwritten before it began. Returns undefined if no read can
+ * be made stale.
  */
 export function withStaleRead(
   history: readonly Operation[],

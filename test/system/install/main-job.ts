@@ -1,4 +1,4 @@
-/** What Countersign is for, with an installed program: nodes run, two people approve a change, and it is read. */
+/** The main use case with an installed program: nodes start, two people approve a change, and the value is read. */
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
@@ -9,7 +9,7 @@ import { loopbackHosts } from '../../../cluster/harness/loopback.js'
 const run = promisify(execFile)
 const setting = '/prod/payments/timeout_ms'
 
-/** `countersign`: the file that a shell finds. Returns what stands at the path at the end, as it is printed. */
+/** `countersign` is the path of the installed program. Returns the output of the final `get`. */
 export async function mainJob(countersign: string, folder: string): Promise<string> {
   const here = ['--dir', path.join(folder, 'cluster')]
   const places = loopbackHosts(3).map((host, n) => `--node=node-${n + 1}=${host}`)
