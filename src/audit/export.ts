@@ -1,3 +1,4 @@
+import { isObject } from '../base/unknown-json.js'
 import { encodeCanonical, fromHex, sha256, toHex, type Json } from '../signing/index.js'
 import { decodeLeaf, type LeafFields, type LeafType } from './leaf.js'
 import { hashBytes, leafHash } from './merkle/hash.js'
@@ -79,8 +80,7 @@ export function checkJsonLine(text: string, before: LineBefore | null): CheckedL
 function fieldsIn(text: string): Readonly<Record<string, unknown>> | null {
   try {
     const value: unknown = JSON.parse(text)
-    const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-    return isObject ? (value as Readonly<Record<string, unknown>>) : null
+    return isObject(value) ? value : null
   } catch {
     return null
   }

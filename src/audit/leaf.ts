@@ -2,6 +2,7 @@
  * The leaves of a cluster's audit log, in canonical JSON (docs/audit.md#leaves). The state machine writes one per
  * event, and every node produces the same bytes.
  */
+import { isObject } from '../base/unknown-json.js'
 import {
   decodeCanonical,
   encodeCanonical,
@@ -138,15 +139,13 @@ const isCount: Check = (value) => typeof value === 'number' && value >= 0
 const isPositive: Check = (value) => typeof value === 'number' && value >= 1
 const isHash: Check = (value) => typeof value === 'string' && fromHex(value)?.length === hashBytes
 const isHashOrNone: Check = (value) => value === 'none' || isHash(value)
-const isObject: Check = (value) =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Unknown types are accepted, because later builds add more. */
 const isType: Check = (value) => typeof value === 'string' && /^[a-z][a-z_]*$/.test(value)
 
 const isSignature: Check = (value, forms) => {
   if (!isObject(value)) return false
-  const { keyId, sig, ...rest } = value as JsonObject
+  const { keyId, sig, ...rest } = value
   return (
     isHash(keyId) &&
     typeof sig === 'string' &&
@@ -183,9 +182,8 @@ export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<Le
   const decoded = decodeCanonical(bytes)
   if (decoded.kind === 'refused')
     return malformed(`it is not canonical JSON: ${decoded.refusal.message}`)
-  const { value } = decoded
-  if (!isObject(value)) return malformed('it is no object')
-  const fields = value as JsonObject
+  const fields = decoded.value
+  if (!isObject(fields)) return malformed('it is no object')
   for (const [name, check] of Object.entries(checks)) {
     if (!check(fields[name], forms))
       return malformed(`its field ${name} is missing or has another form`)

@@ -1,8 +1,12 @@
 /** Lenient readers for foreign JSON. A value of an unexpected type counts as absent. */
 
+/** Reports whether a value is a JSON object. It narrows `Json` to `JsonObject`. */
+export function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
+  return typeof json === 'object' && json !== null && !Array.isArray(json)
+}
+
 export function membersOf(json: unknown): Readonly<Record<string, unknown>> {
-  const isObject = typeof json === 'object' && json !== null && !Array.isArray(json)
-  return isObject ? (json as Readonly<Record<string, unknown>>) : {}
+  return isObject(json) ? json : {}
 }
 
 export function listOf(json: unknown): readonly unknown[] {

@@ -1,5 +1,6 @@
 /** DSSE v1.0.2 envelopes: the signed bytes, and the JSON form for files. */
 import { refusal, type Refusal } from '../base/errors.js'
+import { isObject } from '../base/unknown-json.js'
 import { assertionBytesMax, assertionBytesMin } from './assertion.js'
 import { fromBase64, fromHex, toBase64 } from './base64.js'
 import { decodeCanonical, encodeCanonical, valueDepthMax } from './canonical-json.js'
@@ -96,11 +97,9 @@ export function envelopeFromJson(json: Json, forms: SignatureForms = 'any'): Dec
 }
 
 function membersOf(json: Json, names: readonly string[]): JsonObject | null {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) return null
+  if (!isObject(json)) return null
   const found = Object.keys(json)
-  return found.length === names.length && found.every((name) => names.includes(name))
-    ? (json as JsonObject)
-    : null
+  return found.length === names.length && found.every((name) => names.includes(name)) ? json : null
 }
 
 function bytesOf(value: Json | undefined): Uint8Array | null {
@@ -274,8 +273,8 @@ export function decodeDetached(bytes: Uint8Array): DecodedDetached {
   const decoded = decodeCanonical(bytes, { depthMax: partDepthMax })
   if (decoded.kind === 'refused') return decoded
   const part = decoded.value
-  if (typeof part !== 'object' || part === null || Array.isArray(part)) return refusedPart()
-  const { salt, value, ...others } = part as Record<string, Json>
+  if (!isObject(part)) return refusedPart()
+  const { salt, value, ...others } = part
   if (value === undefined || !isSalt(salt) || Object.keys(others).length > 0) return refusedPart()
   return { kind: 'ok', salt, value }
 }

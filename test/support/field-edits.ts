@@ -4,7 +4,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { fieldsOf, isList, isObject, type Check } from '../../src/approval/forms/shape.js'
+import { fieldsOf, isList, type Check } from '../../src/approval/forms/shape.js'
+import { isObject } from '../../src/base/unknown-json.js'
 import { sha256Hex, type Json } from '../../src/signing/index.js'
 import './property-seed.js'
 

@@ -3,6 +3,7 @@
  * acknowledgements, stamps.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import {
   decodeCanonical,
   payloadWord,
@@ -17,7 +18,6 @@ import {
   id,
   integer,
   invalid,
-  isObject,
   object,
   oneOf,
   optional,

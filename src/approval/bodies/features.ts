@@ -4,8 +4,8 @@
  * checks look for the names of later fields to answer FEATURE_LEVEL instead of "unknown field".
  */
 import { CountersignError, refusal, type Refusal } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject, PayloadWord, SignatureForms } from '../../signing/index.js'
-import { isObject } from '../forms/shape.js'
 import type { ChangeKind } from '../types.js'
 
 /** The path that holds the committed feature level. */

@@ -4,7 +4,7 @@
  * corpus. The one user of ajv: apply never reaches a schema library's defaults.
  */
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv'
-import { isObject } from '../forms/shape.js'
+import { isObject } from '../../base/unknown-json.js'
 import type { Json } from '../../signing/index.js'
 
 const name = { $ref: '#/definitions/name' }

@@ -4,6 +4,7 @@
  * first fault is named with its place (`ops[3].path`).
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import {
   compareCodeUnits,
   fromBase64,
@@ -175,10 +176,6 @@ export function choose<Name extends string>(
     const name = isObject(value) ? pick(value) : null
     return name === null ? invalid(at, hint) : forms[name](value, at)
   })
-}
-
-export function isObject(value: Json): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 export function isList(value: Json): value is readonly Json[] {

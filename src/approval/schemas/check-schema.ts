@@ -1,5 +1,6 @@
 /** Is this a schema that every node can judge by? Its keywords, and what they refer to. */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import {
   depthOf,
   isWellFormed,
@@ -13,7 +14,6 @@ import {
   integer,
   invalid,
   isList,
-  isObject,
   itself,
   object,
   oneOf,

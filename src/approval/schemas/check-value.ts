@@ -4,8 +4,9 @@
  * than its size and that of the value let one expect.
  */
 import { definedFields } from '../../base/defined-fields.js'
+import { isObject } from '../../base/unknown-json.js'
 import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'
-import { isList, isObject } from '../forms/shape.js'
+import { isList } from '../forms/shape.js'
 import type { JsonType, NamedSchemas, ValueSchema } from '../documents/types.js'
 import {
   barePlaceText,

@@ -1,5 +1,6 @@
 /** How faults are put into words: short, since refusals stand in a leaf of the log, which has little room. */
-import { isList, isObject } from '../forms/shape.js'
+import { isObject } from '../../base/unknown-json.js'
+import { isList } from '../forms/shape.js'
 import type { Json } from '../../signing/index.js'
 
 /** A place in a value, as the way there from above. */

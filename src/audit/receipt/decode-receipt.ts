@@ -5,6 +5,7 @@
  * reworded. plain-reason.ts rewords them for display.
  */
 import type { Path, ProposeBody } from '../../approval/index.js'
+import { isObject } from '../../base/unknown-json.js'
 import {
   decodeCanonical,
   envelopeFromJson,
@@ -236,7 +237,7 @@ export function objectIn(json: Json, at: string, names: readonly string[]): (nam
 }
 
 function plainIn(json: Json, at: string): JsonObject {
-  if (typeof json === 'object' && json !== null && !Array.isArray(json)) return json as JsonObject
+  if (isObject(json)) return json
   throw new MalformedField(`${at} is no object`)
 }
 

@@ -10,6 +10,7 @@ import {
   type Person,
   type PersonKey,
 } from '../../approval/index.js'
+import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 
 /** The times that the cluster records for a key, in milliseconds of log time. */
@@ -163,8 +164,4 @@ function isBefore(row: JsonObject | undefined, index: number): row is JsonObject
 
 function valueOf({ content }: JsonObject): Json | undefined {
   return isObject(content) && content['kind'] === 'value' ? content['value'] : undefined
-}
-
-function isObject(json: Json | undefined): json is JsonObject {
-  return typeof json === 'object' && json !== null && !Array.isArray(json)
 }

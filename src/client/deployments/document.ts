@@ -1,4 +1,5 @@
 /** The value that approves a deployment, and its strict reader. */
+import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { deploymentLimits } from './limits.js'
 import { isDigest, isTarget, type DeploymentKey } from './names.js'
@@ -59,10 +60,6 @@ function faultOf(value: Json): string | null {
   }
   const wrong = Object.keys(source).find((name) => !isText(source[name]))
   return wrong === undefined ? null : notText(`source.${wrong}`)
-}
-
-function isObject(value: Json): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function hasOnly(value: JsonObject, names: readonly string[]): boolean {

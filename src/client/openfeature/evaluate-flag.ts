@@ -5,6 +5,7 @@
  *     { "variants": { "on": true, "off": false }, "otherwise": "off",
  *       "rules": [{ "match": { "country": ["de", "at"] }, "percent": 10, "variant": "on" }] }
  */
+import { isObject } from '../../base/unknown-json.js'
 import { sha256, type Json, type JsonObject } from '../../signing/index.js'
 
 export type Evaluated =
@@ -155,8 +156,4 @@ function readTargeted({
 
 function isPercent(value: Json): value is number {
   return typeof value === 'number' && value >= 0 && value <= 100
-}
-
-function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

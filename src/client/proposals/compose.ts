@@ -5,6 +5,7 @@
 import { hasFeature, isId, isPath, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import { decodeDetached, detachedDigest, type Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import { deploymentAt } from '../deployments/index.js'
@@ -187,9 +188,7 @@ async function personDocument(
   const content = entries.get(`/sys/people/${person}`)?.content
   if (content?.kind !== 'value') return undefined
   const { value } = content
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? (value as Readonly<Record<string, Json>>)
-    : undefined
+  return isObject(value) ? value : undefined
 }
 
 function failure(code: ErrorCode, message: string, next: string): CountersignError {

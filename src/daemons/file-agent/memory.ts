@@ -6,6 +6,7 @@
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
+import { isObject } from '../../base/unknown-json.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { codeOf, placeFile, writeFailure } from './place-file.js'
@@ -173,20 +174,16 @@ function storedIn(text: string): Stored | null {
   const isWhole =
     typeof of === 'string' &&
     Number.isSafeInteger(revision) &&
-    isRecord(values) &&
-    isRecord(taken) &&
+    isObject(values) &&
+    isObject(taken) &&
     Object.values(taken).every((each) => typeof each === 'string') &&
     Array.isArray(former) &&
     former.every(isFormer)
   return isWhole ? (stored as Stored) : null
 }
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
-
 function isFormer(value: unknown): boolean {
-  if (!isRecord(value)) return false
+  if (!isObject(value)) return false
   const { to, bytes, mode } = value
   return (
     typeof to === 'string' &&

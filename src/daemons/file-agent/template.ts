@@ -4,6 +4,7 @@
  */
 import { isPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import type { SealedContent } from '../../client/index.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
@@ -351,8 +352,8 @@ function below({ values, prefixes }: Scope, prefix: string): Json | undefined {
 
 /** Recognises a sealed value in the form that `follow` yields. */
 export function sealedIn(value: Json): SealedContent | null {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return null
-  const { ciphertext, keyReference } = value as Readonly<Record<string, Json>>
+  if (!isObject(value)) return null
+  const { ciphertext, keyReference } = value
   return typeof ciphertext === 'string' && typeof keyReference === 'string'
     ? { ciphertext, keyReference }
     : null

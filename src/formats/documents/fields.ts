@@ -1,4 +1,5 @@
 /** Reads the fields of hand-written documents. Each error names the field and what is expected there. */
+import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 
@@ -10,11 +11,10 @@ export class Fields {
 
   constructor(value: Json | undefined, where: string) {
     this.#where = where
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+    if (!isObject(value)) {
       throw badInput(`${where === '' ? 'The file' : where} must be a mapping of names to values.`)
     }
-    // Array.isArray does not narrow a readonly array out of the type.
-    this.#object = value as JsonObject
+    this.#object = value
   }
 
   names(): string[] {

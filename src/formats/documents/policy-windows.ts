@@ -1,5 +1,6 @@
 import { durationText, parseDuration } from '../../approval/index.js'
-import type { Json, JsonObject } from '../../signing/index.js'
+import { isObject } from '../../base/unknown-json.js'
+import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { offsetOfZone } from '../parse-moment.js'
 
@@ -54,8 +55,4 @@ function timeOfDay(value: Json | undefined): number | null {
     `${value} is not a valid time of day for a window.`,
     'Use a time from 00:00 to 24:00.',
   )
-}
-
-function isObject(value: Json | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

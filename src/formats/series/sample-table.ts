@@ -2,6 +2,7 @@
 import { definedFields } from '../../base/defined-fields.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { badInput } from '../../base/failures.js'
+import { isObject } from '../../base/unknown-json.js'
 import { looksLikeTime } from './sample-times.js'
 
 export interface Table {
@@ -215,8 +216,6 @@ function collect(
   for (const inner of Object.values(node)) collect(inner, name, tables, file, tags)
 }
 
-const isObject = (node: unknown): node is Readonly<Record<string, unknown>> =>
-  typeof node === 'object' && node !== null && !Array.isArray(node)
 const isScalar = (node: unknown): node is Scalar => node === null || typeof node !== 'object'
 const isRow = (node: unknown): node is readonly Scalar[] =>
   Array.isArray(node) && node.length > 1 && node.every(isScalar)

@@ -3,6 +3,7 @@
  * share one rule (docs/cli.md#files-and-values): text is a number only if that number prints as exactly this text.
  */
 import { numberIn } from '../../base/numbers.js'
+import { isObject } from '../../base/unknown-json.js'
 import { isWellFormed, type Json } from '../../signing/index.js'
 import { escapeLine } from '../../cli/terminal-text.js'
 
@@ -81,11 +82,9 @@ function valueFor(written: RawValue, inEffect?: Json): Json {
     return typeof inEffect === 'string' ? written.text : written.value
   }
   if (isRawMap(written)) {
-    const before = typeof inEffect === 'object' && !Array.isArray(inEffect) ? inEffect : null
+    const before = isObject(inEffect) ? inEffect : null
     const valueOf = (name: string) =>
-      before !== null && Object.hasOwn(before, name)
-        ? (before as Readonly<Record<string, Json>>)[name]
-        : undefined
+      before !== null && Object.hasOwn(before, name) ? before[name] : undefined
     return Object.fromEntries(
       [...written].map(([name, item]) => [name, valueFor(item, valueOf(name))]),
     )
@@ -108,7 +107,7 @@ function itemsBefore(before: readonly Json[]): (item: RawValue) => Json | undefi
   }
   const named = new Map<string, Json | undefined>()
   for (const item of before) {
-    if (typeof item !== 'object' || item === null || Array.isArray(item)) continue
+    if (!isObject(item)) continue
     const name = nameOfItem(new Map<string, Json>(Object.entries(item)))
     // A name that appears twice identifies nothing.
     if (name !== undefined) named.set(name, named.has(name) ? undefined : item)

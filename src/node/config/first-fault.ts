@@ -2,6 +2,7 @@
  * Validates a value against the few JSON Schema keywords that the configuration uses. A library would have to compile
  * the schema first, which costs a sixth of a node's startup time. A test compares the results with ajv's.
  */
+import { isObject } from '../../base/unknown-json.js'
 
 export interface Schema {
   readonly type?: 'string' | 'integer' | 'boolean' | 'array' | 'object'
@@ -44,9 +45,7 @@ export function firstFault(schema: Schema, value: unknown, at: Place = []): Faul
     case 'array':
       return Array.isArray(value) ? ofArray(schema, value, at) : wrongType
     case 'object':
-      return typeof value === 'object' && value !== null && !Array.isArray(value)
-        ? ofObject(schema, new Map(Object.entries(value)), at)
-        : wrongType
+      return isObject(value) ? ofObject(schema, new Map(Object.entries(value)), at) : wrongType
   }
 }
 

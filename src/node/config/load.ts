@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { CountersignError } from '../../base/errors.js'
 import { decodeText, listIn } from '../../base/text.js'
+import { isObject } from '../../base/unknown-json.js'
 import { firstFault, type Fault } from './first-fault.js'
 import { nearest } from './nearest.js'
 import {
@@ -79,7 +80,7 @@ async function readValues(file: string): Promise<Values> {
 }
 
 function collect(value: unknown, at: string, into: Values): void {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) {
+  if (!isObject(value)) {
     throw invalid(
       at,
       at === '' ? 'must be a JSON object' : 'must be an object with keys of its own',

@@ -1,4 +1,5 @@
 /** Computes the features of a configuration change from its edits and from earlier changes. */
+import { isObject } from '../../base/unknown-json.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { magnitude } from './portable-math.js'
 import { memoized } from '../memoized.js'
@@ -165,8 +166,4 @@ function largestJump(before: Json | undefined, after: Json | undefined): number 
       Object.hasOwn(before, name) ? Math.max(jump, largestJump(before[name], inner)) : jump,
     0,
   )
-}
-
-function isObject(value: Json | undefined): value is Readonly<Record<string, Json>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }

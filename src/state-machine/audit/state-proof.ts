@@ -16,6 +16,7 @@ import {
   type ProofReport,
   type TrustPolicy,
 } from '../../audit/index.js'
+import { isObject } from '../../base/unknown-json.js'
 import {
   encodeCanonical,
   fromBase64,
@@ -122,8 +123,7 @@ function objectIn(bytes: Uint8Array): Partial<JsonObject> | null {
 }
 
 function fieldsIn(value: Json | undefined): Partial<JsonObject> | null {
-  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
-  return isObject ? (value as JsonObject) : null
+  return isObject(value) ? value : null
 }
 
 function bytesIn(value: Json | undefined): Uint8Array | null {

@@ -36,6 +36,7 @@ import {
   type ReceiptExcerpt,
 } from '../../audit/receipt/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import {
   compareCodeUnits,
   decodePersonKey,
@@ -263,10 +264,6 @@ function rolledOutAt({ rollout }: JsonObject, { at }: ActivationFacts): Ms | nul
   const last = (moves as readonly Json[]).at(-1)
   const begun = last !== undefined && isObject(last) ? last['at'] : undefined
   return typeof begun === 'number' ? begun : null
-}
-
-function isObject(json: Json): json is JsonObject {
-  return typeof json === 'object' && json !== null && !Array.isArray(json)
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Codecs for refusals, inside an answer and in the trailers of a failed call. */
 import { errorTable, isErrorCode, refusal, type Refusal } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
 import { countersign, decodeBytes, encodeBytes, google, malformed } from '../protobuf.js'
 import { custom } from './message.js'
 
@@ -30,8 +31,8 @@ function detailsFromJson(json: string): Record<string, unknown> | undefined {
   if (json === '') return undefined
   try {
     const details: unknown = JSON.parse(json)
-    if (typeof details === 'object' && details !== null && !Array.isArray(details)) {
-      return details as Record<string, unknown>
+    if (isObject(details)) {
+      return details
     }
   } catch (error) {
     throw malformed('The details of a refusal are not JSON', error)
