@@ -1,12 +1,11 @@
 /**
- * The one place that touches protobufjs. Without `Long` a uint64 decodes to a plain number, and a
- * value past 2^53 rounds without a word; therefore every decoded uint64 goes through
- * {@link safeInteger}. Every codec of this folder imports the generated code from here, never from
+ * Wraps protobufjs. Without `Long`, a uint64 decodes to a plain number and a value above 2^53 is silently rounded, so
+ * every decoded uint64 goes through {@link safeInteger}. All codecs import the generated code from here, never from
  * generated/, so that the library is configured before that code loads.
  *
- * The build generates that code with protobufjs-cli (scripts/build/wire.js), which needs only npm: other generators need
- * protoc or a newer Node, and reading the .proto files would slow down every start. Generated classes never leave this
- * folder. Nothing is signed or hashed in its protobuf encoding, which is not canonical.
+ * The build generates that code with protobufjs-cli (scripts/build/wire.js), which needs only npm. Other generators
+ * need protoc or a newer Node, and reading the .proto files would slow down every start. Generated classes never leave
+ * this folder. Nothing is signed or hashed in its protobuf encoding, which is not canonical.
  */
 import './without-long.js'
 import protobuf from 'protobufjs/minimal.js'
