@@ -315,7 +315,7 @@ const sections = [
         'time that a reader of the audit log waits for a checkpoint of the newest leaves',
         'the previous checkpoint is served',
       ],
-      receiptLookMs: ['poll interval for witness cosignatures', '-'],
+      receiptPollMs: ['poll interval for witness cosignatures', '-'],
       receiptWaitMs: ['time that a receipt waits for the nodes to cosign', '`NOT_CERTIFIED`'],
     },
   },
@@ -361,7 +361,7 @@ const sections = [
       retryMsMax: ['longest retry delay', '-'],
       patienceMs: ['time after a change was blamed, with no action', '`incident.open`'],
       approvalPatienceMs: ['time that a change waits for approvals', '`approval.wanted`'],
-      lookedThroughMax: [
+      scannedMax: [
         'newest incidents, changes and open changes that are scanned for events',
         'older ones send nothing',
       ],

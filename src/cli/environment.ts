@@ -158,7 +158,7 @@ class Traces {
         version: version(),
         service: 'countersign-cli',
         instance: hostname(),
-        told: () => undefined,
+        onProblem: () => undefined,
       }),
     )
     return this.#tracing

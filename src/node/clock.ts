@@ -46,7 +46,7 @@ export class PauseWatch {
     this.#nowMs = nowMs
   }
 
-  stood(ms: number): void {
+  paused(ms: number): void {
     this.#pauses = [...this.#recent(), { atMs: this.#nowMs(), ms }]
   }
 

@@ -25,7 +25,7 @@ import type {
   AppliedListener,
   Clock,
   LatencyListener,
-  LeaderKnown,
+  LeaderInfo,
   NodePort,
   NodeStatus,
   Statement,
@@ -69,7 +69,7 @@ export class ClusterNode implements NodePort {
     const machineClock = clockTrust?.machine ?? clock
     this.#clocks = new ClockWatch({
       clock: machineClock,
-      believed: clock,
+      guarded: clock,
       log,
       nodeId,
       voters: () => options.raft.status().voters,
@@ -177,11 +177,11 @@ export class ClusterNode implements NodePort {
         consumers: this.#consumers,
         relay: this.#relay,
         startedAt: () => this.#startedAtMs(),
-        transferAsked: (to) => this.transferLeadership(to),
+        transferRequested: (to) => this.transferLeadership(to),
       }),
     )
     engine.start((ms) => {
-      this.health.pauses.stood(ms)
+      this.health.pauses.paused(ms)
     })
     this.#endRounds = inRounds(clock, membersEveryMs, () => {
       engine.membership.ticked()
@@ -241,8 +241,8 @@ export class ClusterNode implements NodePort {
     return leaderWait.untilOther((leader) => hint.addressOf(leader) === clientAddress)
   }
 
-  /** Implements {@link PeerEvents.transferAsked}, for peers and clients. */
-  transferLeadership(to: NodeId | null): Promise<LeaderKnown> {
+  /** Implements {@link PeerEvents.transferRequested}, for peers and clients. */
+  transferLeadership(to: NodeId | null): Promise<LeaderInfo> {
     if (this.#isStopping) throw nodeStopping()
     return transferLeadership({ options: this.#options, engine: this.#engine }, to)
   }

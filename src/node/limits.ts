@@ -19,7 +19,7 @@ export const receiptWaitMs = 2000
 /** How long a reader of the audit log waits for a checkpoint of the newest leaves. It then gets the previous one. */
 export const checkpointWaitMs = 1000
 /** How often a receipt polls for cosignatures of external witnesses. */
-export const receiptLookMs = 100
+export const receiptPollMs = 100
 /** The time within which a promised activation must be certified. */
 export const promiseMs = 60_000
 

@@ -25,7 +25,7 @@ const { FetchRequest, FetchAnswer } = countersign.peer.v1
 type WireRequest = countersign.peer.v1.FetchRequest.$Shape
 type WireAnswer = countersign.peer.v1.FetchAnswer.$Shape
 
-export type Wanted =
+export type FetchQuery =
   /** A snapshot file from `offset` on. Index 0 means the newest. A repair sets `minIndex` to the oldest it can use. */
   | {
       readonly kind: 'snapshot'
@@ -68,7 +68,7 @@ const holdings = ['held', 'never', 'unknown'] as const
 
 export function encodeFetchRequest(request: {
   readonly hello: Hello
-  readonly wanted: Wanted
+  readonly wanted: FetchQuery
 }): Uint8Array {
   const { hello, wanted } = request
   switch (wanted.kind) {
@@ -96,14 +96,14 @@ export function encodeFetchRequest(request: {
 
 export function decodeFetchRequest(bytes: Uint8Array): {
   readonly hello: Hello
-  readonly wanted: Wanted
+  readonly wanted: FetchQuery
 } {
   const wire: WireRequest = decodeBytes(FetchRequest, bytes, 'The request')
   if (!wire.hello) throw malformed('The request does not name its sender')
-  return { hello: helloFromWire(wire.hello), wanted: wantedFromWire(wire) }
+  return { hello: helloFromWire(wire.hello), wanted: queryFromWire(wire) }
 }
 
-function wantedFromWire(wire: WireRequest): Wanted {
+function queryFromWire(wire: WireRequest): FetchQuery {
   switch (wire.wanted) {
     case 'snapshot': {
       const minIndex = safeInteger(wire.snapshot.minIndex, 'snapshot.min_index')

@@ -37,11 +37,11 @@ export type Frame =
       readonly envelope: Envelope
       readonly detached: readonly Uint8Array[]
     }
-  | { readonly kind: 'vitals'; readonly told: VitalsReport }
+  | { readonly kind: 'vitals'; readonly report: VitalsReport }
   /** Another process dials from `address` and claims to be the receiver's node. */
   | { readonly kind: 'rollCall'; readonly address: string; readonly runId: string }
   | { readonly kind: 'present'; readonly leaving: boolean }
-  | { readonly kind: 'stand'; readonly stand: DiskReport }
+  | { readonly kind: 'diskReport'; readonly report: DiskReport }
 
 /** A node's measurements of itself and its links. Times are whole milliseconds. */
 export interface VitalsReport {
@@ -179,7 +179,7 @@ export function decodeFrame(bytes: Uint8Array): Frame {
       }
     }
     case 'vitals':
-      return { kind: 'vitals', told: vitalsFromWire(wire.vitals) }
+      return { kind: 'vitals', report: vitalsFromWire(wire.vitals) }
     case 'rollCall':
       return {
         kind: 'rollCall',
@@ -189,7 +189,7 @@ export function decodeFrame(bytes: Uint8Array): Frame {
     case 'present':
       return { kind: 'present', leaving: wire.present.leaving ?? false }
     case 'stand':
-      return { kind: 'stand', stand: standFromWire(wire.stand) }
+      return { kind: 'diskReport', report: diskReportFromWire(wire.stand) }
     case undefined:
       throw malformed('The frame is of no known kind')
   }
@@ -218,13 +218,13 @@ function frameToWire(frame: Frame): WireFrame {
       return { statement: { envelope: envelopeToWire(envelope), detached: [...detached] } }
     }
     case 'vitals':
-      return { vitals: vitalsToWire(frame.told) }
+      return { vitals: vitalsToWire(frame.report) }
     case 'rollCall':
       return { rollCall: { address: frame.address, runId: frame.runId } }
     case 'present':
       return { present: { leaving: frame.leaving } }
-    case 'stand':
-      return { stand: standToWire(frame.stand) }
+    case 'diskReport':
+      return { stand: diskReportToWire(frame.report) }
   }
 }
 
@@ -263,14 +263,14 @@ export function word(value: string | null | undefined, field: string): string {
   return text
 }
 
-type WireStand = countersign.peer.v1.Stand.$Properties
+type WireDiskReport = countersign.peer.v1.Stand.$Properties
 
-function standToWire({ setBack, start, ...own }: DiskReport): WireStand {
+function diskReportToWire({ setBack, start, ...own }: DiskReport): WireDiskReport {
   const started = start && { startedMs: start.atMs, writesAtStart: start.writes }
   return { ...own, ...started, setBack: [...setBack] }
 }
 
-function standFromWire(wire: WireStand): DiskReport {
+function diskReportFromWire(wire: WireDiskReport): DiskReport {
   const setBack = wire.setBack ?? []
   if (setBack.length > configurationIdsMax) throw malformed('stand.setBack holds too many nodes')
   const start = {

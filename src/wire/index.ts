@@ -17,11 +17,11 @@ export {
 } from './limits.js'
 export {
   decodeRestoreAnswer,
-  decodeRestoreShown,
+  decodeRestoreNotice,
   decodeTransferAnswer,
   decodeTransferRequest,
   encodeRestoreAnswer,
-  encodeRestoreShown,
+  encodeRestoreNotice,
   encodeTransferAnswer,
   encodeTransferRequest,
   exchange,
@@ -29,7 +29,7 @@ export {
   showRestorePath,
   transferPath,
   type RestoreOutcome,
-  type RestoreShown,
+  type RestoreNotice,
   type TransferOutcome,
 } from './peer-methods.js'
 export {
@@ -40,7 +40,7 @@ export {
   type FetchAnswer,
   type FetchedLeaf,
   type Holding,
-  type Wanted,
+  type FetchQuery,
 } from './fetch-codec.js'
 export { decodeMetrics, type MetricPoint, type MetricsFormat } from './otlp-metrics.js'
 export type { SnapshotDescription } from './raft-codec.js'

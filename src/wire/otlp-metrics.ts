@@ -34,13 +34,13 @@ export function decodeMetrics(
     format === 'protobuf'
       ? decodeBytes(opentelemetry.ExportMetricsServiceRequest, body, 'The export')
       : parse(body)
-  const room = new Room()
+  const budget = new AttributeBudget()
   return listIn(request, 'resourceMetrics').flatMap((one) => {
     const common = attributesOf(memberOf(one, 'resource'))
     return listIn(one, 'scopeMetrics')
       .flatMap((scope) => listIn(scope, 'metrics'))
       .map((metric) => (metric instanceof Uint8Array ? decodeWanted(metric, isWanted) : metric))
-      .flatMap((metric) => pointsOf(metric, { common, isWanted, room }))
+      .flatMap((metric) => pointsOf(metric, { common, isWanted, budget }))
   })
 }
 
@@ -48,7 +48,7 @@ export function decodeMetrics(
  * Limits the expanded size of attributes. A resource's attributes are sent once but copied to each of its points, so a
  * small export could expand to gigabytes.
  */
-class Room {
+class AttributeBudget {
   #left = exportedAttributesMax
 
   /** Throws TOO_LARGE. */
@@ -85,11 +85,11 @@ function pointsOf(
   {
     common,
     isWanted,
-    room,
+    budget,
   }: {
     readonly common: Attributes
     readonly isWanted: (metric: string) => boolean
-    readonly room: Room
+    readonly budget: AttributeBudget
   },
 ): MetricPoint[] {
   const name = memberOf(metric, 'name')
@@ -102,7 +102,7 @@ function pointsOf(
     const hasNone = (numberOf(memberOf(point, 'flags')) & 1) === 1
     if (hasNone || !Number.isFinite(value)) return []
     const attributes = [...common, ...attributesOf(point)]
-    room.take(attributes)
+    budget.take(attributes)
     return {
       metric: name,
       attributes: new Map(attributes),

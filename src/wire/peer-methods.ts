@@ -37,7 +37,7 @@ export const exchange = {
 
 const { TransferRequest, TransferAnswer } = countersign.peer.v1
 
-export interface TransferWish {
+export interface TransferInput {
   readonly hello: Hello
   /** Null means the most up-to-date voter. */
   readonly to: NodeId | null
@@ -54,12 +54,12 @@ export interface TransferOutcome {
   readonly address: string | null
 }
 
-export function encodeTransferRequest({ hello, to }: TransferWish): Uint8Array {
+export function encodeTransferRequest({ hello, to }: TransferInput): Uint8Array {
   return encodeView(TransferRequest, { hello, to: to ?? '' })
 }
 
 /** Like all decoders here, throws only MALFORMED_REQUEST. */
-export function decodeTransferRequest(bytes: Uint8Array): TransferWish {
+export function decodeTransferRequest(bytes: Uint8Array): TransferInput {
   const { hello, to } = decodeBytes(TransferRequest, bytes, 'The request')
   if (!hello) throw malformed('The request does not name its sender')
   return { hello: helloFromWire(hello), to: word(to, 'to') || null }
@@ -91,7 +91,7 @@ export function decodeTransferAnswer(bytes: Uint8Array): TransferOutcome {
 const { RestoreShown, RestoreAnswer } = countersign.peer.v1
 
 /** The notice that a restored cluster sends to a node from before the restore. */
-export interface RestoreShown {
+export interface RestoreNotice {
   /** The signed restore document. */
   readonly restore: Json
   /** If true, the node only reports what it would do. */
@@ -103,11 +103,11 @@ export type RestoreOutcome = 'ends' | 'lives' | 'unproven'
 
 const outcomes: readonly RestoreOutcome[] = ['ends', 'lives', 'unproven']
 
-export function encodeRestoreShown({ restore, asks }: RestoreShown): Uint8Array {
+export function encodeRestoreNotice({ restore, asks }: RestoreNotice): Uint8Array {
   return encodeView(RestoreShown, { restore: encodeCanonical(restore), asks })
 }
 
-export function decodeRestoreShown(bytes: Uint8Array): RestoreShown {
+export function decodeRestoreNotice(bytes: Uint8Array): RestoreNotice {
   const { restore, asks } = decodeBytes(RestoreShown, bytes, 'The request')
   const decoded = decodeCanonical(restore)
   if (decoded.kind === 'refused') throw malformed('The restore is not canonical JSON')

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.js'
 import type { Op } from '../../src/approval/index.js'
-import { analysesBeside } from '../../src/node/analysis/analyses.js'
+import { analysesWith } from '../../src/node/analysis/analyses.js'
 import { AnalysisThread } from '../../src/node/analysis/analysis-thread.js'
 import { assess, type RiskReport, type Subject } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'
@@ -43,7 +43,7 @@ function subjectOf(
   return subject
 }
 
-const rated = (subject: Subject): RiskReport => assess(subject, analysesBeside([]), 'test')
+const rated = (subject: Subject): RiskReport => assess(subject, analysesWith([]), 'test')
 
 const inPlan = ({ findings }: RiskReport): string[] =>
   findings

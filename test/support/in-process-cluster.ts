@@ -1,6 +1,6 @@
 /** A cluster in one process: real Raft cores and state machines, with stores and network in memory. */
 import { turns } from '../../src/base/turns.js'
-import { analysesBeside } from '../../src/node/analysis/analyses.js'
+import { analysesWith } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { pino } from 'pino'
 import type { Genesis, GenesisNode, PersonKey } from '../../src/approval/index.js'
@@ -169,7 +169,7 @@ export class InProcessCluster {
     const node = new ClusterNode({
       identity: { nodeId: id, clusterId, incarnation: '00'.repeat(16) },
       version: 'test',
-      assess: (subject) => Promise.resolve(assess(subject, analysesBeside([]), 'test')),
+      assess: (subject) => Promise.resolve(assess(subject, analysesWith([]), 'test')),
       clientAddress: `${id}:7200`,
       raft: new Raft({
         id,

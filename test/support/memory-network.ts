@@ -7,7 +7,7 @@ import type {
   Peers,
 } from '../../src/node/ports/index.js'
 import { featureLevelMax } from '../../src/approval/index.js'
-import type { FetchAnswer, Wanted } from '../../src/wire/index.js'
+import type { FetchAnswer, FetchQuery } from '../../src/wire/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 
 interface Member {
@@ -22,7 +22,8 @@ export class MemoryNetwork {
   readonly #blocked = new Set<string>()
 
   /** Every call of {@link Peers.fetch}. */
-  readonly fetches: { readonly by: string; readonly from: string; readonly wanted: Wanted }[] = []
+  readonly fetches: { readonly by: string; readonly from: string; readonly wanted: FetchQuery }[] =
+    []
 
   /** The highest feature level of nodes that act like another build. */
   readonly builds = new Map<string, number>()
@@ -98,14 +99,14 @@ export class MemoryNetwork {
           events.frame(nodeId, { kind: 'consumers', consumers })
         })
       },
-      sendVitals: (to, told) => {
+      sendVitals: (to, report) => {
         this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'vitals', told })
+          events.frame(nodeId, { kind: 'vitals', report })
         })
       },
-      sendDiskReport: (to, stand) => {
+      sendDiskReport: (to, report) => {
         this.#deliver(nodeId, to, ({ events }) => {
-          events.frame(nodeId, { kind: 'stand', stand })
+          events.frame(nodeId, { kind: 'diskReport', report })
         })
       },
       leave: () => undefined,
@@ -160,7 +161,7 @@ export class MemoryNetwork {
     this.#blocked.clear()
   }
 
-  async *#fetch(by: string, from: string, wanted: Wanted): AsyncGenerator<FetchAnswer> {
+  async *#fetch(by: string, from: string, wanted: FetchQuery): AsyncGenerator<FetchAnswer> {
     const owner = this.#members.get(from)
     const answers = owner?.events.fetched(by, wanted) ?? []
     for await (const answer of answers) {

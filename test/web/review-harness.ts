@@ -2,7 +2,7 @@
 import { atOnce } from '../../src/base/steps.js'
 import type { DecisionWord } from '../../src/approval/index.js'
 import { deploymentPath } from '../../src/client/deployments/index.js'
-import { analysesBeside } from '../../src/node/analysis/analyses.js'
+import { analysesWith } from '../../src/node/analysis/analyses.js'
 import { assess } from '../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../src/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
@@ -128,7 +128,7 @@ export class ReviewHarness extends AuditHarness {
   }
 
   private analyse(changeId: string): void {
-    const report = assess(atOnce(this.machine.reads.subject(changeId))!, analysesBeside([]), 'test')
+    const report = assess(atOnce(this.machine.reads.subject(changeId))!, analysesWith([]), 'test')
     const { digest, bytes } = detach(json(report))
     const command = this.riskCommand('analyser', changeId, report.tier, { reportDigest: digest })
     this.apply({ ...command, detached: [bytes] })

@@ -10,7 +10,7 @@ import {
   fetchedPartBytesMax,
   type FetchAnswer,
   type Hello,
-  type Wanted,
+  type FetchQuery,
 } from '../../src/wire/index.js'
 import { hostileBytes, record, snapshotMeta } from './arbitraries.js'
 import '../support/property-seed.js'
@@ -29,7 +29,7 @@ const kind = <const K extends string>(name: K): fc.Arbitrary<K> => fc.constant(n
 const bytes = fc.uint8Array({ maxLength: 64 }).map((array) => new Uint8Array(array))
 const hex = fc.constantFrom('ab'.repeat(32), '')
 
-const wanted: fc.Arbitrary<Wanted> = fc.oneof(
+const wanted: fc.Arbitrary<FetchQuery> = fc.oneof(
   record({ kind: kind('snapshot'), index: fc.maxSafeNat(), offset: fc.maxSafeNat() }),
   record({
     kind: kind('snapshot'),

@@ -101,7 +101,7 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
   }),
   record({
     kind: kind('vitals'),
-    told: record({
+    report: record({
       id: number,
       answeredId: number,
       heldMs: number,

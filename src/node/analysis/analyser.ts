@@ -18,7 +18,7 @@ import type { Clock } from '../ports/index.js'
 /** Delay before a report that could not be submitted is made again. */
 const retryMs = 100
 /** Delay before an analysis. A change that programs approve at once is closed by then and needs no report. */
-const patienceMs = 100
+const startDelayMs = 100
 /** Idle time per unit of analysis time, so that analysis takes at most a fifth of the node's time. */
 const restPerWork = 4
 
@@ -39,10 +39,10 @@ export class Analyser {
   readonly #options: AnalyserOptions
   readonly #service: OwnService
   /** Changes waiting for analysis, with the time they were queued, oldest first. */
-  readonly #wanted = new Map<string, number>()
+  readonly #queue = new Map<string, number>()
   /** Changes that already had a report when this node became leader. */
-  #again: ReadonlySet<string> = new Set()
-  #led = false
+  #alreadyRated: ReadonlySet<string> = new Set()
+  #wasLeader = false
   /** True while a timer or an analysis is running. The queue is checked again when it ends. */
   #isAwake = false
   #isStopped = false
@@ -54,7 +54,7 @@ export class Analyser {
   }
 
   start(): void {
-    this.#look()
+    this.#runNext()
   }
 
   stop(): void {
@@ -65,23 +65,23 @@ export class Analyser {
   applied(events: readonly MachineEvent[]): void {
     if (!this.#options.leads()) {
       // Changes proposed meanwhile are picked up when this node leads again.
-      this.#led = false
+      this.#wasLeader = false
       return
     }
     for (const event of events) {
-      if (event.kind === 'proposed') this.#want(event.changeId)
+      if (event.kind === 'proposed') this.#enqueue(event.changeId)
       if (event.kind === 'stateChanged' && event.to !== 'OPEN' && event.to !== 'APPROVED') {
-        this.#wanted.delete(event.changeId)
+        this.#queue.delete(event.changeId)
       }
     }
     if (this.#isAwake) return
-    if (!this.#led) this.#wake(0)
-    else if (this.#wanted.size > 0) this.#wake(patienceMs)
+    if (!this.#wasLeader) this.#wake(0)
+    else if (this.#queue.size > 0) this.#wake(startDelayMs)
   }
 
-  #want(changeId: string): void {
-    this.#wanted.delete(changeId)
-    this.#wanted.set(changeId, this.#options.clock.monotonicMs())
+  #enqueue(changeId: string): void {
+    this.#queue.delete(changeId)
+    this.#queue.set(changeId, this.#options.clock.monotonicMs())
   }
 
   #wake(ms: number): void {
@@ -89,28 +89,28 @@ export class Analyser {
     if (this.#isStopped) return
     this.#isAwake = true
     this.#cancel = this.#options.clock.after(ms, () => {
-      this.#look()
+      this.#runNext()
     })
   }
 
-  #look(): void {
+  #runNext(): void {
     const leads = this.#options.leads()
-    if (leads && !this.#led) this.#wantOpenChanges()
-    if (!leads) this.#wanted.clear()
-    this.#led = leads
+    if (leads && !this.#wasLeader) this.#enqueueOpenChanges()
+    if (!leads) this.#queue.clear()
+    this.#wasLeader = leads
     const { clock } = this.#options
     const begun = clock.monotonicMs()
     // Changes without any report go first.
-    const wanted = [...this.#wanted]
-    const first = wanted.find(([changeId]) => !this.#again.has(changeId)) ?? wanted[0]
+    const queued = [...this.#queue]
+    const first = queued.find(([changeId]) => !this.#alreadyRated.has(changeId)) ?? queued[0]
     this.#isAwake = first !== undefined
     if (first === undefined) return
     const [changeId, sinceMs] = first
-    if (begun - sinceMs < patienceMs) {
-      this.#wake(sinceMs + patienceMs - begun)
+    if (begun - sinceMs < startDelayMs) {
+      this.#wake(sinceMs + startDelayMs - begun)
       return
     }
-    this.#wanted.delete(changeId)
+    this.#queue.delete(changeId)
     void this.#reportOn(changeId).then(async (report) => {
       const restMs = restPerWork * (clock.monotonicMs() - begun)
       const isDone = await this.#send(changeId, report)
@@ -118,10 +118,12 @@ export class Analyser {
     })
   }
 
-  #wantOpenChanges(): void {
+  #enqueueOpenChanges(): void {
     const open = this.#options.machine.reads.openChanges()
-    for (const { changeId } of open) this.#want(changeId)
-    this.#again = new Set(open.filter(({ isRated }) => isRated).map(({ changeId }) => changeId))
+    for (const { changeId } of open) this.#enqueue(changeId)
+    this.#alreadyRated = new Set(
+      open.filter(({ isRated }) => isRated).map(({ changeId }) => changeId),
+    )
   }
 
   /** Returns null if no report is needed, or this node's key may not sign one. */
@@ -159,7 +161,7 @@ export class Analyser {
     const part = encodeDetached(report as unknown as Json, randomBytes(16).toString('hex'))
     const { changeId, revision, contentDigest } = change
     const { appliedIndex: basedOn } = this.#options.machine.status()
-    const says = {
+    const fields = {
       changeId,
       revision,
       contentDigest,
@@ -167,7 +169,7 @@ export class Analyser {
       tier: report.tier,
       reportDigest: part.digest,
     }
-    return this.#service.sign('risk', person, says, [part.bytes])
+    return this.#service.sign('risk', person, fields, [part.bytes])
   }
 
   /** Returns false if the submission failed and the change was queued again. */
@@ -185,7 +187,7 @@ export class Analyser {
         { changeId, code: CountersignError.from(thrown).code },
         'could not submit a risk report; will try again',
       )
-      this.#want(changeId)
+      this.#enqueue(changeId)
       return false
     }
   }

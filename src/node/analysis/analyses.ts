@@ -18,7 +18,7 @@ import { assessChange } from '../../risk/models/index.js'
  * The checks that run on a proposed change; docs/risk.md explains each. `secrets` are the scanner's findings in the
  * values that the change writes.
  */
-export const analysesBeside = (secrets: readonly KnownSecret[]): Analyses => ({
+export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
     checkExtent,
     checkValues,

@@ -9,15 +9,15 @@ import type { Steps } from '../../base/steps.js'
 import { turns } from '../../base/turns.js'
 import type { Edit, KnownSecret, RiskReport, Subject } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
-import type { Question } from './analysis-worker.js'
+import type { AnalysisRequest } from './analysis-worker.js'
 import { headOf, SubjectSender } from './subject-data.js'
 
 /** An analysis that takes longer is abandoned, and its thread is terminated. */
-const patienceMs = 20_000
+const timeoutMs = 20_000
 /** By default V8 lets each thread's young generation grow to 48 MiB, and keeps that memory. */
 const resourceLimits = { maxYoungGenerationSizeMb: 3 }
 
-type Answer = { readonly report: RiskReport } | { readonly failure: string }
+type AnalysisReply = { readonly report: RiskReport } | { readonly failure: string }
 
 export class AnalysisThread {
   readonly #version: string
@@ -34,7 +34,7 @@ export class AnalysisThread {
   /** Runs one analysis at a time. Rejects with INTERNAL. */
   assess(subject: Subject): Promise<RiskReport> {
     const report = this.#last.then(async () => {
-      const answer = await this.#ask(subject, {
+      const answer = await this.#request(subject, {
         secrets: await this.#secrets.scan(subject.edits),
         secretsOfPlan: await this.#secrets.scan(subject.plan?.edits ?? []),
       })
@@ -55,7 +55,10 @@ export class AnalysisThread {
     await thread?.terminate()
   }
 
-  async #ask(subject: Subject, secrets: Omit<Question, 'subject'>): Promise<Answer> {
+  async #request(
+    subject: Subject,
+    secrets: Omit<AnalysisRequest, 'subject'>,
+  ): Promise<AnalysisReply> {
     this.#thread ??= await this.#open()
     const thread = this.#thread
     // The thread keeps the process alive only while a request is pending.
@@ -66,10 +69,10 @@ export class AnalysisThread {
         if (turns.isSpent()) await turns.next()
       }
       if (this.#thread !== thread) throw new Error('The thread has ended.')
-      const question: Question = { subject: headOf(subject), ...secrets }
-      thread.postMessage(question)
-      const signal = AbortSignal.timeout(patienceMs)
-      return ((await once(thread, 'message', { signal })) as [Answer])[0]
+      const request: AnalysisRequest = { subject: headOf(subject), ...secrets }
+      thread.postMessage(request)
+      const signal = AbortSignal.timeout(timeoutMs)
+      return ((await once(thread, 'message', { signal })) as [AnalysisReply])[0]
     } catch (cause) {
       await this.#end()
       throw new CountersignError('INTERNAL', 'The risk analysis of a change did not finish.', {
@@ -103,7 +106,7 @@ interface Hit {
 /** The thread is replaced after this many scans, which leak 11 MB. */
 const scansOfThreadMax = 1000
 /** For comparison, 256 kB of hostile text takes 85 ms on one core. */
-const scanPatienceMs = 5000
+const scanTimeoutMs = 5000
 
 /**
  * Finds secrets in well-known formats in the values of a change. The rules are secretlint's, because a list of token
@@ -132,24 +135,24 @@ export class SecretScanner {
   }
 
   async #scanNow(edits: readonly Edit[]): Promise<readonly KnownSecret[]> {
-    const { text, places } = await turns.run(written(edits))
+    const { text, starts } = await turns.run(scanTextOf(edits))
     if (text === '') return []
-    const hits = await this.#ask(text)
+    const hits = await this.#request(text)
     const found = new Map<string, KnownSecret>()
     for (const { at, messageId } of hits) {
-      const path = places.findLast(({ from }) => from <= at)?.path
+      const path = starts.findLast(({ from }) => from <= at)?.path
       if (path !== undefined) found.set(`${path} ${messageId}`, { path, what: messageId })
     }
     return [...found.values()]
   }
 
-  async #ask(text: string): Promise<readonly Hit[]> {
+  async #request(text: string): Promise<readonly Hit[]> {
     if (this.#scansLeft === 0) await this.close()
     this.#thread ??= await this.#open()
     this.#scansLeft -= 1
     const thread = this.#thread
     // The timeout starts after the thread has, because on a busy machine its startup takes seconds.
-    const signal = AbortSignal.timeout(scanPatienceMs)
+    const signal = AbortSignal.timeout(scanTimeoutMs)
     // The thread keeps the process alive only while a request is pending.
     thread.ref()
     try {
@@ -179,18 +182,18 @@ export class SecretScanner {
   }
 }
 
-interface Written {
+interface ScanText {
   readonly text: string
   /** The offset at which each path's values start, in ascending order. */
-  readonly places: readonly { readonly from: number; readonly path: string }[]
+  readonly starts: readonly { readonly from: number; readonly path: string }[]
 }
 
 /** Names are truncated, because the name of a list is repeated for each item. */
 const nameLengthMax = 64
 
 /** Renders the new values as `name=value` lines. Some secrets are recognised only next to their name. */
-function* written(edits: readonly Edit[]): Steps<Written> {
-  const places: { from: number; path: string }[] = []
+function* scanTextOf(edits: readonly Edit[]): Steps<ScanText> {
+  const starts: { from: number; path: string }[] = []
   let text = ''
   const write = (name: string, value: Json): void => {
     if (typeof value === 'string') text += `${name}=${value}\n`
@@ -201,9 +204,9 @@ function* written(edits: readonly Edit[]): Steps<Written> {
   }
   for (const { path, after } of edits) {
     if (after === undefined) continue
-    places.push({ from: text.length, path })
+    starts.push({ from: text.length, path })
     write(path.slice(path.lastIndexOf('/') + 1), after)
     yield 0
   }
-  return { text, places }
+  return { text, starts }
 }

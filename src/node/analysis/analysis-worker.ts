@@ -1,27 +1,27 @@
 /** The worker thread that analyses changes. It receives a subject and replies with a report or a failure. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { assess, type KnownSecret } from '../../risk/index.js'
-import { analysesBeside } from './analyses.js'
+import { analysesWith } from './analyses.js'
 import { SubjectReceiver, type Portion, type SubjectHead } from './subject-data.js'
 
-export interface Question {
+export interface AnalysisRequest {
   readonly subject: SubjectHead
   readonly secrets: readonly KnownSecret[]
   readonly secretsOfPlan: readonly KnownSecret[]
 }
 
 const version = workerData as string
-const listener = new SubjectReceiver()
+const receiver = new SubjectReceiver()
 
-parentPort?.on('message', (message: Portion | Question) => {
+parentPort?.on('message', (message: Portion | AnalysisRequest) => {
   if ('list' in message) {
-    listener.hear(message)
+    receiver.receive(message)
     return
   }
   const { subject, secrets, secretsOfPlan } = message
   try {
-    const [own, ofPlan] = [analysesBeside(secrets), analysesBeside(secretsOfPlan)]
-    const report = assess(listener.subjectOf(subject), own, version, ofPlan)
+    const [own, ofPlan] = [analysesWith(secrets), analysesWith(secretsOfPlan)]
+    const report = assess(receiver.subjectOf(subject), own, version, ofPlan)
     parentPort?.postMessage({ report })
   } catch (thrown) {
     parentPort?.postMessage({ failure: thrown instanceof Error ? thrown.stack : String(thrown) })

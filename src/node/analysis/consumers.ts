@@ -27,7 +27,10 @@ interface ConsumersOptions {
 
 export class Consumers {
   readonly #options: ConsumersOptions
-  readonly #heard = new Map<NodeId, { readonly atMs: number; readonly all: readonly Consumer[] }>()
+  readonly #reported = new Map<
+    NodeId,
+    { readonly atMs: number; readonly all: readonly Consumer[] }
+  >()
   #cancel: () => void = () => undefined
 
   constructor(options: ConsumersOptions) {
@@ -45,14 +48,16 @@ export class Consumers {
     this.#cancel()
   }
 
-  heard(from: NodeId, all: readonly Consumer[]): void {
-    this.#heard.set(from, { atMs: this.#options.clock.monotonicMs(), all })
+  received(from: NodeId, all: readonly Consumer[]): void {
+    this.#reported.set(from, { atMs: this.#options.clock.monotonicMs(), all })
   }
 
   /** Returns the sorted names of the known consumers of any of the paths. */
   of(paths: readonly string[]): readonly string[] {
     const since = this.#options.clock.monotonicMs() - countsForMs
-    const others = [...this.#heard.values()].flatMap(({ atMs, all }) => (atMs < since ? [] : all))
+    const others = [...this.#reported.values()].flatMap(({ atMs, all }) =>
+      atMs < since ? [] : all,
+    )
     const reading = [...this.#options.watching(), ...others].filter(({ prefix }) =>
       paths.some((path) => covers(prefix, path)),
     )

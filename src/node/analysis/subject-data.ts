@@ -72,17 +72,17 @@ export class SubjectReceiver {
     planEdits: new DeltaReceiver(),
   }
 
-  hear<List extends keyof Lists>(portion: {
+  receive<List extends keyof Lists>(portion: {
     readonly list: List
     readonly delta: Delta<Lists[List]>
   }): void {
-    this.#lists[portion.list].hear(portion.delta)
+    this.#lists[portion.list].receive(portion.delta)
   }
 
   /** Builds a subject from the portions received since the last call. */
   subjectOf(head: SubjectHead): Subject {
     const take = <List extends keyof Lists>(list: List): readonly Lists[List][] =>
-      this.#lists[list].take().map(([, thing]) => thing)
+      this.#lists[list].take().map(([, item]) => item)
     const planEdits = take('planEdits')
     return {
       ...head,
@@ -96,13 +96,13 @@ export class SubjectReceiver {
 }
 
 /** A list of items with unique names. */
-export type Named<Thing> = readonly (readonly [name: string, thing: Thing])[]
+export type Named<Item> = readonly (readonly [name: string, item: Item])[]
 
-interface Delta<Thing> {
+interface Delta<Item> {
   /** The numbers of the items in this portion, in order. */
   readonly numbers: Uint32Array
   /** The items that the receiver does not have yet. */
-  readonly news: Named<Thing>
+  readonly added: Named<Item>
   /** The number of the first added item. Zero tells the receiver to clear its cache. */
   readonly from: number
 }
@@ -114,43 +114,43 @@ const portionWeightMax = 100_000
  * Sends each item to the other thread only once, because consecutive subjects are mostly the same. The sender numbers
  * the items, and the receiver caches them by number.
  */
-export class DeltaSender<Thing> {
-  readonly #weigh: (thing: Thing) => number
+export class DeltaSender<Item> {
+  readonly #weigh: (item: Item) => number
   readonly #weightMax: number
-  readonly #known = new Map<string, { readonly thing: Thing; readonly number: number }>()
+  readonly #known = new Map<string, { readonly item: Item; readonly number: number }>()
   #weight = 0
   #next = 0
 
   /** Both sides clear their cache once more than `weightMax` has been sent. */
-  constructor(weigh: (thing: Thing) => number, weightMax: number) {
+  constructor(weigh: (item: Item) => number, weightMax: number) {
     this.#weigh = weigh
     this.#weightMax = weightMax
   }
 
   /** Items are compared by identity, so they must not be mutated. */
-  *send(things: Iterable<Named<Thing>[number]>): Generator<Delta<Thing>> {
+  *send(items: Iterable<Named<Item>[number]>): Generator<Delta<Item>> {
     if (this.#weight > this.#weightMax) {
       this.#known.clear()
       this.#weight = 0
       this.#next = 0
     }
     let numbers: number[] = []
-    let news: Named<Thing>[number][] = []
+    let added: Named<Item>[number][] = []
     let weightBefore = this.#weight
-    const portion = (): Delta<Thing> => {
-      const delta = { numbers: Uint32Array.from(numbers), news, from: this.#next - news.length }
+    const portion = (): Delta<Item> => {
+      const delta = { numbers: Uint32Array.from(numbers), added, from: this.#next - added.length }
       numbers = []
-      news = []
+      added = []
       weightBefore = this.#weight
       return delta
     }
-    for (const [name, thing] of things) {
+    for (const [name, item] of items) {
       let known = this.#known.get(name)
-      if (known?.thing !== thing) {
-        known = { thing, number: this.#next++ }
+      if (known?.item !== item) {
+        known = { item, number: this.#next++ }
         this.#known.set(name, known)
-        this.#weight += name.length + this.#weigh(thing)
-        news.push([name, thing])
+        this.#weight += name.length + this.#weigh(item)
+        added.push([name, item])
       }
       numbers.push(known.number)
       if (this.#weight - weightBefore > portionWeightMax) yield portion()
@@ -159,24 +159,24 @@ export class DeltaSender<Thing> {
   }
 }
 
-export class DeltaReceiver<Thing> {
-  #things: Named<Thing>[number][] = []
-  #heard: Named<Thing>[number][] = []
+export class DeltaReceiver<Item> {
+  #items: Named<Item>[number][] = []
+  #received: Named<Item>[number][] = []
 
-  hear({ numbers, news, from }: Delta<Thing>): void {
-    if (from === 0) this.#things = []
-    for (const named of news) this.#things.push(named)
+  receive({ numbers, added, from }: Delta<Item>): void {
+    if (from === 0) this.#items = []
+    for (const named of added) this.#items.push(named)
     for (const number of numbers) {
-      const named = this.#things[number]
+      const named = this.#items[number]
       invariant(named !== undefined, 'a delta refers only to things that were sent before', {
         number,
       })
-      this.#heard.push(named)
+      this.#received.push(named)
     }
   }
 
   /** Returns the items received since the last call. An item that was sent before is the same object again. */
-  take(): Named<Thing> {
-    return this.#heard.splice(0)
+  take(): Named<Item> {
+    return this.#received.splice(0)
   }
 }

@@ -10,7 +10,7 @@ import type { Witnesses } from './witnesses.js'
 
 /** The parts of `NodeAudit` that the view reads. */
 interface AuditParts {
-  readonly note: Pick<FreshNote, 'of'>
+  readonly note: Pick<NoteRefresher, 'of'>
   readonly checkpointWait: Pick<CheckpointWait, 'wait'>
   readonly differing: readonly DifferingNode[]
 }
@@ -104,7 +104,7 @@ const renewAfterMs = 90_000
 /** Retry delay when too few nodes have answered. */
 const retryAfterMs = 5000
 
-interface FreshNotePorts {
+interface NoteRefresherPorts {
   readonly machine: Pick<Machine, 'audit' | 'membership'>
   readonly cosignatures: Pick<Cosignatures, 'collect'>
   readonly checkpointWait: Pick<CheckpointWait, 'ask'>
@@ -116,18 +116,18 @@ interface FreshNotePorts {
  * so when nothing new is certified for a while, the node has it cosigned again. A reader can then tell an idle cluster
  * from a replay of an old checkpoint.
  */
-export class FreshNote {
-  readonly #ports: FreshNotePorts
+export class NoteRefresher {
+  readonly #ports: NoteRefresherPorts
   #renewed: { readonly size: number; readonly note: string } | null = null
   #cancel: () => void = () => undefined
   #stopped = false
 
-  constructor(ports: FreshNotePorts) {
+  constructor(ports: NoteRefresherPorts) {
     this.#ports = ports
   }
 
   start(): void {
-    this.#lookIn(0)
+    this.#renewIn(0)
   }
 
   stop(): void {
@@ -140,17 +140,17 @@ export class FreshNote {
     return this.#renewed?.size === size ? this.#renewed.note : note
   }
 
-  #lookIn(ms: number): void {
+  #renewIn(ms: number): void {
     if (this.#stopped) return
     this.#cancel = this.#ports.clock.after(ms, () => {
-      void this.#look().then((nextMs) => {
-        this.#lookIn(nextMs)
+      void this.#renew().then((nextMs) => {
+        this.#renewIn(nextMs)
       })
     })
   }
 
   /** Renews the cosignatures if they are old. Returns the delay until the next check. */
-  async #look(): Promise<number> {
+  async #renew(): Promise<number> {
     const { machine, clock } = this.#ports
     const facts = machine.audit()
     const certified = facts?.certified ?? null
@@ -168,7 +168,7 @@ export class FreshNote {
 
 /** Asks all voters to cosign a certified tree again. Returns null if too few do. */
 export function cosignAgain(
-  { machine, cosignatures }: Pick<FreshNotePorts, 'machine' | 'cosignatures'>,
+  { machine, cosignatures }: Pick<NoteRefresherPorts, 'machine' | 'cosignatures'>,
   facts: AuditFacts,
   { size, root }: CertifiedCheckpoint,
 ): Promise<readonly NoteSignature[] | null> {

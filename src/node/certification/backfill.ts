@@ -81,7 +81,7 @@ export class Backfill {
     log.info({ from: gap?.from, to: gap?.to.size }, 'fetching missing leaves of the audit log')
     while (this.#hasWork) {
       let hasHelped = false
-      for (const peer of this.#inContact()) {
+      for (const peer of this.#connectedPeers()) {
         if (await this.#fillFrom(peer)) hasHelped = true
       }
       if (!hasHelped) await this.#pause.for(retryMs)
@@ -94,7 +94,7 @@ export class Backfill {
     return !this.#stopped && this.#ports.auditLog.gap !== null
   }
 
-  #inContact(): readonly NodeId[] {
+  #connectedPeers(): readonly NodeId[] {
     const connected = this.#ports.peers.links().filter((link) => link.connected)
     return connected.map(({ id }) => id).filter((id) => !this.#avoided.has(id))
   }
@@ -121,7 +121,7 @@ export class Backfill {
     const { auditLog, machine, peers } = this.#ports
     const { gap } = auditLog
     if (gap === null || !this.#hasWork) return
-    const portion = new Portion(await treeBefore(auditLog, gap.from), gap.to)
+    const portion = new LeafBuffer(await treeBefore(auditLog, gap.from), gap.to)
     let portions = 0
     const { from } = gap
     for await (const answer of peers.fetch(peer, {
@@ -153,7 +153,7 @@ export class Backfill {
   }
 
   /** Returns false if the local store failed. The store has reported the error, and the node is stopping. */
-  async #keep(from: number, { leaves, hashes }: Proved): Promise<boolean> {
+  async #keep(from: number, { leaves, hashes }: VerifiedPortion): Promise<boolean> {
     const { auditLog } = this.#ports
     try {
       if (hashes.length > 0) await auditLog.fillHashes(from, hashes, leaves)
@@ -174,13 +174,13 @@ async function treeBefore(auditLog: AuditLogStore, size: number): Promise<Fronti
 }
 
 /** A verified portion. If `hashes` is not empty, the portion is pruned and `leaves` are the few that are kept. */
-interface Proved {
+interface VerifiedPortion {
   readonly leaves: readonly FetchedLeaf[]
   readonly hashes: readonly Uint8Array[]
 }
 
 /** Buffers received leaves until their proof arrives. */
-class Portion {
+class LeafBuffer {
   readonly #goal: { readonly size: bigint; readonly root: Uint8Array }
   /** The tree including the buffered leaves. */
   #tree: Frontier
@@ -243,7 +243,7 @@ class Portion {
   }
 
   /** Verifies the consistency proof, and returns and clears the buffer. */
-  prove(path: readonly Uint8Array[]): Proved {
+  prove(path: readonly Uint8Array[]): VerifiedPortion {
     const { size: second, root: secondRoot } = this.#goal
     const { size: first } = this.#tree
     if (this.#leaves.length + this.#hashes.length === 0)

@@ -13,7 +13,7 @@ import type { Clock } from '../ports/index.js'
 import type { CheckpointWait } from './checkpoint-wait.js'
 import { keysOf, logKeysOf, voterKeys, type Cosignatures } from './cosignatures.js'
 import type { CosignedTrees } from './cosigned-trees.js'
-import type { HandOver } from './hand-over.js'
+import type { PreviousVoters } from './previous-voters.js'
 import { cosignAgain } from './audit-view.js'
 
 /**
@@ -37,7 +37,7 @@ interface CertifierPorts {
   readonly cosignatures: Pick<Cosignatures, 'collect'>
   readonly cosigned: Pick<CosignedTrees, 'covering' | 'ahead'>
   readonly checkpointWait: Pick<CheckpointWait, 'ask'>
-  readonly handOver: Pick<HandOver, 'votersBefore'>
+  readonly previousVoters: Pick<PreviousVoters, 'votersBefore'>
   readonly clock: Clock
   readonly log: Logger
   /** True if this node leads and has applied everything that earlier leaders committed. */
@@ -84,7 +84,7 @@ export class Certifier {
   }
 
   /** Sets the timer for the next round, if this node leads. */
-  look(): void {
+  recheck(): void {
     const { clock, leads } = this.#ports
     const atMs = this.#dueAtMs
     if (atMs >= (this.#next?.atMs ?? Number.POSITIVE_INFINITY)) return
@@ -119,7 +119,7 @@ export class Certifier {
 
   #dueWithin(ms: number): void {
     this.#dueAtMs = Math.min(this.#dueAtMs, this.#ports.clock.monotonicMs() + ms)
-    this.look()
+    this.recheck()
   }
 
   async #runRound(): Promise<void> {
@@ -140,7 +140,7 @@ export class Certifier {
     }
     const hasFailed = facts.wantsCheckpoint && (machine.audit()?.certified?.size ?? 0) < facts.size
     if (hasFailed) this.#dueWithin(soonMs)
-    else this.look()
+    else this.recheck()
   }
 
   async #certify(facts: AuditFacts): Promise<void> {
@@ -181,7 +181,7 @@ export class Certifier {
 
   async #votersBefore(facts: AuditFacts): Promise<readonly NodeId[]> {
     try {
-      return await this.#ports.handOver.votersBefore(facts)
+      return await this.#ports.previousVoters.votersBefore(facts)
     } catch (thrown) {
       this.#ports.log.warn({ err: thrown }, 'cannot read the previous voters from the audit log')
       return []

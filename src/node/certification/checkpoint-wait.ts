@@ -56,7 +56,7 @@ export class CheckpointWait {
   }
 
   /** Releases the readers whose checkpoint has arrived. Called after leaves are stored. */
-  look(): void {
+  recheck(): void {
     if (this.#readers.size === 0) return
     const certified = this.#ports.machine.audit()?.certified?.size ?? 0
     for (const { size, end } of [...this.#readers]) if (size <= certified) end()

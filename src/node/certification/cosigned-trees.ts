@@ -13,15 +13,15 @@ import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machi
 import type { AuditLogStore, SignedTree } from '../../storage/index.js'
 import type { Clock, SignedRoot } from '../ports/index.js'
 import { CosignRound, logKeysOf, ownRootAt, roundMs, voterKeys } from './cosignatures.js'
-import type { HandOver } from './hand-over.js'
+import type { PreviousVoters } from './previous-voters.js'
 
 /** Signatures kept per voter. Each node has one open request at a time, so few sizes are in use. */
-const heardMax = 16
+const signaturesKeptMax = 16
 
 interface CosignedTreesPorts {
   readonly machine: Pick<Machine, 'audit' | 'membership'>
   readonly auditLog: Pick<AuditLogStore, 'size' | 'rootAt'>
-  readonly handOver: Pick<HandOver, 'votersBefore'>
+  readonly previousVoters: Pick<PreviousVoters, 'votersBefore'>
   readonly clock: Clock
   readonly log: Logger
   /** Sends a request to a node, which may be this one. */
@@ -37,10 +37,10 @@ interface Waiting {
 export class CosignedTrees {
   readonly #ports: CosignedTreesPorts
   /** Each voter's recent signatures, newest first. They are verified only when needed. */
-  readonly #heard = new Map<NodeId, readonly SignedRoot[]>()
+  readonly #signatures = new Map<NodeId, readonly SignedRoot[]>()
   readonly #waiting = new Set<Waiting>()
   #latest: CertifiedCheckpoint | null = null
-  #asked = { size: 0, atMs: Number.NEGATIVE_INFINITY }
+  #requested = { size: 0, atMs: Number.NEGATIVE_INFINITY }
   #stopped = false
 
   constructor(ports: CosignedTreesPorts) {
@@ -60,10 +60,10 @@ export class CosignedTrees {
       const waiting = { size, end }
       const cancel = this.#ports.clock.after(roundMs, () => {
         end(null)
-        this.look()
+        this.recheck()
       })
       this.#waiting.add(waiting)
-      this.look()
+      this.recheck()
     })
   }
 
@@ -72,7 +72,7 @@ export class CosignedTrees {
    * Either this node lags, or it produces fewer leaves from the same entries; appending the checkpoint shows which.
    */
   ahead(facts: AuditFacts): CertifiedCheckpoint | null {
-    for (const [latest] of this.#heard.values()) {
+    for (const [latest] of this.#signatures.values()) {
       const tree = latest && latest.size > facts.size ? this.#counted(facts, latest) : null
       if (tree !== null) return tree
     }
@@ -80,12 +80,15 @@ export class CosignedTrees {
   }
 
   received(from: NodeId, signed: SignedRoot): void {
-    this.#heard.set(from, [signed, ...(this.#heard.get(from) ?? [])].slice(0, heardMax))
-    this.look()
+    this.#signatures.set(
+      from,
+      [signed, ...(this.#signatures.get(from) ?? [])].slice(0, signaturesKeptMax),
+    )
+    this.recheck()
   }
 
   /** Tries to serve the waiting callers, for example after the audit log has grown. */
-  look(): void {
+  recheck(): void {
     if (this.#waiting.size > 0) this.#serve().catch(this.#ports.failed)
   }
 
@@ -95,20 +98,20 @@ export class CosignedTrees {
   }
 
   async #serve(): Promise<void> {
-    const { machine, handOver } = this.#ports
+    const { machine, previousVoters } = this.#ports
     const facts = machine.audit()
     if (facts === null) return
     if (facts.certified !== null) this.#take(facts.certified)
     // The leader collects the first tree after a membership change, because the previous voters must sign too.
-    if ((await handOver.votersBefore(facts).catch(() => [])).length > 0) return
-    for (const size of this.#sizesHeard(facts)) {
+    if ((await previousVoters.votersBefore(facts).catch(() => [])).length > 0) return
+    for (const size of this.#signedSizes(facts)) {
       const root = await ownRootAt(this.#ports, size)
       const tree = root && this.#counted(facts, { size, root })
       if (tree === null) continue
       this.#take(tree)
       break
     }
-    this.#ask(facts)
+    this.#request(facts)
   }
 
   #take(tree: CertifiedCheckpoint): void {
@@ -118,12 +121,12 @@ export class CosignedTrees {
   }
 
   /** Returns the sizes that would serve a caller and have enough unverified signatures, largest first. */
-  #sizesHeard({ size: applied, cosignQuorum }: AuditFacts): readonly number[] {
+  #signedSizes({ size: applied, cosignQuorum }: AuditFacts): readonly number[] {
     const least = Math.min(...this.#sizesWanted())
     const most = Math.min(applied, this.#ports.auditLog.size)
     const counts = new Map<number, number>()
-    for (const heard of this.#heard.values()) {
-      for (const size of new Set(heard.map((each) => each.size))) {
+    for (const signatures of this.#signatures.values()) {
+      for (const size of new Set(signatures.map((each) => each.size))) {
         if (size >= least && size <= most) counts.set(size, (counts.get(size) ?? 0) + 1)
       }
     }
@@ -141,8 +144,8 @@ export class CosignedTrees {
       voters: voterKeys(facts, this.#ports.machine, size),
       votersBefore: new Map(),
     })
-    for (const [from, heard] of this.#heard) {
-      const signed = heard.find((each) => each.size === size)
+    for (const [from, signatures] of this.#signatures) {
+      const signed = signatures.find((each) => each.size === size)
       if (signed !== undefined && !round.isCertified) round.take(from, signed)
     }
     if (!round.isCertified) return null
@@ -153,13 +156,13 @@ export class CosignedTrees {
   /**
    * Requests one size at a time. A voter drops a request when the next one arrives, so a lagging one would never sign.
    */
-  #ask(facts: AuditFacts): void {
+  #request(facts: AuditFacts): void {
     const { machine, clock, request } = this.#ports
     const nowMs = clock.monotonicMs()
-    const isOpen = this.#asked.size > (this.#latest?.size ?? 0)
-    if (this.#waiting.size === 0 || (isOpen && nowMs - this.#asked.atMs < roundMs)) return
+    const isOpen = this.#requested.size > (this.#latest?.size ?? 0)
+    if (this.#waiting.size === 0 || (isOpen && nowMs - this.#requested.atMs < roundMs)) return
     const size = Math.max(...this.#sizesWanted())
-    this.#asked = { size, atMs: nowMs }
+    this.#requested = { size, atMs: nowMs }
     for (const voter of voterKeys(facts, machine, size).keys()) request(voter, size)
   }
 

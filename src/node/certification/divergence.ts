@@ -20,14 +20,14 @@ import type { Clock, DifferingNode, Peers, SignedRoot } from '../ports/index.js'
 import { keysOf, ownRootAt, voterKeys } from './cosignatures.js'
 
 /** A tree that a majority has signed, to compare with this node's. */
-export interface OtherTree {
+export interface MajorityTree {
   readonly size: number
   readonly root: Uint8Array
   /** Signed note with the cosignatures. */
   readonly note: string
 }
 
-interface OtherTreesPorts {
+interface DivergenceDetectorPorts {
   readonly nodeId: NodeId
   readonly machine: Pick<Machine, 'audit' | 'membership'>
   readonly auditLog: Pick<AuditLogStore, 'rootAt'>
@@ -40,19 +40,19 @@ interface OtherTreesPorts {
    * Called when a majority has signed a different tree: this node is wrong, or the others were set back to older disks.
    * `before` is the last certified tree that matched this node's.
    */
-  readonly outvoted: (by: OtherTree, before: OtherTree | null) => void
+  readonly outvoted: (by: MajorityTree, before: MajorityTree | null) => void
 }
 
-export class OtherTrees {
-  readonly #ports: OtherTreesPorts
+export class DivergenceDetector {
+  readonly #ports: DivergenceDetectorPorts
   /** The latest signed root of each node whose root differs from this node's. */
   readonly #differing = new Map<NodeId, SignedRoot>()
   /** The latest certified tree, until it is compared. */
-  #certified: OtherTree | null
-  #agreed: OtherTree | null = null
+  #certified: MajorityTree | null
+  #agreed: MajorityTree | null = null
   #outvotedAt: number | null = null
 
-  constructor(ports: OtherTreesPorts) {
+  constructor(ports: DivergenceDetectorPorts) {
     this.#ports = ports
     this.#certified = ports.machine.audit()?.certified ?? null
   }
@@ -85,7 +85,7 @@ export class OtherTrees {
     else this.#outvoted(certified)
   }
 
-  async heard(from: NodeId, signed: SignedRoot): Promise<void> {
+  async received(from: NodeId, signed: SignedRoot): Promise<void> {
     const { nodeId, machine, log, answer } = this.#ports
     const { size, root, signature } = signed
     const facts = machine.audit()
@@ -134,7 +134,7 @@ export class OtherTrees {
     this.#outvoted({ size, root, note: renderNote({ text, signatures }) })
   }
 
-  #outvoted(by: OtherTree): void {
+  #outvoted(by: MajorityTree): void {
     if (this.#outvotedAt !== null) return
     this.#outvotedAt = by.size
     this.#ports.outvoted(by, this.#agreed)
@@ -148,7 +148,7 @@ interface CertifiedInHex {
   readonly note: string
 }
 
-function treeOf({ size, root, note }: CertifiedInHex): OtherTree {
+function treeOf({ size, root, note }: CertifiedInHex): MajorityTree {
   return { size, root: fromHex(root) ?? new Uint8Array(), note }
 }
 

@@ -9,11 +9,11 @@ import { renderNote } from '../../signing/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { DifferingNode, SignedRoot } from '../ports/index.js'
 import { Certifier } from './certifier.js'
-import { HandOver } from './hand-over.js'
+import { PreviousVoters } from './previous-voters.js'
 import { Cosignatures, Cosigner, keysOf } from './cosignatures.js'
 import { CosignedTrees } from './cosigned-trees.js'
-import { Diverged, divergenceFormat, OtherTrees, type OtherTree } from './divergence.js'
-import { FreshNote } from './audit-view.js'
+import { Diverged, divergenceFormat, DivergenceDetector, type MajorityTree } from './divergence.js'
+import { NoteRefresher } from './audit-view.js'
 import { CheckpointWait } from './checkpoint-wait.js'
 import { SnapshotConfirmation } from '../snapshots/snapshot-trust.js'
 
@@ -26,13 +26,13 @@ interface NodeAuditParts {
 }
 
 export class NodeAudit {
-  readonly note: FreshNote
+  readonly note: NoteRefresher
   readonly cosigned: CosignedTrees
   readonly checkpointWait: CheckpointWait
   readonly #cosigner: Cosigner
   readonly #cosignatures: Cosignatures
   readonly #certifier: Certifier
-  readonly #otherTrees: OtherTrees
+  readonly #otherTrees: DivergenceDetector
   readonly #confirmation: SnapshotConfirmation
   readonly #parts: NodeAuditParts
 
@@ -56,8 +56,8 @@ export class NodeAudit {
     }
     this.#cosignatures = new Cosignatures({ ...options, request: ask })
     const cosignatures = this.#cosignatures
-    const handOver = new HandOver(options)
-    const cosigned = new CosignedTrees({ ...options, handOver, request: ask, failed })
+    const previousVoters = new PreviousVoters(options)
+    const cosigned = new CosignedTrees({ ...options, previousVoters, request: ask, failed })
     this.cosigned = cosigned
     const askLeader = (size: number): void => {
       const { leader } = options.raft.status()
@@ -65,11 +65,11 @@ export class NodeAudit {
     }
     const checkpointWait = new CheckpointWait({ ...options, askLeader })
     this.checkpointWait = checkpointWait
-    this.note = new FreshNote({ ...options, cosignatures, checkpointWait })
-    const collecting = { cosignatures, cosigned, handOver, checkpointWait }
+    this.note = new NoteRefresher({ ...options, cosignatures, checkpointWait })
+    const collecting = { cosignatures, cosigned, previousVoters, checkpointWait }
     this.#certifier = new Certifier({ ...options, ...collecting, leads, propose })
     this.#confirmation = new SnapshotConfirmation(options)
-    this.#otherTrees = new OtherTrees({
+    this.#otherTrees = new DivergenceDetector({
       ...options,
       nodeId,
       answer: (to, size) => {
@@ -107,7 +107,7 @@ export class NodeAudit {
   }
 
   applied(): void {
-    this.#certifier.look()
+    this.#certifier.recheck()
   }
 
   entryApplied(events: readonly MachineEvent[]): void {
@@ -118,10 +118,10 @@ export class NodeAudit {
   /** Called when the leaves of applied entries are in the audit log. */
   stored(): void {
     this.#cosigner.leavesStored()
-    this.cosigned.look()
-    this.checkpointWait.look()
+    this.cosigned.recheck()
+    this.checkpointWait.recheck()
     this.#otherTrees.stored().catch(this.#parts.failed)
-    this.#confirmation.look().catch(this.#parts.failed)
+    this.#confirmation.recheck().catch(this.#parts.failed)
   }
 
   cosignatureRequested(from: NodeId, size: number): void {
@@ -132,7 +132,7 @@ export class NodeAudit {
   cosignatureReceived(from: NodeId, signed: SignedRoot): void {
     this.#cosignatures.received(from, signed)
     this.cosigned.received(from, signed)
-    this.#otherTrees.heard(from, signed).catch(this.#parts.failed)
+    this.#otherTrees.received(from, signed).catch(this.#parts.failed)
   }
 
   /** A new cosignature goes to every node, because it may supersede one that another node requested. */
@@ -145,7 +145,7 @@ export class NodeAudit {
     }
   }
 
-  async #diverged(by: OtherTree, before: OtherTree | null): Promise<Diverged> {
+  async #diverged(by: MajorityTree, before: MajorityTree | null): Promise<Diverged> {
     const { identity, version, clock } = this.#parts.options
     return new Diverged(by, {
       format: divergenceFormat,

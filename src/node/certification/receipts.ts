@@ -37,7 +37,7 @@ import {
   type RestoredStateEvidence,
 } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
-import { promiseMs, receiptLookMs, receiptWaitMs } from '../limits.js'
+import { promiseMs, receiptPollMs, receiptWaitMs } from '../limits.js'
 import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'
 import type { CosignedTrees } from './cosigned-trees.js'
 
@@ -174,13 +174,13 @@ export class Receipts {
       let cancel = (): void => undefined
       let collected: string | null = null
       let isOver = false
-      const look = (): void => {
+      const check = (): void => {
         if (isOver) return
         cancel()
         const signed = this.#usable(collected ?? checkpoint(level), size)
         // Cosignatures of nodes trigger a check when they arrive. Those of witnesses have to be polled.
         if (signed === null && clock.monotonicMs() < until) {
-          cancel = clock.after(receiptLookMs, look)
+          cancel = clock.after(receiptPollMs, check)
           return
         }
         isOver = true
@@ -188,11 +188,11 @@ export class Receipts {
         if (signed === null) reject(this.#tooEarly(size, level))
         else resolve(signed)
       }
-      const subscription = onStored(look)
-      cancel = clock.after(receiptLookMs, look)
+      const subscription = onStored(check)
+      cancel = clock.after(receiptPollMs, check)
       void cosigned.covering(size).then((tree) => {
         if (level === 'certified') collected = tree?.note ?? null
-        look()
+        check()
       })
     })
   }

@@ -63,7 +63,7 @@ interface SeenCheckpoint {
 export class WitnessClient {
   readonly #options: WitnessClientOptions
   readonly #stop = new AbortController()
-  #asking: Promise<void> | null = null
+  #inFlight: Promise<void> | null = null
   #last: { readonly size: number; readonly atMs: number; readonly seconds: number } | null = null
   /** The witness has cosigned a tree of this size, so smaller ones are not submitted. */
   #seenSize = 0n
@@ -80,21 +80,21 @@ export class WitnessClient {
   want(checkpoint: SubmittedCheckpoint): void {
     const now = this.#options.clock.monotonicMs()
     const isFresh = this.#last !== null && now - this.#last.atMs < renewAfterMs
-    if (this.#asking !== null || now < this.#pausedUntilMs) return
+    if (this.#inFlight !== null || now < this.#pausedUntilMs) return
     if (isFresh && this.#last?.size === checkpoint.size) return
     if (BigInt(checkpoint.size) < this.#seenSize) return
-    this.#asking = this.#ask(checkpoint)
+    this.#inFlight = this.#submit(checkpoint)
       .catch((thrown: unknown) => {
         this.#failed(`it does not answer: ${reasonOf(thrown)}`)
       })
       .finally(() => {
-        this.#asking = null
+        this.#inFlight = null
       })
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
-    await this.#asking
+    await this.#inFlight
   }
 
   facts(): WitnessFacts {
@@ -111,7 +111,7 @@ export class WitnessClient {
     }
   }
 
-  async #ask(checkpoint: SubmittedCheckpoint): Promise<void> {
+  async #submit(checkpoint: SubmittedCheckpoint): Promise<void> {
     const { link, node } = this.#options
     const { size } = checkpoint
     // A follower expects that the leader has already submitted this size.
@@ -126,11 +126,11 @@ export class WitnessClient {
       const answer = await link.submit(renderWitnessRequest(question), this.#stop.signal)
       const reply = readReply(question, answer, link.key)
       if (reply.kind !== 'otherSize') {
-        await this.#heard(checkpoint, reply)
+        await this.#handleReply(checkpoint, reply)
         return
       }
       if (reply.size > BigInt(size)) {
-        await this.#heardOfMore(checkpoint, reply.size)
+        await this.#handleLargerTree(checkpoint, reply.size)
         return
       }
       old = Number(reply.size)
@@ -152,7 +152,7 @@ export class WitnessClient {
     return isSound ? path : null
   }
 
-  async #heard(
+  async #handleReply(
     checkpoint: SubmittedCheckpoint,
     reply: Exclude<WitnessReply, { kind: 'otherSize' }>,
   ): Promise<void> {
@@ -184,7 +184,7 @@ export class WitnessClient {
    * here yet. Only certified checkpoints are submitted, so after catching up, this node's tree must be at least as
    * large. Its root must match too, because a cluster that was set back may have grown again.
    */
-  async #heardOfMore(checkpoint: SubmittedCheckpoint, size: bigint): Promise<void> {
+  async #handleLargerTree(checkpoint: SubmittedCheckpoint, size: bigint): Promise<void> {
     const { node } = this.#options
     if (BigInt(node.treeSize()) < size) {
       try {

@@ -14,11 +14,11 @@ import {
 } from './witness-client.js'
 import type { WitnessLink } from './witness-link.js'
 
-const lookEveryMs = 200
+const checkEveryMs = 200
 /** The shortest interval between submissions. Checkpoints in between are skipped. */
 const paceMs = 1000
 /** How long a follower waits before it submits a checkpoint. */
-const patienceMs = 3000
+const followerDelayMs = 3000
 
 interface WitnessesOptions {
   readonly links: readonly WitnessLink[]
@@ -49,8 +49,8 @@ export class Witnesses {
 
   start(): void {
     if (this.#clients.length === 0) return
-    this.#look()
-    this.#cancel = this.#options.clock.after(lookEveryMs, () => {
+    this.#check()
+    this.#cancel = this.#options.clock.after(checkEveryMs, () => {
       this.start()
     })
   }
@@ -74,7 +74,7 @@ export class Witnesses {
     return this.#clients.map((client) => client.facts())
   }
 
-  #look(): void {
+  #check(): void {
     this.#takeNext()
     if (this.#submitted === null) return
     for (const client of this.#clients) client.want(this.#submitted)
@@ -88,7 +88,7 @@ export class Witnesses {
     const now = clock.monotonicMs()
     this.#waitingSinceMs ??= now
     if (now - this.#submittedAtMs < paceMs) return
-    if (!node.leads() && now - this.#waitingSinceMs < patienceMs) return
+    if (!node.leads() && now - this.#waitingSinceMs < followerDelayMs) return
     this.#submitted = { ...certified, text: textOf(certified.note) }
     this.#submittedAtMs = now
     this.#waitingSinceMs = null

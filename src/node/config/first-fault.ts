@@ -27,9 +27,9 @@ export interface Fault {
   readonly mismatch?: { readonly pattern: string; readonly value: string }
 }
 
-type Place = Fault['at']
+type KeyPath = Fault['at']
 
-export function firstFault(schema: Schema, value: unknown, at: Place = []): Fault | null {
+export function firstFault(schema: Schema, value: unknown, at: KeyPath = []): Fault | null {
   if (schema.enum?.some((one) => one === value) === false) {
     return { at, rule: `must be one of ${schema.enum.join(', ')}` }
   }
@@ -49,19 +49,19 @@ export function firstFault(schema: Schema, value: unknown, at: Place = []): Faul
   }
 }
 
-function ofInteger({ minimum, maximum }: Schema, value: number, at: Place): Fault | null {
+function ofInteger({ minimum, maximum }: Schema, value: number, at: KeyPath): Fault | null {
   if (maximum !== undefined && value > maximum) return { at, rule: `must be <= ${maximum}` }
   if (minimum !== undefined && value < minimum) return { at, rule: `must be >= ${minimum}` }
   return null
 }
 
-function ofString({ minLength, pattern }: Schema, value: string, at: Place): Fault | null {
+function ofString({ minLength, pattern }: Schema, value: string, at: KeyPath): Fault | null {
   if (minLength !== undefined && value === '') return { at, rule: 'must not be empty' }
   if (pattern === undefined || new RegExp(pattern, 'u').test(value)) return null
   return { at, rule: `must match pattern "${pattern}"`, mismatch: { pattern, value } }
 }
 
-function ofArray(schema: Schema, values: readonly unknown[], at: Place): Fault | null {
+function ofArray(schema: Schema, values: readonly unknown[], at: KeyPath): Fault | null {
   const { minItems = 0, maxItems = Infinity, items = {} } = schema
   if (values.length > maxItems) return { at, rule: `must NOT have more than ${maxItems} items` }
   if (values.length < minItems) return { at, rule: `must NOT have fewer than ${minItems} items` }
@@ -72,7 +72,7 @@ function ofArray(schema: Schema, values: readonly unknown[], at: Place): Fault |
   return null
 }
 
-function ofObject(schema: Schema, values: ReadonlyMap<string, unknown>, at: Place): Fault | null {
+function ofObject(schema: Schema, values: ReadonlyMap<string, unknown>, at: KeyPath): Fault | null {
   const { required = [], properties = {}, additionalProperties: others = {} } = schema
   const missing = required.find((key) => values.get(key) === undefined)
   if (missing !== undefined) return { at, rule: `must have required property '${missing}'` }

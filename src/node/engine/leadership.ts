@@ -147,7 +147,7 @@ export class LeaderHint {
     this.#options = options
   }
 
-  heard(hello: PeerHello): void {
+  received(hello: PeerHello): void {
     this.#addresses.set(hello.nodeId, hello.clientAddress)
   }
 

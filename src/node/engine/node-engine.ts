@@ -11,7 +11,7 @@ import {
   type SnapshotMeta,
 } from '../../raft/index.js'
 import { batchesOf, type Applied, type Command, type Machine } from '../../state-machine/index.js'
-import type { HeldAuditLog } from '../recovery/peer-answers.js'
+import type { ServedAuditLog } from '../recovery/peer-answers.js'
 import { Backfill } from '../certification/backfill.js'
 import { NodeAudit } from '../certification/node-audit.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
@@ -147,7 +147,7 @@ export class NodeEngine {
     this.leadership.leads && this.feed.appliedIndex >= this.leadership.termStart
 
   /** The audit log as it is served to peers. */
-  get heldAuditLog(): HeldAuditLog {
+  get servedAuditLog(): ServedAuditLog {
     const { auditLog, machine, raft, identity } = this.#options
     return {
       store: auditLog,

@@ -8,7 +8,7 @@ import type { IdentityWatch } from '../membership/identity-watch.js'
 import { findCommittedConflict } from '../membership/other-history.js'
 import { Replacement } from '../membership/replaced.js'
 import type { PeerEvents, PeerFrame } from '../ports/index.js'
-import { answerFetch, heldLogOf } from '../recovery/peer-answers.js'
+import { answerFetch, servedLogOf } from '../recovery/peer-answers.js'
 import type { NodeEngine } from './node-engine.js'
 
 interface PeerEventsParts {
@@ -20,14 +20,14 @@ interface PeerEventsParts {
   readonly relay: StatementRelay
   /** This node's start time, by the current estimate of the majority's clock. */
   readonly startedAt: () => number
-  readonly transferAsked: PeerEvents['transferAsked']
+  readonly transferRequested: PeerEvents['transferRequested']
 }
 
 export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
-  const { options, engine, health, identities, startedAt, transferAsked } = parts
+  const { options, engine, health, identities, startedAt, transferRequested } = parts
   const { raft, snapshotStore: snapshots, log } = options
   const { loop, membership } = engine
-  const held = { snapshots, log: heldLogOf(raft), audit: engine.heldAuditLog }
+  const held = { snapshots, log: servedLogOf(raft), audit: engine.servedAuditLog }
   const replacement = new Replacement({
     ...options,
     startedAt,
@@ -40,7 +40,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
       else handleControlFrame(parts, from, frame)
     },
     connected: (peer, hello) => {
-      engine.hint.heard(hello)
+      engine.hint.received(hello)
       log.debug({ peer }, 'peer connected')
       loop.push({ kind: 'peerConnected', peer })
       identities.sendDiskReport(peer)
@@ -69,8 +69,8 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
       log.debug({ peer }, 'the peer says that this node was removed')
       membership.removed()
     },
-    transferAsked,
-    restoreShown: (shown) => replacement.shown(shown),
+    transferRequested,
+    restoreNoticeReceived: (shown) => replacement.shown(shown),
   }
 }
 
@@ -83,8 +83,8 @@ function receiveMessages(
   from: NodeId,
   messages: readonly Message[],
 ): void {
-  health.heard(from, messages)
-  for (const message of identities.heard(messages)) {
+  health.received(from, messages)
+  for (const message of identities.received(messages)) {
     const other = findCommittedConflict(message, options.raft, identities.lostBy(from))
     if (other !== null) {
       engine.loop.fail(other)
@@ -115,16 +115,16 @@ function handleControlFrame(
       audit.cosignatureReceived(from, frame)
       return
     case 'consumers':
-      consumers.heard(from, frame.consumers)
+      consumers.received(from, frame.consumers)
       return
     case 'statement':
       relay.received(from, frame)
       return
     case 'vitals':
-      health.vitalsReceived(from, frame.told)
+      health.vitalsReceived(from, frame.report)
       return
-    case 'stand':
-      identities.diskReportReceived(from, frame.stand)
+    case 'diskReport':
+      identities.diskReportReceived(from, frame.report)
       return
   }
 }

@@ -22,8 +22,8 @@ import type { Clock, ClockFacts } from '../ports/index.js'
  * Consecutive checks, one per second, before a problem or its end is logged. At first not all clocks are known, and a
  * clock near the limit flaps.
  */
-const saidAfter = 3
-const overAfter = 10
+const logAfterChecks = 3
+const clearAfterChecks = 10
 /** A larger difference between `clock` and `guarded` means that a jump is being ignored. */
 const heldBackMs = 1000
 
@@ -33,7 +33,7 @@ interface ClockWatchOptions {
   /** The machine's clock, right or wrong. */
   readonly clock: Clock
   /** The same clock without jumps that are not accepted yet. All nodes' clocks may have jumped together. */
-  readonly believed?: Clock
+  readonly guarded?: Clock
   readonly log: Pick<Logger, 'info' | 'warn'>
 }
 
@@ -50,9 +50,9 @@ export class ClockWatch {
   #correctionMs = 0
   #problem: string | null = null
   /** The problem last logged: the nodes that are wrong, or empty if no majority agrees. */
-  #said: string | null = null
+  #logged: string | null = null
   /** Consecutive checks whose result differed from the logged one. */
-  #otherwiseFor = 0
+  #changedForChecks = 0
 
   constructor(options: ClockWatchOptions) {
     const { nodeId, clock } = options
@@ -76,13 +76,13 @@ export class ClockWatch {
     return { clocks, problem: this.#problem }
   }
 
-  shown(peer: NodeId, word: ClockSample): void {
+  shown(peer: NodeId, sample: ClockSample): void {
     let record = this.#records.get(peer)
     if (record === undefined) {
       record = new ClockRecord()
       this.#records.set(peer, record)
     }
-    record.heard(word)
+    record.heard(sample)
     this.#isOutdated = true
   }
 
@@ -99,10 +99,10 @@ export class ClockWatch {
     const { log } = this.#options
     const wrong = this.#verdict.clocks.flatMap(({ node, isWrong }) => (isWrong ? [node] : []))
     const now = problem === null ? null : wrong.join()
-    this.#otherwiseFor = now === this.#said ? 0 : this.#otherwiseFor + 1
-    if (this.#otherwiseFor < (now === null ? overAfter : saidAfter)) return
-    this.#otherwiseFor = 0
-    this.#said = now
+    this.#changedForChecks = now === this.#logged ? 0 : this.#changedForChecks + 1
+    if (this.#changedForChecks < (now === null ? clearAfterChecks : logAfterChecks)) return
+    this.#changedForChecks = 0
+    this.#logged = now
     if (problem === null) log.info('the clocks of the nodes agree again')
     else log.warn({ problem }, 'the clocks of the nodes differ')
   }
@@ -124,20 +124,20 @@ export class ClockWatch {
 
   #jump(): string | null {
     const { nodeId } = this.#options
-    const aheadMs = this.#now().wallMs - this.#believedMs()
+    const aheadMs = this.#now().wallMs - this.#guardedMs()
     return aheadMs > heldBackMs ? jumpProblem(nodeId, aheadMs) : null
   }
 
-  #believedMs(): number {
-    const { believed, clock } = this.#options
-    return (believed ?? clock).wallMs()
+  #guardedMs(): number {
+    const { guarded, clock } = this.#options
+    return (guarded ?? clock).wallMs()
   }
 
   #wallMs(): number {
     if (this.#isOutdated) this.#compare()
     const now = this.#now()
-    const believedMs = this.#believedMs()
-    if (now.wallMs - believedMs > heldBackMs) return believedMs
+    const guardedMs = this.#guardedMs()
+    if (now.wallMs - guardedMs > heldBackMs) return guardedMs
     // If the clock was set since the comparison, the correction is stale. New readings arrive within a second or two.
     return hasJumped(this.#comparedAt, now)
       ? now.wallMs

@@ -11,7 +11,7 @@ import type { Logger } from 'pino'
 import { chooseSuccessor, type NodeHealth } from '../../incidents/index.js'
 import type { Event, NodeId, RaftStatus, RaftTiming } from '../../raft/index.js'
 
-const latelyMs = 60 * 60_000
+const recentMs = 60 * 60_000
 const staysMs = 5_000
 /** The stay doubles with each recent change of leader, up to about ten minutes. */
 const doublingsMax = 7
@@ -66,29 +66,29 @@ export class Handover {
 
   #changed(): void {
     const nowMs = this.#options.nowMs()
-    this.#changesAtMs = [...this.#changesAtMs.filter((at) => at > nowMs - latelyMs), nowMs]
+    this.#changesAtMs = [...this.#changesAtMs.filter((at) => at > nowMs - recentMs), nowMs]
   }
 
   #staysUntilMs(): number {
     const last = this.#changesAtMs.at(-1)
     if (last === undefined) return 0
-    const sinceMs = this.#options.nowMs() - latelyMs
-    const lately = this.#changesAtMs.filter((at) => at > sinceMs).length
-    return last + staysMs * 2 ** Math.min(Math.max(0, lately - 1), doublingsMax)
+    const sinceMs = this.#options.nowMs() - recentMs
+    const recent = this.#changesAtMs.filter((at) => at > sinceMs).length
+    return last + staysMs * 2 ** Math.min(Math.max(0, recent - 1), doublingsMax)
   }
 }
 
-interface PaceOptions {
+interface AdaptiveTimingOptions {
   readonly bounds: TimingBounds
   readonly timing: () => RaftTiming
   readonly push: (event: Event) => void
 }
 
 /** Passes new election timing to Raft whenever the measurements call for it. */
-export class Pace {
-  readonly #options: PaceOptions
+export class AdaptiveTiming {
+  readonly #options: AdaptiveTimingOptions
 
-  constructor(options: PaceOptions) {
+  constructor(options: AdaptiveTimingOptions) {
     this.#options = options
   }
 
@@ -133,7 +133,7 @@ export interface TimingBounds {
 const timesGap = 2.5
 const timesAnswer = 4
 /** The timeout spans at least this many heartbeats, however regular they are. */
-const beatsHeard = 5
+const heartbeatsMin = 5
 /** Timeouts are rounded up to this step, so that they do not change with every measurement. */
 const stepTicks = 10
 
@@ -152,7 +152,7 @@ export function fittingTiming(
   const forGaps = gapMs === null ? electionTicksMin : (timesGap * gapMs) / tickMs
   const wanted = Math.max(Math.min(forGaps, electionTicksMin), (timesAnswer * answerMs) / tickMs)
   const floor = Math.min(
-    Math.max(bounds.electionTicksFloor, beatsHeard * bounds.heartbeatTicks),
+    Math.max(bounds.electionTicksFloor, heartbeatsMin * bounds.heartbeatTicks),
     electionTicksMin,
   )
   const ceiling = Math.max(bounds.electionTicksCeiling, electionTicksMin)

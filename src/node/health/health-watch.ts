@@ -21,10 +21,10 @@ import type { VitalsReport } from '../../wire/index.js'
 import { inRounds, PauseWatch } from '../clock.js'
 import type { DiskLatency } from '../engine/latencies.js'
 import type { Clock, HealthPort, MeasuredLink, Peers } from '../ports/index.js'
-import { BeatWatch } from './beat-watch.js'
+import { HeartbeatGaps } from './heartbeat-gaps.js'
 import type { ClockWatch } from './clock-watch.js'
-import { Exchange } from './exchange.js'
-import { Handover, Pace, type TimingBounds } from './elections.js'
+import { VitalsExchange } from './vitals-exchange.js'
+import { Handover, AdaptiveTiming, type TimingBounds } from './elections.js'
 
 const everyMs = 1_000
 
@@ -47,10 +47,10 @@ export class HealthWatch implements HealthPort {
   readonly pauses: PauseWatch
   readonly #handover: Handover
   readonly #options: HealthWatchOptions
-  readonly #exchange: Exchange
+  readonly #exchange: VitalsExchange
   readonly #links: LinkWatch
-  readonly #beats: BeatWatch
-  readonly #pace: Pace | null
+  readonly #beats: HeartbeatGaps
+  readonly #pace: AdaptiveTiming | null
   readonly #records = new Map<NodeId, HealthRecord>()
   #vitals: ReadonlyMap<NodeId, Vitals> = new Map()
   /** The last known leader. */
@@ -63,7 +63,7 @@ export class HealthWatch implements HealthPort {
     const nowMs = (): number => clock.monotonicMs()
     this.#links = new LinkWatch(nowMs)
     this.pauses = new PauseWatch(nowMs)
-    this.#beats = new BeatWatch(nowMs, () => raft.status().graceTicks * (bounds?.tickMs ?? 0))
+    this.#beats = new HeartbeatGaps(nowMs, () => raft.status().graceTicks * (bounds?.tickMs ?? 0))
     this.#handover = new Handover({
       nodeId,
       nowMs,
@@ -72,15 +72,17 @@ export class HealthWatch implements HealthPort {
       isolated,
       raft: () => raft.status(),
     })
-    this.#pace = bounds ? new Pace({ bounds, push, timing: () => raft.status().timing }) : null
-    this.#exchange = new Exchange({
+    this.#pace = bounds
+      ? new AdaptiveTiming({ bounds, push, timing: () => raft.status().timing })
+      : null
+    this.#exchange = new VitalsExchange({
       clock,
       peers,
       tripTook: (peer, ms) => {
         this.#links.tripTook(peer, ms)
       },
-      clockShown: (peer, word) => {
-        options.clocks.shown(peer, word)
+      clockShown: (peer, sample) => {
+        options.clocks.shown(peer, sample)
       },
     })
   }
@@ -95,9 +97,9 @@ export class HealthWatch implements HealthPort {
     this.#cancel()
   }
 
-  heard(from: NodeId, messages: readonly Message[]): void {
-    this.#links.heard(from)
-    this.#beats.heard(from, messages)
+  received(from: NodeId, messages: readonly Message[]): void {
+    this.#links.received(from)
+    this.#beats.received(from, messages)
   }
 
   broke(peer: NodeId): void {
@@ -105,9 +107,9 @@ export class HealthWatch implements HealthPort {
     this.#beats.broke(peer)
   }
 
-  vitalsReceived(from: NodeId, word: VitalsReport): void {
-    this.#links.heard(from)
-    this.#exchange.heard(from, word)
+  vitalsReceived(from: NodeId, report: VitalsReport): void {
+    this.#links.received(from)
+    this.#exchange.received(from, report)
   }
 
   get handovers(): number {
@@ -178,11 +180,11 @@ export class HealthWatch implements HealthPort {
     const isolated = this.#options.isolated()
     this.#leader = leader ?? this.#leader
     const own = all.find(({ node }) => node === nodeId)
-    const isSick = own?.symptoms.some((symptom) => symptom !== 'silent') === true
+    const isUnhealthy = own?.symptoms.some((symptom) => symptom !== 'silent') === true
     const fit = voters.filter((id) => !isolated.includes(id))
     // Exclude the current leader: if there is an election, it is gone, however healthy it was.
     const others = all.filter(({ node }) => fit.includes(node) && node !== this.#leader)
-    return (isSick || isolated.includes(nodeId)) && others.some(({ score }) => score === 0)
+    return (isUnhealthy || isolated.includes(nodeId)) && others.some(({ score }) => score === 0)
   }
 
   #members(): readonly NodeId[] {
@@ -194,7 +196,7 @@ export class HealthWatch implements HealthPort {
     const { disk, peers } = this.#options
     // An older build sends no reports, so an open stream counts as contact.
     for (const { id, connected, hello } of peers.links()) {
-      if (connected && (hello?.protocolMax ?? 0) < 2) this.#links.heard(id)
+      if (connected && (hello?.protocolMax ?? 0) < 2) this.#links.received(id)
     }
     const diskMs = disk.usualMs()
     return {
@@ -218,7 +220,7 @@ export class HealthWatch implements HealthPort {
 const tripCountsForMs = 5_000
 
 interface Link {
-  heardAtMs: number
+  receivedAtMs: number
   trips: readonly { readonly atMs: number; readonly ms: number }[]
   breaksAtMs: readonly number[]
 }
@@ -232,8 +234,8 @@ export class LinkWatch {
     this.#nowMs = nowMs
   }
 
-  heard(peer: NodeId): void {
-    this.#linkTo(peer).heardAtMs = this.#nowMs()
+  received(peer: NodeId): void {
+    this.#linkTo(peer).receivedAtMs = this.#nowMs()
   }
 
   tripTook(peer: NodeId, ms: number): void {
@@ -257,7 +259,7 @@ export class LinkWatch {
       return {
         peer,
         roundTripMs: middle === undefined ? null : Math.round(middle),
-        silentMs: Math.round(nowMs - link.heardAtMs),
+        silentMs: Math.round(nowMs - link.receivedAtMs),
         breaks: this.#recentBreaks(link).length,
       }
     })
@@ -276,7 +278,7 @@ export class LinkWatch {
   #linkTo(peer: NodeId): Link {
     let link = this.#links.get(peer)
     if (link === undefined) {
-      link = { heardAtMs: this.#nowMs(), trips: [], breaksAtMs: [] }
+      link = { receivedAtMs: this.#nowMs(), trips: [], breaksAtMs: [] }
       this.#links.set(peer, link)
     }
     return link
@@ -284,7 +286,7 @@ export class LinkWatch {
 }
 
 /** A commit index announced by a leader. */
-interface CommitHeard {
+interface AnnouncedCommit {
   readonly from: NodeId
   readonly term: Term
   readonly commit: number
@@ -296,15 +298,15 @@ interface CommitHeard {
  */
 export class Readiness {
   /** The commit index last announced by a peer. It counts only if that peer is the leader. */
-  #heard: CommitHeard | null = null
+  #announced: AnnouncedCommit | null = null
   /** Kept separately, so that a late message of an earlier leader cannot overwrite it. */
-  #own: CommitHeard | null = null
+  #own: AnnouncedCommit | null = null
   #reached = false
 
   /** Records the first append of each leader. Unlike a heartbeat, it carries the uncapped commit index. */
   appendReceived({ from, term, commit }: Append): void {
-    if (this.#heard?.from !== from || this.#heard.term !== term)
-      this.#heard = { from, term, commit }
+    if (this.#announced?.from !== from || this.#announced.term !== term)
+      this.#announced = { from, term, commit }
   }
 
   /** A leader knows what is committed once its own no-op is committed. */
@@ -314,10 +316,10 @@ export class Readiness {
 
   isReady({ leader, term, appliedIndex }: RaftStatus): boolean {
     if (leader === null) return false
-    const word = [this.#own, this.#heard].find(
+    const announced = [this.#own, this.#announced].find(
       (each) => each?.from === leader && each.term === term,
     )
-    this.#reached ||= word != null && appliedIndex >= word.commit
+    this.#reached ||= announced != null && appliedIndex >= announced.commit
     return this.#reached
   }
 }

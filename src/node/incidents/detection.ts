@@ -103,11 +103,11 @@ function evidenceOf(evidence: Evidence): Detached {
   return encodeDetached(value, randomBytes(16).toString('hex'))
 }
 
-interface Moment {
+interface BlameInput {
   /** `at` is in the clock of the samples. */
   readonly changes: readonly LiveChange[]
   /** The problem of each signal that has data, by name; null if it is healthy. */
-  readonly sick: ReadonlyMap<string, HealthProblem | null>
+  readonly problems: ReadonlyMap<string, HealthProblem | null>
 }
 
 /**
@@ -122,7 +122,7 @@ export class BlameContexts {
   readonly #hopsFrom: (service: string) => ReadonlyMap<string, number>
   readonly #reached = new Map<string, ReadonlyMap<string, number>>()
 
-  constructor(reads: Pick<MachineReads, 'settledServices'>, { changes, sick }: Moment) {
+  constructor(reads: Pick<MachineReads, 'settledServices'>, { changes, problems }: BlameInput) {
     const services = readServices({
       valueAt: () => undefined,
       under: () => reads.settledServices(),
@@ -139,7 +139,7 @@ export class BlameContexts {
       const readers = paths.flatMap((path) => services.readersOf(path).map(({ name }) => name))
       return { changeId, at, triggers, services: [...new Set(readers)] }
     })
-    this.#signals = [...sick].map(([name, problem]) => ({
+    this.#signals = [...problems].map(([name, problem]) => ({
       name,
       service: this.#serviceOf.get(name) ?? '',
       problem,

@@ -21,10 +21,10 @@ import {
 } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from './limits.js'
-import { OwnService, UnheardStatements } from './own-service.js'
+import { OwnService, PendingStatements } from './own-service.js'
 import type { Clock, HealthPort, NodePort, Statement, Subscription } from '../ports/index.js'
 
-const lookEveryMs = 1000
+const checkEveryMs = 1000
 const ppm = 1_000_000
 
 interface Topic {
@@ -55,7 +55,7 @@ interface HealerOptions {
 export class Healer {
   readonly #options: HealerOptions
   readonly #service: OwnService
-  readonly #unheard: UnheardStatements<Topic>
+  readonly #pending: PendingStatements<Topic>
   /** For each topic, the time before which it is not reported again. */
   readonly #quietUntil = new Map<string, number>()
   /** The commit index at the previous check; infinite if that check did not read it. */
@@ -67,7 +67,7 @@ export class Healer {
     const { clock, node, agreementMs: patienceMs } = options
     this.#options = options
     this.#service = new OwnService(options, features.healing)
-    this.#unheard = new UnheardStatements({
+    this.#pending = new PendingStatements({
       clock,
       patienceMs,
       pass: (statement) => {
@@ -80,8 +80,8 @@ export class Healer {
     this.#subscription = this.#options.node.onApplied(({ events }) => {
       for (const event of events) this.#applied(event)
     })
-    this.#cancel = inRounds(this.#options.clock, lookEveryMs, () => {
-      this.#look()
+    this.#cancel = inRounds(this.#options.clock, checkEveryMs, () => {
+      this.#check()
     })
   }
 
@@ -90,8 +90,8 @@ export class Healer {
     this.#subscription?.close()
   }
 
-  #look(): void {
-    this.#unheard.repeat()
+  #check(): void {
+    this.#pending.repeat()
     const { machine, node, clock } = this.#options
     const view = machine.reads.healing()
     const committedBefore = this.#committed
@@ -103,7 +103,7 @@ export class Healer {
     const person = this.#service.person()
     // The responder acknowledges the key of a node that joined later.
     if (person === null || this.#service.isPending()) return
-    const words = wordsAboutNodes(view, {
+    const reports = reportsOnNodes(view, {
       health: node.health.all(),
       nowMs: clock.wallMs(),
       isHeld: (action, symptoms) => machine.reads.blockedFor(action, symptoms) !== undefined,
@@ -114,47 +114,48 @@ export class Healer {
     for (const [topic, until] of this.#quietUntil) {
       if (nowMs >= until) this.#quietUntil.delete(topic)
     }
-    for (const word of words) {
-      if (!this.#quietUntil.has(keyOf(topicOf(word)))) this.#say(person, view.autopilot, word)
+    for (const report of reports) {
+      if (!this.#quietUntil.has(keyOf(topicOf(report))))
+        this.#report(person, view.autopilot, report)
     }
   }
 
-  #say(
+  #report(
     person: string,
     { changeId, contentDigest }: NonNullable<HealingView['autopilot']>,
-    word: NodeWord,
+    report: NodeReportDraft,
   ): void {
     const { nodeId, mode, agreementMs, log } = this.#options
-    const { health, ...says } = word
-    const topic = topicOf(word)
+    const { health, ...fields } = report
+    const topic = topicOf(report)
     // Allow for lagging log time. A repeat of a report that still counts would be refused.
     this.#keepQuiet(topic, agreementMs + logTimeBehindMaxMs)
-    const fields = { about: word.node, action: word.action, why: health.why }
+    const logged = { about: report.node, action: report.action, why: health.why }
     if (mode === 'watch') {
-      log.warn(fields, 'would report on the health of a node, but response.mode is watch')
+      log.warn(logged, 'would report on the health of a node, but response.mode is watch')
       return
     }
-    log.warn(fields, 'reporting on the health of a node')
+    log.warn(logged, 'reporting on the health of a node')
     const evidence = { format: 1, node: nodeId, health } as unknown as Json
     const part = encodeDetached(evidence, randomBytes(16).toString('hex'))
     const body = {
       changeId,
       contentDigest,
-      ...says,
+      ...fields,
       since: Math.floor(health.since),
       scorePpm: Math.round(health.score * ppm),
       evidenceDigest: part.digest,
     }
-    this.#unheard.say(topic, this.#service.sign('detect', person, body, [part.bytes]))
+    this.#pending.send(topic, this.#service.sign('detect', person, body, [part.bytes]))
   }
 
   #applied(event: MachineEvent): void {
     if (event.kind === 'nodeJudged' && event.speaker === this.#options.nodeId) {
-      this.#unheard.accepted(topicOf(event))
+      this.#pending.accepted(topicOf(event))
     }
     if (event.kind === 'activated' && event.activation.node !== undefined) this.#acted(event)
     if (event.kind !== 'refused') return
-    const topic = this.#unheard.refused(event.messageDigest)
+    const topic = this.#pending.refused(event.messageDigest)
     if (topic === undefined) return
     const { code } = event.refusal
     this.#options.log.info({ ...topic, code }, 'the report of this detector was refused')
@@ -177,8 +178,8 @@ export class Healer {
   }
 }
 
-function topicOf(word: Pick<NodeWord, 'node' | 'action' | 'standby' | 'caughtUp'>): Topic {
-  const { node, action, standby = '', caughtUp = '' } = word
+function topicOf(report: Pick<NodeReportDraft, 'node' | 'action' | 'standby' | 'caughtUp'>): Topic {
+  const { node, action, standby = '', caughtUp = '' } = report
   return { node, action, standby, caughtUp }
 }
 
@@ -186,11 +187,11 @@ const keyOf = ({ node, action, standby, caughtUp }: Topic): string =>
   `${node} ${action} ${standby} ${caughtUp}`
 
 /** How long a symptom must last before it is reported. */
-const sickForMs = 20_000
+const unhealthyForMs = 20_000
 /** How long a node must be healthy before it is released, or an action is rated as having helped. */
-const wellForMs = 60_000
+const healthyForMs = 60_000
 
-export interface NodeWord {
+export interface NodeReportDraft {
   readonly node: string
   readonly action: NodeAction
   readonly symptoms: readonly string[]
@@ -215,7 +216,7 @@ export interface Finding {
  * Returns the reports that this node's detector should make about the nodes. It omits those that would be refused, and
  * problems that may be temporary: a restart is not a fault.
  */
-export function wordsAboutNodes(view: HealingView, finding: Finding): readonly NodeWord[] {
+export function reportsOnNodes(view: HealingView, finding: Finding): readonly NodeReportDraft[] {
   const { autopilot, isAutomationOn, isolated, voters } = view
   if (autopilot === undefined || !isAutomationOn) return []
   const silent = finding.health.filter(isSilent).map(({ node }) => node)
@@ -223,17 +224,17 @@ export function wordsAboutNodes(view: HealingView, finding: Finding): readonly N
   return [
     ...finding.health.flatMap((health) => {
       const apart = isolated.find(({ node }) => node === health.node)
-      const word =
+      const report =
         apart === undefined
           ? isolation(view, finding, { health, away })
           : (replacement(view, finding, { health, away, apart }) ?? release(finding, health, apart))
-      return word ?? []
+      return report ?? []
     }),
     ...reviews(view, finding),
   ]
 }
 
-interface Sick {
+interface UnhealthyNode {
   readonly health: NodeHealth
   readonly away: readonly string[]
 }
@@ -241,10 +242,11 @@ interface Sick {
 function isolation(
   { voters, isolated }: HealingView,
   { nowMs, isHeld }: Finding,
-  { health, away }: Sick,
-): NodeWord | null {
+  { health, away }: UnhealthyNode,
+): NodeReportDraft | null {
   const { node, symptoms, since } = health
-  if (symptoms.length === 0 || nowMs < since + sickForMs || isHeld('isolate', symptoms)) return null
+  if (symptoms.length === 0 || nowMs < since + unhealthyForMs || isHeld('isolate', symptoms))
+    return null
   const apart = [...isolated.map((one) => one.node), node]
   return isMajorityHealthy(voters, apart, away)
     ? { node, action: 'isolate', symptoms, away, health }
@@ -254,14 +256,14 @@ function isolation(
 function replacement(
   { voters, isolated, standbys, logTime }: HealingView,
   { health: all, nowMs, isHeld, holdsLog }: Finding,
-  { health, away, apart }: Sick & { readonly apart: IsolatedNodeView },
-): NodeWord | null {
+  { health, away, apart }: UnhealthyNode & { readonly apart: IsolatedNodeView },
+): NodeReportDraft | null {
   const { node, symptoms, since } = health
-  if (!isSilent(health) || nowMs < since + sickForMs || !voters.includes(node)) return null
+  if (!isSilent(health) || nowMs < since + unhealthyForMs || !voters.includes(node)) return null
   if (apart.replaceableAt === undefined) {
     // The node was isolated for another symptom and has died since.
-    const isNews = apart.by === 'detectors' && !isHeld('isolate', symptoms)
-    return isNews ? { node, action: 'isolate', symptoms, away, health } : null
+    const isNew = apart.by === 'detectors' && !isHeld('isolate', symptoms)
+    return isNew ? { node, action: 'isolate', symptoms, away, health } : null
   }
   const standby = standbys.find((id) => all.some((one) => one.node === id && one.score === 0))
   const isTime = logTime >= apart.replaceableAt && !isHeld('replace', symptoms)
@@ -277,12 +279,12 @@ function release(
   { health: all, nowMs }: Finding,
   health: NodeHealth,
   apart: IsolatedNodeView,
-): NodeWord | null {
+): NodeReportDraft | null {
   if (apart.by === 'people') return null
   const { node } = health
   const outcome = outcomeOf(all, apart)
-  const isWell = health.score === 0 && nowMs >= health.since + wellForMs
-  if (!isWell && outcome === 'worked') return null
+  const isHealthy = health.score === 0 && nowMs >= health.since + healthyForMs
+  if (!isHealthy && outcome === 'worked') return null
   return { node, action: 'release', symptoms: [], away: [], outcome, health }
 }
 
@@ -290,15 +292,16 @@ function release(
 function reviews(
   { episodes, isolated, logTime }: HealingView,
   { health: all, nowMs }: Finding,
-): readonly NodeWord[] {
+): readonly NodeReportDraft[] {
   return episodes.flatMap((episode) => {
     const { node, action, by, at, standby = node } = episode
     const isApart = isolated.some((one) => one.node === node)
     if (episode.outcome !== undefined || (isApart && by === 'detectors')) return []
     const health = all.find((one) => one.node === standby)
-    if (health === undefined || Math.max(logTime, nowMs) < at + wellForMs) return []
-    const isWell = health.score === 0
-    const outcome = action === 'replace' ? (isWell ? 'worked' : 'failed') : outcomeOf(all, episode)
+    if (health === undefined || Math.max(logTime, nowMs) < at + healthyForMs) return []
+    const isHealthy = health.score === 0
+    const outcome =
+      action === 'replace' ? (isHealthy ? 'worked' : 'failed') : outcomeOf(all, episode)
     return [{ node, action: 'review' as const, symptoms: [], away: [], outcome, health }]
   })
 }

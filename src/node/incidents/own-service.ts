@@ -76,13 +76,13 @@ export class OwnService {
   sign(
     word: PayloadWord,
     person: string,
-    says: JsonObject,
+    fields: JsonObject,
     detached: readonly Uint8Array[] = [],
   ): SignedCommand {
     const { clusterId, key, clock, machine } = this.#options
     // Log time may be ahead of the clock, if the nodes' clocks were ahead earlier.
     const notAfter = Math.max(clock.wallMs(), machine.status().logTime) + notAfterMs
-    const body = { v: 1, clusterId, person, keyId: key.keyId, notAfter, ...says }
+    const body = { v: 1, clusterId, person, keyId: key.keyId, notAfter, ...fields }
     return { kind: 'submit', envelope: signBody(payloadType(word), body, key), detached }
   }
 }
@@ -100,14 +100,14 @@ export function readServiceKey(
 /** Identifies the subject of a statement by a few string fields. */
 type AnyTopic<Topic> = { readonly [Word in keyof Topic]: string }
 
-interface Unheard<Topic> {
+interface PendingStatement<Topic> {
   readonly topic: Topic
   readonly atMs: number
   readonly digest: string
   readonly statement: Statement
 }
 
-interface UnheardStatementsOptions {
+interface PendingStatementsOptions {
   readonly clock: Pick<Clock, 'monotonicMs'>
   readonly pass: (statement: Statement) => void
   /** A statement is stale after this time and is no longer resent. */
@@ -115,42 +115,42 @@ interface UnheardStatementsOptions {
 }
 
 /** Statements of this node's detector that are not in the log yet. They are resent as the same bytes. */
-export class UnheardStatements<Topic extends AnyTopic<Topic>> {
-  readonly #options: UnheardStatementsOptions
-  #unheard: readonly Unheard<Topic>[] = []
+export class PendingStatements<Topic extends AnyTopic<Topic>> {
+  readonly #options: PendingStatementsOptions
+  #pending: readonly PendingStatement<Topic>[] = []
 
-  constructor(options: UnheardStatementsOptions) {
+  constructor(options: PendingStatementsOptions) {
     this.#options = options
   }
 
-  say(topic: Topic, statement: Statement): void {
+  send(topic: Topic, statement: Statement): void {
     const { clock, pass } = this.#options
     const { type, body } = statement.envelope
     const digest = messageDigest(type, body)
-    this.#unheard = [...this.#unheard, { topic, digest, statement, atMs: clock.monotonicMs() }]
+    this.#pending = [...this.#pending, { topic, digest, statement, atMs: clock.monotonicMs() }]
     pass(statement)
   }
 
   isWaiting(topic: Topic): boolean {
-    return this.#unheard.some((one) => isSame(one.topic, topic))
+    return this.#pending.some((one) => isSame(one.topic, topic))
   }
 
   accepted(topic: Topic): void {
-    this.#unheard = this.#unheard.filter((one) => !isSame(one.topic, topic))
+    this.#pending = this.#pending.filter((one) => !isSame(one.topic, topic))
   }
 
   /** Drops a refused statement and returns its topic; undefined if it was not this node's. */
   refused(digest: string): Topic | undefined {
-    const found = this.#unheard.find((one) => one.digest === digest)
-    this.#unheard = this.#unheard.filter((one) => one !== found)
+    const found = this.#pending.find((one) => one.digest === digest)
+    this.#pending = this.#pending.filter((one) => one !== found)
     return found?.topic
   }
 
   repeat(): void {
     const { clock, pass, patienceMs } = this.#options
     const nowMs = clock.monotonicMs()
-    this.#unheard = this.#unheard.filter(({ atMs }) => nowMs - atMs < patienceMs)
-    for (const { statement } of this.#unheard) pass(statement)
+    this.#pending = this.#pending.filter(({ atMs }) => nowMs - atMs < patienceMs)
+    for (const { statement } of this.#pending) pass(statement)
   }
 }
 

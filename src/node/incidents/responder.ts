@@ -9,7 +9,7 @@ import type { LiveChange, Machine, MachineEvent } from '../../state-machine/inde
 import { chooseAction, type SignalAlert } from '../../incidents/index.js'
 import type { Signer } from '../../signing/index.js'
 import { inRounds } from '../clock.js'
-import { OwnService, UnheardStatements } from './own-service.js'
+import { OwnService, PendingStatements } from './own-service.js'
 import type {
   Clock,
   NodePort,
@@ -24,9 +24,9 @@ import { CanaryWatch, samplesBefore, SignalWatches, type BadSignal } from './sig
 import { BlameContexts, detectionOf } from './detection.js'
 import { logTimeBehindMaxMs } from './limits.js'
 
-const lookEveryMs = 1000
+const checkEveryMs = 1000
 /** Delay before retrying when no change could be blamed. More samples may be in by then. */
-const secondLookMs = 5000
+const retryMs = 5000
 /** Activation times are remembered for this many changes. Older ones fall back to log time. */
 const tookEffectMax = 200
 /** Rates are computed over a window, so a signal can still go bad this long after its cause is gone. */
@@ -57,13 +57,13 @@ interface ResponderOptions {
 
 interface Situation {
   readonly changes: readonly LiveChange[]
-  readonly scene: BlameContexts
+  readonly contexts: BlameContexts
 }
 
 export class Responder implements ResponsePort {
   readonly #options: ResponderOptions
   readonly #service: OwnService
-  readonly #unheard: UnheardStatements<Topic>
+  readonly #pending: PendingStatements<Topic>
   readonly #watches: SignalWatches
   readonly #canaries: CanaryWatch
   /** When each change was applied here, in the clock of the samples. */
@@ -86,7 +86,7 @@ export class Responder implements ResponsePort {
     this.#service = new OwnService(options, features.automaticRollback)
     this.#watches = new SignalWatches(signals)
     this.#canaries = new CanaryWatch(signals)
-    this.#unheard = new UnheardStatements({
+    this.#pending = new PendingStatements({
       clock,
       pass: (statement) => {
         node.pass(statement)
@@ -105,8 +105,8 @@ export class Responder implements ResponsePort {
         for (const event of events) this.#applied(event)
       }),
     )
-    this.#cancel = inRounds(this.#options.clock, lookEveryMs, () => {
-      this.#look()
+    this.#cancel = inRounds(this.#options.clock, checkEveryMs, () => {
+      this.#check()
     })
   }
 
@@ -121,8 +121,8 @@ export class Responder implements ResponsePort {
     return { mode, bad: [...this.#findings.values()], comparisons, signed: this.#signedCount }
   }
 
-  #look(): void {
-    this.#unheard.repeat()
+  #check(): void {
+    this.#pending.repeat()
     const person = this.#service.person()
     if (person === null || !this.#isAcknowledged(person)) return
     const { clock, machine, signals } = this.#options
@@ -130,9 +130,9 @@ export class Responder implements ResponsePort {
     const known = signals.list()
     // Without a signal no change can be blamed.
     const changes = known.length === 0 ? [] : this.#liveChanges()
-    const byUnits = this.#canaries.look(changes, known, clock.wallMs())
+    const byUnits = this.#canaries.check(changes, known, clock.wallMs())
     const compared = new Set(byUnits.map(({ facts }) => facts.name))
-    const seen = this.#watches.look(clock.wallMs())
+    const seen = this.#watches.check(clock.wallMs())
     const all = [...byUnits, ...seen.bad.filter(({ facts }) => !compared.has(facts.name))]
     for (const signal of this.#findings.keys()) {
       if (!all.some(({ facts }) => facts.name === signal)) this.#findings.delete(signal)
@@ -145,30 +145,30 @@ export class Responder implements ResponsePort {
         !this.#mayRecover(alert),
     )
     if (due.length === 0) return
-    const scene = new BlameContexts(machine.reads, { changes, sick: seen.sick })
-    for (const bad of due) this.#respond(person, bad, { changes, scene })
+    const contexts = new BlameContexts(machine.reads, { changes, problems: seen.problems })
+    for (const bad of due) this.#respond(person, bad, { changes, contexts })
   }
 
   /** The key of a node that joined later must be acknowledged before its reports count. */
   #isAcknowledged(person: string): boolean {
     if (!this.#service.isPending()) return true
     const about = { changeId: '', signal: '' }
-    if (!this.#unheard.isWaiting(about)) {
-      this.#unheard.say(about, this.#service.acknowledgement(person))
+    if (!this.#pending.isWaiting(about)) {
+      this.#pending.send(about, this.#service.acknowledgement(person))
     }
     return false
   }
 
-  #respond(person: string, bad: BadSignal, { changes, scene }: Situation): void {
+  #respond(person: string, bad: BadSignal, { changes, contexts }: Situation): void {
     const { machine, signals, mode, log, agreementMs, nodeId: node } = this.#options
     const { facts, alert } = bad
     const { name: signal } = facts
     const samples = samplesBefore(signals, bad, pastMs)
     const isInnocent = (id: string): boolean => this.#canaries.isInnocent(id, signal, alert.since)
-    const culprit = bad.byUnits?.culprit ?? scene.culpritOf(bad, samples, isInnocent)
-    const isNews = this.#findings.get(signal)?.blamed !== culprit.why
+    const culprit = bad.byUnits?.culprit ?? contexts.culpritOf(bad, samples, isInnocent)
+    const isNew = this.#findings.get(signal)?.blamed !== culprit.why
     // A change that is only suspected must stay so for a second check.
-    const named = culprit.changeId ?? (isNews ? null : culprit.suspected)
+    const named = culprit.changeId ?? (isNew ? null : culprit.suspected)
     const change = changes.find(({ changeId }) => changeId === named)
     const action =
       change &&
@@ -182,8 +182,8 @@ export class Responder implements ResponsePort {
     const finding = { signal, why: alert.why, changeId: culprit.changeId, blamed: culprit.why }
     this.#findings.set(signal, { ...finding, since: alert.since, action: action ?? null })
     if (change === undefined || action == null) {
-      this.#keepQuiet(signal, secondLookMs)
-      if (isNews)
+      this.#keepQuiet(signal, retryMs)
+      if (isNew)
         log.warn(
           finding,
           'a watched signal is bad and this node cannot act on it; investigate with `countersign signal show`',
@@ -207,7 +207,7 @@ export class Responder implements ResponsePort {
       change,
       action,
     })
-    this.#unheard.say(
+    this.#pending.send(
       { changeId: change.changeId, signal },
       this.#service.sign('detect', person, body, [evidence]),
     )
@@ -241,12 +241,12 @@ export class Responder implements ResponsePort {
       }
       case 'detected':
         if (event.node === this.#options.nodeId) {
-          this.#unheard.accepted({ changeId: event.changeId, signal: event.trigger })
+          this.#pending.accepted({ changeId: event.changeId, signal: event.trigger })
         }
         break
       case 'acknowledged':
         if (event.keyId === this.#options.key.keyId) {
-          this.#unheard.accepted({ changeId: '', signal: '' })
+          this.#pending.accepted({ changeId: '', signal: '' })
         }
         break
       case 'refused':
@@ -272,7 +272,7 @@ export class Responder implements ResponsePort {
   }
 
   #refused({ messageDigest, refusal }: Extract<MachineEvent, { kind: 'refused' }>): void {
-    const topic = this.#unheard.refused(messageDigest)
+    const topic = this.#pending.refused(messageDigest)
     if (topic === undefined) return
     this.#options.log.info(
       { ...topic, code: refusal.code },

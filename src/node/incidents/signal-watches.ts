@@ -31,7 +31,7 @@ export interface BadSignal {
 interface Seen {
   readonly bad: readonly BadSignal[]
   /** The problem of each signal that has data, by name; null if it is healthy. */
-  readonly sick: ReadonlyMap<string, HealthProblem | null>
+  readonly problems: ReadonlyMap<string, HealthProblem | null>
 }
 
 interface Watched {
@@ -68,12 +68,12 @@ export class SignalWatches {
     for (const past of this.#signals.samplesOf(name, source, 0, sample.at)) begun.next(past)
   }
 
-  look(nowMs: number): Seen {
+  check(nowMs: number): Seen {
     const all = this.#signals.list()
     const names = new Set(all.map(({ name }) => name))
     for (const name of this.#watched.keys()) if (!names.has(name)) this.#watched.delete(name)
     const bad: BadSignal[] = []
-    const sick = new Map<string, HealthProblem | null>()
+    const problems = new Map<string, HealthProblem | null>()
     for (const facts of all) {
       const { name, intervalMs, critical } = facts
       const watched = this.#watched.get(name)
@@ -87,13 +87,13 @@ export class SignalWatches {
       const alert = silence ?? alertOf(sources)
       // A signal without data is not known to be healthy.
       if (alert !== null || sources.some(({ isHeard }) => isHeard)) {
-        sick.set(name, alert ?? healthProblemOf(sources, { intervalMs, nowMs, critical }))
+        problems.set(name, alert ?? healthProblemOf(sources, { intervalMs, nowMs, critical }))
       }
       if (alert === null) continue
       const isSignedRule = silence !== null || watched?.signal.threshold !== undefined
       bad.push({ facts, alert, isSignedRule })
     }
-    return { bad, sick }
+    return { bad, problems }
   }
 
   /** Starts afresh when the signal's document has changed, because other values may be bad under it. */
@@ -131,7 +131,7 @@ interface Compared {
 }
 
 /** The comparisons of the previous check, and the current time. */
-interface LastLook {
+interface LastCheck {
   readonly before: ReadonlyMap<string, Compared>
   readonly nowMs: number
 }
@@ -141,12 +141,12 @@ interface Harmful {
   readonly harm: number
 }
 
-interface Question {
+interface ComparisonInput {
   readonly change: LiveChange
   readonly facts: SignalFacts
   readonly source: Id
   readonly move: StageMove
-  readonly last: LastLook
+  readonly last: LastCheck
 }
 
 /**
@@ -164,7 +164,7 @@ export class CanaryWatch {
   }
 
   /** Processes new rounds, and returns the signals that are bad in the units with a change. */
-  look(
+  check(
     changes: readonly LiveChange[],
     signals: readonly SignalFacts[],
     nowMs: number,
@@ -201,7 +201,7 @@ export class CanaryWatch {
     }))
   }
 
-  #harmOf(change: LiveChange, facts: SignalFacts, last: LastLook): Harmful | null {
+  #harmOf(change: LiveChange, facts: SignalFacts, last: LastCheck): Harmful | null {
     const { changeId, rollout } = change
     const move = rollout?.moves.at(-1)
     // In the last stage all units have the change, so there is no control group.
@@ -230,13 +230,13 @@ export class CanaryWatch {
     }
   }
 
-  #compare(question: Question): UnitComparison {
-    const { change, facts, source, move, last } = question
+  #compare(input: ComparisonInput): UnitComparison {
+    const { change, facts, source, move, last } = input
     const { changeId } = change
     const signal = facts.name
     const key = keyOf(changeId, signal, source)
     const known = last.before.get(key)
-    const byStage = known?.byStage ?? this.#begin(question)
+    const byStage = known?.byStage ?? this.#begin(input)
     const comparison = byStage[move.stage]
     invariant(comparison !== undefined, 'a stage before the last one is compared')
     const begunAt =
@@ -258,7 +258,7 @@ export class CanaryWatch {
     return comparison
   }
 
-  #begin({ change, facts, source }: Question): readonly UnitComparison[] {
+  #begin({ change, facts, source }: ComparisonInput): readonly UnitComparison[] {
     const { changeId, rollout } = change
     const { name: signal, direction } = facts
     const stages = rollout?.stages ?? []

@@ -171,7 +171,7 @@ interface MembershipDriverPorts {
   readonly refused: (facts: Readonly<Record<string, unknown>>) => void
 }
 
-interface Wanted {
+interface MemberSets {
   readonly voters: readonly NodeId[]
   readonly learners: readonly NodeId[]
 }
@@ -183,9 +183,9 @@ interface Wanted {
 export class MembershipDriver {
   readonly #ports: MembershipDriverPorts
   #lastId = 0
-  #asked: number | null = null
+  #pendingId: number | null = null
   /** The membership revision and configuration index last found to match. */
-  #agreed = ''
+  #matched = ''
 
   constructor(ports: MembershipDriverPorts) {
     this.#ports = ports
@@ -194,41 +194,41 @@ export class MembershipDriver {
   /** Called after every batch and on every tick, so it must be cheap when nothing has changed. */
   check(): void {
     const { membership, status, mayAsk, push, rare } = this.#ports
-    if (this.#asked !== null || !mayAsk()) return
+    if (this.#pendingId !== null || !mayAsk()) return
     const governed = membership()
     const { configuration, configurationIndex: basedOn, configurationCommitted } = status()
     const seen = `${governed.revision} ${basedOn}`
-    if (this.#agreed === seen) return
+    if (this.#matched === seen) return
     if (!configurationCommitted || configuration.outgoing.length > 0) return
-    const wanted = wantedOf(governed)
+    const wanted = memberSetsOf(governed)
     if (isSame(wanted, goalOf(configuration))) {
-      this.#agreed = seen
+      this.#matched = seen
       return
     }
     if (rare?.('membership-driver: a change waits for a later check') === true) return
     this.#lastId += 1
-    this.#asked = this.#lastId
+    this.#pendingId = this.#lastId
     const event = { kind: 'changeMembership', id: this.#lastId, basedOn, ...wanted } as const
     push(event)
     if (rare?.('membership-driver: a change is asked for twice') === true) push(event)
   }
 
   outcome(outcome: MembershipOutcome): void {
-    if (outcome.id !== this.#asked) return
-    this.#asked = null
+    if (outcome.id !== this.#pendingId) return
+    this.#pendingId = null
     if (outcome.kind === 'appended' || outcome.code !== 'INVALID') return
     const { revision } = this.#ports.membership()
-    this.#agreed = `${revision} ${this.#ports.status().configurationIndex}`
+    this.#matched = `${revision} ${this.#ports.status().configurationIndex}`
     this.#ports.refused({ revision, code: outcome.code })
   }
 
   /** A request from an earlier term gets no answer. */
   leadershipChanged(): void {
-    this.#asked = null
+    this.#pendingId = null
   }
 }
 
-function wantedOf({ nodes }: Membership): Wanted {
+function memberSetsOf({ nodes }: Membership): MemberSets {
   const ids = (role: 'voter' | 'learner'): readonly NodeId[] =>
     nodes
       .filter((node) => node.role === role)
@@ -238,11 +238,11 @@ function wantedOf({ nodes }: Membership): Wanted {
 }
 
 /** Returns the configuration that Raft is moving to. New voters catch up as learners first. */
-function goalOf({ voters, learners, target }: Configuration): Wanted {
+function goalOf({ voters, learners, target }: Configuration): MemberSets {
   if (target === null) return { voters, learners }
   return { voters: target, learners: learners.filter((id) => !target.includes(id)) }
 }
 
-function isSame(a: Wanted, b: Wanted): boolean {
+function isSame(a: MemberSets, b: MemberSets): boolean {
   return a.voters.join() === b.voters.join() && a.learners.join() === b.learners.join()
 }

@@ -24,12 +24,12 @@ import { PeerDisks } from './peer-disks.js'
 
 const everyMs = 1_000
 /** An unchanged report is resent after this many rounds, in case it was dropped. */
-const roundsUnsaidMax = 10
+const resendAfterRounds = 10
 /** The peers' reports are saved at most once in this many rounds. */
 const roundsUnsavedMin = 5
 /** Interval and number of checks while a node that stops over a conflicting history waits for its peers. */
-const partingLookMs = 250
-const partingLooksMax = 12
+const partingPollMs = 250
+const partingPollsMax = 12
 
 interface IdentityWatchOptions {
   readonly nodeId: NodeId
@@ -62,9 +62,9 @@ export class IdentityWatch {
   #roundsUnsaved = roundsUnsavedMin
   #isWarned = false
   #awaitsVoters = true
-  #said = { writes: -1, roundsAgo: 0 }
+  #sent = { writes: -1, roundsAgo: 0 }
   /** An entry above this index triggers a report at once. Infinite if one already did in this round. */
-  #toldIndex = Number.POSITIVE_INFINITY
+  #reportedIndex = Number.POSITIVE_INFINITY
 
   constructor(options: IdentityWatchOptions) {
     this.#options = options
@@ -99,9 +99,9 @@ export class IdentityWatch {
   async part(): Promise<void> {
     const { clock, written } = this.#options
     if (written() === null) return
-    const pause = (): Promise<void> => new Promise((resolve) => clock.after(partingLookMs, resolve))
-    for (let looks = 0; looks < partingLooksMax && this.#awaitsVoters; looks += 1) await pause()
-    this.#tellAll()
+    const pause = (): Promise<void> => new Promise((resolve) => clock.after(partingPollMs, resolve))
+    for (let polls = 0; polls < partingPollsMax && this.#awaitsVoters; polls += 1) await pause()
+    this.#reportToAll()
     await pause()
   }
 
@@ -127,7 +127,7 @@ export class IdentityWatch {
       start: this.#start,
       setBack: this.#setBack.all,
     })
-    this.#toldIndex = written.lastIndex
+    this.#reportedIndex = written.lastIndex
     this.#countVoters()
   }
 
@@ -136,15 +136,15 @@ export class IdentityWatch {
    * cluster was idle would look current until then, and two such disks could elect each other.
    */
   applied(index: number): void {
-    if (index <= this.#toldIndex) return
-    this.#tellAll()
-    this.#toldIndex = Number.POSITIVE_INFINITY
+    if (index <= this.#reportedIndex) return
+    this.#reportToAll()
+    this.#reportedIndex = Number.POSITIVE_INFINITY
   }
 
-  diskReportReceived(from: NodeId, stand: DiskReport): void {
+  diskReportReceived(from: NodeId, report: DiskReport): void {
     const known = this.#setBack.all.length
-    this.#ends.set(from, stand)
-    this.#setBack.diskReportReceived(from, stand)
+    this.#ends.set(from, report)
+    this.#setBack.diskReportReceived(from, report)
     // A node that was set back must learn of it before it votes.
     if (this.#setBack.all.length > known) this.sendDiskReport(from)
     this.#countVoters()
@@ -163,7 +163,7 @@ export class IdentityWatch {
   }
 
   /** Records acknowledgements, and returns the messages that may reach Raft. */
-  heard(messages: readonly Message[]): readonly Message[] {
+  received(messages: readonly Message[]): readonly Message[] {
     for (const message of messages) {
       if (message.kind === 'appendReply') this.#setBack.answered(message)
     }
@@ -174,14 +174,14 @@ export class IdentityWatch {
     const others = peers
       .links()
       .flatMap(({ id, connected }) => (connected && this.#ends.get(id)) || [])
-    return messages.filter((message) => isHeard(message, { had, own, others }))
+    return messages.filter((message) => mayReachRaft(message, { had, own, others }))
   }
 
   #saveDisks(): void {
-    const news = this.#disks.takeNews(this.#options.members())
-    if (news === null) return
+    const changed = this.#disks.takeChanges(this.#options.members())
+    if (changed === null) return
     this.#roundsUnsaved = 0
-    this.#options.keepPeerDisks?.(news)
+    this.#options.keepPeerDisks?.(changed)
   }
 
   #round(): void {
@@ -189,15 +189,15 @@ export class IdentityWatch {
     if (this.#roundsUnsaved >= roundsUnsavedMin) this.#saveDisks()
     const written = this.#options.written()
     const writes = written?.writes ?? -1
-    this.#toldIndex = written?.lastIndex ?? Number.POSITIVE_INFINITY
-    this.#said.roundsAgo += 1
-    const isNews = writes !== this.#said.writes || this.#setBack.all.length > 0
-    if (!isNews && this.#said.roundsAgo < roundsUnsaidMax) return
-    this.#said = { writes, roundsAgo: 0 }
-    this.#tellAll()
+    this.#reportedIndex = written?.lastIndex ?? Number.POSITIVE_INFINITY
+    this.#sent.roundsAgo += 1
+    const hasChanged = writes !== this.#sent.writes || this.#setBack.all.length > 0
+    if (!hasChanged && this.#sent.roundsAgo < resendAfterRounds) return
+    this.#sent = { writes, roundsAgo: 0 }
+    this.#reportToAll()
   }
 
-  #tellAll(): void {
+  #reportToAll(): void {
     const links = this.#options.peers.links()
     for (const { id, connected } of links) if (connected) this.sendDiskReport(id)
   }
@@ -216,7 +216,7 @@ export class IdentityWatch {
   }
 }
 
-interface Held {
+interface Acknowledged {
   readonly term: Term
   readonly session: number
   readonly index: LogIndex
@@ -243,7 +243,7 @@ interface SetBackPorts {
 export class SetBackMembers {
   readonly #ports: SetBackPorts
   /** What each member has acknowledged to this node. */
-  readonly #held = new Map<NodeId, Held>()
+  readonly #acknowledged = new Map<NodeId, Acknowledged>()
   readonly #disks: PeerDisks
   /** Losses that this process observed itself. Reports from peers are not verified. */
   readonly #lost = new Map<NodeId, LogEnd>()
@@ -271,7 +271,7 @@ export class SetBackMembers {
   }
 
   answered({ from, term, session, result }: AppendReply): void {
-    const held = this.#held.get(from)
+    const held = this.#acknowledged.get(from)
     const isSameTerm = held?.term === term
     // A reply from an earlier stream may arrive late.
     if (isSameTerm && session < held.session) return
@@ -279,20 +279,20 @@ export class SetBackMembers {
     const earlier = isSameTerm && session === held.session ? held.earlier : acknowledged
     if (result.kind === 'matched') {
       const index = logIndex(Math.max(acknowledged, result.matchIndex))
-      this.#held.set(from, { term, session, index, earlier })
+      this.#acknowledged.set(from, { term, session, index, earlier })
       return
     }
     const holds = result.hintIndex
     if (holds >= earlier) return
-    this.#held.set(from, { term, session, index: holds, earlier: holds })
+    this.#acknowledged.set(from, { term, session, index: holds, earlier: holds })
     this.#found(from, { lastTerm: term, lastIndex: acknowledged }, holds)
   }
 
   /** Handles a member's report on its own disk and on other members. */
-  diskReportReceived(from: NodeId, { setBack, ...stand }: DiskReport): void {
+  diskReportReceived(from: NodeId, { setBack, ...report }: DiskReport): void {
     const incarnation = this.#ports.members().find(({ id }) => id === from)?.incarnation ?? ''
-    const before = this.#disks.heard(from, incarnation, stand)
-    if (before !== null) this.#found(from, before, stand.lastIndex)
+    const before = this.#disks.received(from, incarnation, report)
+    if (before !== null) this.#found(from, before, report.lastIndex)
     for (const each of setBack) this.#learn(each)
   }
 
@@ -311,15 +311,15 @@ export class SetBackMembers {
     this.#learn({ node, incarnation, lastTerm, lastIndex, noticedMs: wallMs() })
   }
 
-  #learn(heard: SetBackReport): void {
+  #learn(received: SetBackReport): void {
     const members = this.#ports.members()
-    const { node, incarnation } = heard
+    const { node, incarnation } = received
     if (!members.some((each) => each.id === node && each.incarnation === incarnation)) return
     const known = this.#known.get(node)
-    const isKnown = known?.incarnation === incarnation && !isBehind(known, heard)
-    if (isKnown && known.noticedMs <= heard.noticedMs) return
-    const { lastTerm, lastIndex } = isKnown ? known : heard
-    const noticedMs = Math.min(known?.noticedMs ?? heard.noticedMs, heard.noticedMs)
+    const isKnown = known?.incarnation === incarnation && !isBehind(known, received)
+    if (isKnown && known.noticedMs <= received.noticedMs) return
+    const { lastTerm, lastIndex } = isKnown ? known : received
+    const noticedMs = Math.min(known?.noticedMs ?? received.noticedMs, received.noticedMs)
     this.#known.set(node, { node, incarnation, lastTerm, lastIndex, noticedMs })
     this.#ports.keepSetBack?.(this.all)
   }
@@ -351,7 +351,7 @@ interface ForgottenEntries {
  *
  * This applies only while a connected member has those entries. If none has, waiting is pointless.
  */
-export function isHeard(message: Message, { had, own, others }: ForgottenEntries): boolean {
+export function mayReachRaft(message: Message, { had, own, others }: ForgottenEntries): boolean {
   if (had === null || !isBehind(own, had)) return true
   if (others.every((other) => isBehind(other, had))) return true
   switch (message.kind) {

@@ -36,9 +36,9 @@ export function findSelf(genesis: Genesis, config: NodeConfig): Self {
   const founder = genesis.nodes.find(({ id }) => id === config.nodeId)
   if (founder !== undefined) return founder
   if (config.join && config.incarnation !== undefined) {
-    const told = config.members.find(({ id }) => id === config.nodeId)
+    const listed = config.members.find(({ id }) => id === config.nodeId)
     const { nodeId: id, incarnation } = config
-    return { id, incarnation, nodeKey: told?.nodeKey ?? null }
+    return { id, incarnation, nodeKey: listed?.nodeKey ?? null }
   }
   const founders = genesis.nodes.map(({ id }) => id)
   throw new CountersignError(
@@ -179,8 +179,8 @@ function isMissing(thrown: unknown): boolean {
   return cause instanceof Error && 'code' in cause && cause.code === 'ENOENT'
 }
 
-const sayEveryMs = dayMs
-const lookEveryMs = 60_000
+const warnEveryMs = dayMs
+const checkEveryMs = 60_000
 
 interface OwnCertificatesOptions {
   readonly config: Pick<NodeConfig, 'nodeId' | 'tls'>
@@ -197,7 +197,7 @@ export class OwnCertificates {
   /** Caches the parsed files, because status is requested often. */
   #own: { readonly of: string; readonly known: readonly KnownCertificate[] } = { of: '', known: [] }
   #links: () => readonly PeerLink[] = () => []
-  #said: { readonly names: string; readonly atMs: number } | null = null
+  #warned: { readonly names: string; readonly atMs: number } | null = null
   #cancel: () => void = () => undefined
 
   constructor(options: OwnCertificatesOptions) {
@@ -220,7 +220,7 @@ export class OwnCertificates {
 
   start(): void {
     this.#followed.start()
-    this.#sayWhatEnds()
+    this.#warnOfExpiry()
   }
 
   /** Includes the peers' certificates in later warnings. */
@@ -249,18 +249,18 @@ export class OwnCertificates {
   }
 
   /** Logs one warning a day for all expiring certificates, and another when that set changes. */
-  #sayWhatEnds(): void {
+  #warnOfExpiry(): void {
     const { clock, log } = this.#options
-    this.#cancel = clock.after(lookEveryMs, () => {
-      this.#sayWhatEnds()
+    this.#cancel = clock.after(checkEveryMs, () => {
+      this.#warnOfExpiry()
     })
     const ending = this.facts(this.#links()).filter(({ problem }) => problem !== null)
     const names = ending.map(({ name }) => name).join(' ')
     const nowMs = clock.monotonicMs()
-    if (names === '') this.#said = null
-    if (names === '' || (this.#said?.names === names && nowMs - this.#said.atMs < sayEveryMs))
+    if (names === '') this.#warned = null
+    if (names === '' || (this.#warned?.names === names && nowMs - this.#warned.atMs < warnEveryMs))
       return
-    this.#said = { names, atMs: nowMs }
+    this.#warned = { names, atMs: nowMs }
     const certificates = ending.map(({ name, endsAtMs }) => ({ name, ends: new Date(endsAtMs) }))
     log.warn({ certificates }, ending.map(({ problem }) => problem).join(' '))
   }

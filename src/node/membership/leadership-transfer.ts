@@ -13,7 +13,7 @@ import type { TransferOutcome } from '../../wire/index.js'
 import type { NodeConfig } from '../config/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { NodeEngine } from '../engine/node-engine.js'
-import type { LeaderKnown } from '../ports/index.js'
+import type { LeaderInfo } from '../ports/index.js'
 import { findSelf, knownMembers, readGenesis, readTls } from './identity.js'
 
 interface LeadingNode {
@@ -29,14 +29,14 @@ interface LeadingNode {
 export async function transferLeadership(
   node: LeadingNode,
   to: NodeId | null,
-): Promise<LeaderKnown> {
+): Promise<LeaderInfo> {
   const { options, engine } = node
   const { nodeId } = options.identity
   const { leadership, loop } = engine
   options.log.info({ to }, 'leadership transfer requested')
-  if (!leadership.leads) return leaderKnown(engine, false)
+  if (!leadership.leads) return leaderInfo(engine, false)
   const { voters } = options.raft.status()
-  if (to === nodeId) return leaderKnown(engine, true)
+  if (to === nodeId) return leaderInfo(engine, true)
   if (to === null ? voters.every((id) => id === nodeId) : !voters.includes(to)) {
     throw new CountersignError(
       'INPUT_INVALID',
@@ -51,7 +51,7 @@ export async function transferLeadership(
     ({ leads, leader }) => !leads && leader !== null && leader !== nodeId,
     (giveUp) => options.clock.after(2 * electionTimeoutMs(node), giveUp),
   )
-  if (moved) return leaderKnown(engine, true)
+  if (moved) return leaderInfo(engine, true)
   throw new CountersignError(
     'TRANSFER_FAILED',
     `${to === null ? 'No other voter took' : `${to} did not take`} over from ${nodeId}. Check \`countersign status\` and try again.`,
@@ -76,16 +76,13 @@ function electionTimeoutMs({ options }: LeadingNode): number {
   return electionTicksMax * tickMs
 }
 
-function leaderKnown(
-  { leadership, membership }: LeadingNode['engine'],
-  asked: boolean,
-): LeaderKnown {
+function leaderInfo({ leadership, membership }: LeadingNode['engine'], asked: boolean): LeaderInfo {
   const { leader, term } = leadership
   return { leader, term, address: leader === null ? null : membership.addressOf(leader), asked }
 }
 
 /** A node and its peer address. */
-export interface Asked {
+export interface PeerTarget {
   readonly id: string
   readonly address: string
 }
@@ -110,12 +107,12 @@ const hopsMax = 8
 export async function transferBy(
   config: NodeConfig,
   to: string | null,
-  ask: (peer: Asked, to: string | null) => Promise<TransferOutcome>,
+  ask: (peer: PeerTarget, to: string | null) => Promise<TransferOutcome>,
 ): Promise<TransferResult> {
   const { genesis } = await readGenesis(config.genesisFile)
   const known = knownMembers(genesis, config)
   const self = known.filter(({ id }) => id === config.nodeId)
-  const waiting: Asked[] = [...self, ...known.filter(({ id }) => id !== config.nodeId)]
+  const waiting: PeerTarget[] = [...self, ...known.filter(({ id }) => id !== config.nodeId)]
   let last: CountersignError | null = null
   for (let hop = 0; hop < known.length + hopsMax; hop += 1) {
     const peer = waiting.shift()
@@ -127,7 +124,7 @@ export async function transferBy(
       last = notLed(peer.id)
     } catch (thrown) {
       const error = CountersignError.from(thrown)
-      if (!isOfTheMoment(error)) throw error
+      if (!isTransient(error)) throw error
       last = error
     }
   }
@@ -135,7 +132,7 @@ export async function transferBy(
 }
 
 /** True for errors after which another node is worth trying. */
-function isOfTheMoment({ code }: CountersignError): boolean {
+function isTransient({ code }: CountersignError): boolean {
   return code === 'UNREACHABLE' || code === 'NODE_STARTING' || code === 'NODE_STOPPING'
 }
 
@@ -156,7 +153,7 @@ function notLed(id: string): CountersignError {
 }
 
 /** The identity that the transport needs to call peers as the configured node. */
-interface Speaker {
+interface CallerIdentity {
   readonly clusterId: string
   readonly nodeId: string
   readonly incarnation: string
@@ -166,7 +163,7 @@ interface Speaker {
   readonly tls: { readonly ca: string; readonly certificate: string; readonly key: string }
 }
 
-export async function speakerOf(config: NodeConfig): Promise<Speaker> {
+export async function callerIdentityOf(config: NodeConfig): Promise<CallerIdentity> {
   const { genesis, clusterId } = await readGenesis(config.genesisFile)
   const { id: nodeId, incarnation } = findSelf(genesis, config)
   const tls = await readTls(config)

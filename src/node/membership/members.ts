@@ -37,14 +37,14 @@ interface MembersOptions {
 export class Members {
   readonly #options: MembersOptions
   /** Every node ever known. A voter that is being removed must still be reachable. */
-  readonly #book = new Map<NodeId, PeerMember>()
+  readonly #addressBook = new Map<NodeId, PeerMember>()
   /** Unknown nodes that were admitted and are not in the applied state yet. */
   readonly #introduced = new Map<NodeId, PeerMember>()
   #last = ''
 
   constructor(options: MembersOptions) {
     this.#options = options
-    for (const member of options.known) this.#book.set(member.id, member)
+    for (const member of options.known) this.#addressBook.set(member.id, member)
   }
 
   /**
@@ -64,14 +64,14 @@ export class Members {
     const { nodeId, membership, configuration, addresses } = this.#options
     const { nodes, removed, departed } = membership()
     for (const { id, address, incarnation } of [...departed, ...nodes])
-      this.#book.set(id, { id, address, incarnation })
+      this.#addressBook.set(id, { id, address, incarnation })
     const inForce = membersOf(configuration())
     const isRemoved = removed.includes(nodeId)
     const joins = !isRemoved && !nodes.some(({ id }) => id === nodeId)
     const ids = new Set([...nodes.map(({ id }) => id), ...inForce])
     if (joins) for (const { id } of this.#options.known) ids.add(id)
     for (const [id, peer] of this.#introduced) {
-      if (this.#book.has(id) || removed.includes(id)) this.#introduced.delete(id)
+      if (this.#addressBook.has(id) || removed.includes(id)) this.#introduced.delete(id)
       else ids.add(peer.id)
     }
     const members = [...ids].flatMap((id) => {
@@ -83,7 +83,7 @@ export class Members {
       removed: removed.filter((id) => !inForce.includes(id)),
       joins,
       anyone: joins || (!isRemoved && this.#options.isLost()),
-      ownAddress: this.#book.get(nodeId)?.address ?? null,
+      ownAddress: this.#addressBook.get(nodeId)?.address ?? null,
     }
   }
 
@@ -93,7 +93,7 @@ export class Members {
   }
 
   #lookUp(id: NodeId): PeerMember | undefined {
-    return this.#book.get(id) ?? this.#introduced.get(id)
+    return this.#addressBook.get(id) ?? this.#introduced.get(id)
   }
 
   /** Returns the members of the current Raft configuration, for status. */
@@ -123,7 +123,7 @@ export class Members {
 }
 
 /** The shortest interval between checks. Ticks come far more often under load, and once a second when idle. */
-const lookEveryMs = 500
+const checkEveryMs = 500
 /** How long the symptom must last. A peer that has just started is reached within seconds. */
 const lastsMs = 15_000
 
@@ -145,7 +145,7 @@ export class Misplaced {
   /** When each node first looked misplaced. */
   readonly #since = new Map<NodeId, number>()
   #nodes: readonly MisplacedNode[] = []
-  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #checkedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(parts: MisplacedParts) {
     this.#parts = parts
@@ -159,8 +159,8 @@ export class Misplaced {
   check(): void {
     const { nodeId, log, clock } = this.#parts
     const now = clock.monotonicMs()
-    if (now - this.#lookedAtMs < lookEveryMs) return
-    this.#lookedAtMs = now
+    if (now - this.#checkedAtMs < checkEveryMs) return
+    this.#checkedAtMs = now
     const suspects = this.#suspects()
     for (const id of this.#since.keys()) {
       if (!suspects.some((node) => node.id === id)) this.#since.delete(id)

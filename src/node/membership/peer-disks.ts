@@ -6,40 +6,40 @@ import type { NodeId } from '../../raft/index.js'
 import type { PeerDiskRecord } from '../../storage/index.js'
 import type { DiskReport } from '../../wire/index.js'
 
-type Stand = Omit<DiskReport, 'setBack'>
+type DiskState = Omit<DiskReport, 'setBack'>
 
 /**
  * True if the disk has fewer writes than before, either now or when its current process started. The second test is
  * needed because the count may have passed the old number by the time it is reported.
  */
-function wentBack(before: PeerDiskRecord, { writes, start }: Stand): boolean {
+function wentBack(before: PeerDiskRecord, { writes, start }: DiskState): boolean {
   if (writes < before.writes) return true
   return start !== undefined && start.atMs !== before.startedMs && start.writes < before.writes
 }
 
 export class PeerDisks {
   readonly #records: Map<NodeId, PeerDiskRecord>
-  #hasNews = false
+  #hasChanged = false
 
   constructor(before: readonly PeerDiskRecord[] = []) {
     this.#records = new Map(before.map((record) => [record.node, record]))
   }
 
   /** Records a peer's report. Returns the previous record if the disk was set back since. */
-  heard(node: NodeId, incarnation: string, stand: Stand): PeerDiskRecord | null {
+  received(node: NodeId, incarnation: string, disk: DiskState): PeerDiskRecord | null {
     const known = this.#records.get(node)
     const before = known?.incarnation === incarnation ? known : undefined
-    const { writes, lastTerm, lastIndex } = stand
-    const startedMs = stand.start?.atMs ?? 0
+    const { writes, lastTerm, lastIndex } = disk
+    const startedMs = disk.start?.atMs ?? 0
     this.#records.set(node, { node, incarnation, startedMs, writes, lastTerm, lastIndex })
-    this.#hasNews ||= before?.writes !== writes || before.startedMs !== startedMs
-    return before !== undefined && wentBack(before, stand) ? before : null
+    this.#hasChanged ||= before?.writes !== writes || before.startedMs !== startedMs
+    return before !== undefined && wentBack(before, disk) ? before : null
   }
 
   /** Returns the records of these members if any has changed since the last call, else null. */
-  takeNews(members: readonly { readonly id: NodeId }[]): readonly PeerDiskRecord[] | null {
-    if (!this.#hasNews) return null
-    this.#hasNews = false
+  takeChanges(members: readonly { readonly id: NodeId }[]): readonly PeerDiskRecord[] | null {
+    if (!this.#hasChanged) return null
+    this.#hasChanged = false
     return members.flatMap(({ id }) => this.#records.get(id) ?? [])
   }
 }

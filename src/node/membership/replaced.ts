@@ -6,7 +6,7 @@ import type { Logger } from 'pino'
 import { readOldCluster, type RecoverBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Machine } from '../../state-machine/index.js'
-import type { RestoreOutcome, RestoreShown } from '../../wire/index.js'
+import type { RestoreOutcome, RestoreNotice } from '../../wire/index.js'
 import type { Clock } from '../ports/index.js'
 
 export class Replaced extends CountersignError {
@@ -37,34 +37,34 @@ interface ReplacementParts {
 }
 
 /** Delay before stopping, so that the reply is sent. */
-const farewellMs = 200
+const exitDelayMs = 200
 
 export class Replacement {
   readonly #parts: ReplacementParts
   #isEnding = false
   /** The last logged message, to avoid repeats. */
-  #said = ''
+  #logged = ''
 
   constructor(parts: ReplacementParts) {
     this.#parts = parts
   }
 
-  shown({ restore, asks }: RestoreShown): RestoreOutcome {
+  shown({ restore, asks }: RestoreNotice): RestoreOutcome {
     const { machine, clock, end } = this.#parts
     const body = machine.laterEpoch(restore)
     const old = body && readOldCluster(body.reason).old
     // Ignore a drill, and a notice in the older form that does not say whether the old cluster is gone.
     if (body === null || old === null || old === 'lives') {
-      this.#say('warn', 'restore notice ignored: it does not prove that this node was replaced')
+      this.#logOnce('warn', 'restore notice ignored: it does not prove that this node was replaced')
       return 'unproven'
     }
     if (old === 'silent' && this.#wasThere(body)) {
-      this.#say('error', 'a restored copy of this cluster is running too: stop one of the two')
+      this.#logOnce('error', 'a restored copy of this cluster is running too: stop one of the two')
       return 'lives'
     }
     if (asks || this.#isEnding) return 'ends'
     this.#isEnding = true
-    clock.after(farewellMs, () => {
+    clock.after(exitDelayMs, () => {
       end(new Replaced(body))
     })
     return 'ends'
@@ -79,14 +79,14 @@ export class Replacement {
     return startedAt() < at && knowsLeader()
   }
 
-  #say(level: 'error' | 'warn', message: string): void {
-    if (this.#said === message) return
-    this.#said = message
+  #logOnce(level: 'error' | 'warn', message: string): void {
+    if (this.#logged === message) return
+    this.#logged = message
     this.#parts.log[level]({ code: 'OLD_CLUSTER_ANSWERS' }, message)
   }
 }
 
-interface Place {
+interface NodeAddress {
   readonly id: string
   readonly address: string
 }
@@ -95,7 +95,7 @@ interface ReplacedNodesParts {
   readonly machine: Pick<Machine, 'restore' | 'membership'>
   readonly leads: () => boolean
   /** Rejects if that node does not answer. */
-  readonly show: (to: Place, shown: RestoreShown) => Promise<RestoreOutcome>
+  readonly show: (to: NodeAddress, shown: RestoreNotice) => Promise<RestoreOutcome>
   readonly clock: Clock
   readonly log: Pick<Logger, 'error' | 'warn'>
 }
@@ -155,7 +155,7 @@ export class ReplacedNodes {
     }
   }
 
-  async #show(places: readonly Place[], shown: RestoreShown) {
+  async #show(places: readonly NodeAddress[], shown: RestoreNotice) {
     const { show } = this.#parts
     const answers = await Promise.all(
       places.map(async ({ id, address }) => {

@@ -18,7 +18,7 @@ export const patienceMs = 60_000
 export const approvalPatienceMs = 5000
 
 /** The number of newest incidents, and of newest changes, that are scanned for notices. */
-export const lookedThroughMax = 100
+export const scannedMax = 100
 
 /** Paths of a change listed in a notice. */
 export const pathsListedMax = 20

@@ -7,7 +7,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { MachineEvent } from '../../state-machine/index.js'
 import { reasonOf } from '../http-answers.js'
 import type { Clock, NodePort, Random, Subscription, WebhookFacts } from '../ports/index.js'
-import { NotTaken, type ConfiguredWebhook, type Webhook } from './webhook.js'
+import { DeliveryRefused, type ConfiguredWebhook, type Webhook } from './webhook.js'
 import {
   deliveryTimeoutMs,
   noticeLifeMs,
@@ -16,10 +16,10 @@ import {
   retryMsMin,
   touchedMax,
 } from './limits.js'
-import { noticesIn, type Notice, type NoticeType } from './news.js'
+import { noticesIn, type Notice, type NoticeType } from './notices.js'
 
 /** Polling interval. Some notices become due without any entry. */
-const lookEveryMs = 5000
+const scanEveryMs = 5000
 /** Delay after an event, so that its immediate consequences are sent with it. */
 const gatherMs = 200
 const noticesOfOneRead = 16
@@ -39,7 +39,7 @@ export class Notifier {
   /** Recently updated changes, oldest first. Followers track them too, because any node may lead next. */
   readonly #touched = new Set<string>()
   #isStopped = false
-  #isLooking = false
+  #isScanning = false
   #isGathering = false
   #cancel: () => void = () => undefined
 
@@ -54,11 +54,11 @@ export class Notifier {
     if (this.#deliveries.length === 0) return
     this.#applied = this.#options.node.onApplied(({ events }) => {
       for (const event of events) if (event.kind === 'stateChanged') this.#touch(event.changeId)
-      if (this.#isGathering || !events.some(isNews)) return
+      if (this.#isGathering || !events.some(isUrgent)) return
       this.#isGathering = true
-      this.#lookAfter(gatherMs)
+      this.#scanAfter(gatherMs)
     })
-    this.#lookAfter(gatherMs)
+    this.#scanAfter(gatherMs)
   }
 
   async stop(): Promise<void> {
@@ -80,21 +80,21 @@ export class Notifier {
     if (this.#touched.size > touchedMax && oldest !== undefined) this.#touched.delete(oldest)
   }
 
-  #lookAfter(ms: number): void {
+  #scanAfter(ms: number): void {
     this.#cancel()
     if (this.#isStopped) return
     this.#cancel = this.#options.clock.after(ms, () => {
       this.#isGathering = false
-      if (this.#isLooking) return
-      this.#isLooking = true
-      void this.#look().finally(() => {
-        this.#isLooking = false
-        this.#lookAfter(this.#isGathering ? gatherMs : lookEveryMs)
+      if (this.#isScanning) return
+      this.#isScanning = true
+      void this.#scan().finally(() => {
+        this.#isScanning = false
+        this.#scanAfter(this.#isGathering ? gatherMs : scanEveryMs)
       })
     })
   }
 
-  async #look(): Promise<void> {
+  async #scan(): Promise<void> {
     const { node, log } = this.#options
     if (node.status().raft.role !== 'leader') {
       for (const delivery of this.#deliveries) delivery.forget()
@@ -138,7 +138,7 @@ export class Notifier {
 }
 
 /** True for events that should not wait for the next poll. */
-function isNews(event: MachineEvent): boolean {
+function isUrgent(event: MachineEvent): boolean {
   if (event.kind === 'staged' || event.kind === 'paused') return true
   if (event.kind !== 'activated') return false
   const { mode, node } = event.activation
@@ -180,7 +180,7 @@ export class Delivery {
   /** Nothing is sent before this monotonic time. */
   #restUntilMs = Number.NEGATIVE_INFINITY
   /** Consecutive answers that signalled overload. */
-  #strained = 0
+  #overloadedAnswers = 0
   #cancel: () => void = () => undefined
 
   constructor(options: DeliveryOptions) {
@@ -275,7 +275,7 @@ export class Delivery {
       this.#request = null
     }
     if (this.#isStopped) return
-    this.#heard(problem)
+    this.#recordResult(problem)
     // The queue may have been cleared meanwhile.
     if (this.#waiting.has(notice.id)) {
       if (problem === null) {
@@ -294,15 +294,15 @@ export class Delivery {
     return ceiling / 2 + (this.#options.random.next() * ceiling) / 2
   }
 
-  #heard(problem: unknown): void {
+  #recordResult(problem: unknown): void {
     if (problem === null) this.#counts.taken++
     else this.#counts.failed++
-    if (problem instanceof NotTaken && problem.isGone) {
+    if (problem instanceof DeliveryRefused && problem.isGone) {
       this.#end()
       return
     }
     this.#rest(problem)
-    this.#say(problem === null ? null : reasonOf(problem))
+    this.#logState(problem === null ? null : reasonOf(problem))
   }
 
   #end(): void {
@@ -316,17 +316,17 @@ export class Delivery {
 
   /** Pauses all notices to an overloaded receiver, for its Retry-After or with exponential backoff. */
   #rest(problem: unknown): void {
-    if (!(problem instanceof NotTaken && problem.isStrained)) {
-      this.#strained = 0
+    if (!(problem instanceof DeliveryRefused && problem.isOverloaded)) {
+      this.#overloadedAnswers = 0
       return
     }
-    const restMs = problem.waitMs ?? this.#restAfter(this.#strained)
-    this.#strained += 1
+    const restMs = problem.waitMs ?? this.#restAfter(this.#overloadedAnswers)
+    this.#overloadedAnswers += 1
     this.#restUntilMs = this.#options.clock.monotonicMs() + Math.min(restMs, noticeLifeMs)
   }
 
   /** Logs once when delivery starts to fail, and once when it recovers. */
-  #say(why: string | null): void {
+  #logState(why: string | null): void {
     const isFailing = why !== null
     if (isFailing === this.#isFailing) return
     this.#isFailing = isFailing

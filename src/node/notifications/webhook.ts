@@ -6,20 +6,20 @@ import { CountersignError } from '../../base/errors.js'
 import { textIn } from '../../base/text.js'
 import { fromBase64 } from '../../signing/index.js'
 import type { NodeConfig } from '../config/index.js'
-import type { Notice, NoticeType } from './news.js'
+import type { Notice, NoticeType } from './notices.js'
 
 export interface Webhook {
   /** The host of the URL, for logs and metrics. The rest of the URL may be secret. */
   readonly name: string
-  /** Rejects if delivery fails: with {@link NotTaken} for an HTTP error, or with the signal's reason on abort. */
+  /** Rejects if delivery fails: with {@link DeliveryRefused} for an HTTP error, or with the signal's reason on abort. */
   send(notice: Pick<Notice, 'id' | 'body'>, sentMs: number, signal: AbortSignal): Promise<void>
 }
 
-export class NotTaken extends Error {
+export class DeliveryRefused extends Error {
   /** The receiver wants no more notices (HTTP 410). */
   readonly isGone: boolean
   /** The receiver is overloaded, so other notices must wait too. */
-  readonly isStrained: boolean
+  readonly isOverloaded: boolean
   /** The delay from Retry-After; null if there is none. */
   readonly waitMs: number | null
 
@@ -29,7 +29,7 @@ export class NotTaken extends Error {
     super(`it answers HTTP ${status}${advice}`)
     this.isGone = status === 410
     this.waitMs = waitOf(retryAfter, nowMs)
-    this.isStrained = this.waitMs !== null || [429, 502, 503, 504].includes(status)
+    this.isOverloaded = this.waitMs !== null || [429, 502, 503, 504].includes(status)
   }
 }
 
@@ -50,7 +50,7 @@ export function webhookAt(name: string, url: string, key: Uint8Array): Webhook {
       const response = await fetch(url, { ...request, redirect: 'manual' })
       await response.body?.cancel()
       if (response.ok) return
-      throw new NotTaken(response.status, response.headers.get('retry-after'), sentMs)
+      throw new DeliveryRefused(response.status, response.headers.get('retry-after'), sentMs)
     },
   }
 }

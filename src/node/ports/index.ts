@@ -41,7 +41,7 @@ export type {
   CopySeen,
   Defer,
   KnownMembers,
-  LeaderKnown,
+  LeaderInfo,
   NodeCopy,
   PeerEvents,
   PeerFrame,

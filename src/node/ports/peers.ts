@@ -7,11 +7,11 @@ import type {
   FetchAnswer,
   Frame,
   RestoreOutcome,
-  RestoreShown,
+  RestoreNotice,
   Run,
   DiskReport,
   VitalsReport,
-  Wanted,
+  FetchQuery,
 } from '../../wire/index.js'
 
 export interface Clock {
@@ -77,16 +77,16 @@ export interface PeerEvents {
   /** This process is the younger of two with one identity, and must stop with NODE_COPIED. */
   displaced(why: CountersignError): void
   /** Serves a peer's fetch, at the peer's pace. Throws FETCH_GONE if this node does not have the data. */
-  fetched(from: NodeId, wanted: Wanted): AsyncIterable<FetchAnswer>
+  fetched(from: NodeId, wanted: FetchQuery): AsyncIterable<FetchAnswer>
   /** The peer says that this node was removed from the cluster. */
   removedBy(peer: NodeId): void
   /**
    * An operator with a member's key asks this node to transfer leadership; null means to the most up-to-date voter.
    * Rejects with INPUT_INVALID, TRANSFER_FAILED or NODE_STOPPING.
    */
-  transferAsked(to: NodeId | null): Promise<LeaderKnown>
+  transferRequested(to: NodeId | null): Promise<LeaderInfo>
   /** A restored cluster presents the signed notice that this node was replaced. */
-  restoreShown(shown: RestoreShown): RestoreOutcome
+  restoreNoticeReceived(shown: RestoreNotice): RestoreOutcome
 }
 
 export interface CopySeen {
@@ -119,7 +119,7 @@ export interface Statement {
 }
 
 /** The answer to a request for leadership transfer. */
-export interface LeaderKnown {
+export interface LeaderInfo {
   /** True if this node was the leader and handled the request. If false, ask `leader`. */
   readonly asked: boolean
   /** The current leader; null if unknown. */
@@ -192,8 +192,8 @@ export interface Peers {
   requestCosignature(to: NodeId, size: number): void
   sendCosignature(to: NodeId, signed: SignedRoot): void
   /** This and the next three messages may be dropped silently. */
-  sendVitals(to: NodeId, told: VitalsReport): void
-  sendDiskReport(to: NodeId, stand: DiskReport): void
+  sendVitals(to: NodeId, report: VitalsReport): void
+  sendDiskReport(to: NodeId, report: DiskReport): void
   sendConsumers(to: NodeId, consumers: readonly Consumer[]): void
   sendStatement(to: NodeId, statement: Statement): void
   /** Sets the nodes to dial and accept. May be called before `start`. */
@@ -202,7 +202,7 @@ export interface Peers {
    * Fetches from a member over a separate connection, at the caller's pace. Throws UNREACHABLE, PEER_REFUSED,
    * FETCH_GONE or MALFORMED_REQUEST.
    */
-  fetch(from: NodeId, wanted: Wanted): AsyncIterable<FetchAnswer>
+  fetch(from: NodeId, wanted: FetchQuery): AsyncIterable<FetchAnswer>
   links(): readonly PeerLink[]
   /** Marks this process as stopping, so that its successor is not mistaken for a copy. */
   leave(): void

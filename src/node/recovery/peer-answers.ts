@@ -21,7 +21,7 @@ import {
   type FetchAnswer,
   type FetchedLeaf,
   type Holding,
-  type Wanted,
+  type FetchQuery,
 } from '../../wire/index.js'
 import { unprovenBytesMax } from '../limits.js'
 
@@ -29,22 +29,22 @@ import { unprovenBytesMax } from '../limits.js'
 const portionBytesMax = 1024 * 1024
 
 /** The answering node's log, or its undamaged part. */
-export interface HeldLog {
+export interface ServedLog {
   /** Returns intact durable entries from `first` on; empty only if `first` is not available. */
   entries(first: LogIndex, bytesMax: number): Promise<readonly Entry[]>
   holding(index: LogIndex, term: Term | null): Holding
 }
 
-interface HeldSources {
+interface FetchSources {
   readonly snapshots: SnapshotStore
-  readonly log: HeldLog
+  readonly log: ServedLog
   /** Null while the audit log cannot be read. */
-  readonly audit: HeldAuditLog | null
+  readonly audit: ServedAuditLog | null
 }
 
 export async function* answerFetch(
-  wanted: Wanted,
-  sources: HeldSources,
+  wanted: FetchQuery,
+  sources: FetchSources,
 ): AsyncGenerator<FetchAnswer> {
   switch (wanted.kind) {
     case 'snapshot':
@@ -68,7 +68,7 @@ export async function* answerFetch(
 
 async function* snapshotAnswers(
   snapshots: SnapshotStore,
-  wanted: Extract<Wanted, { kind: 'snapshot' }>,
+  wanted: Extract<FetchQuery, { kind: 'snapshot' }>,
 ): AsyncGenerator<FetchAnswer> {
   const snapshot = wanted.index === 0 ? snapshots.latest() : snapshots.info(wanted.index)
   if (snapshot === null) throw gone(`the snapshot at ${wanted.index}`)
@@ -84,8 +84,8 @@ async function* snapshotAnswers(
 }
 
 async function* entryAnswers(
-  log: HeldLog,
-  wanted: Extract<Wanted, { kind: 'entries' }>,
+  log: ServedLog,
+  wanted: Extract<FetchQuery, { kind: 'entries' }>,
 ): AsyncGenerator<FetchAnswer> {
   let next = wanted.from
   while (next <= wanted.to) {
@@ -117,7 +117,7 @@ export function heldEntries(
 }
 
 /** The log of a running node. Each entry is verified when it is written or read. */
-export function heldLogOf(raft: Raft): HeldLog {
+export function servedLogOf(raft: Raft): ServedLog {
   return {
     entries: (first, bytesMax) => Promise.resolve(raft.durableEntries(first, bytesMax)),
     /**
@@ -137,7 +137,7 @@ function gone(what: string): CountersignError {
 }
 
 /** The audit log as served to peers: leaves that they lack, and evidence for the tree of a snapshot. */
-export interface HeldAuditLog {
+export interface ServedAuditLog {
   readonly store: AuditLogStore
   /** The latest certified checkpoint; null before the first. */
   readonly certified: () => { readonly size: number; readonly note: string } | null
@@ -147,8 +147,8 @@ export interface HeldAuditLog {
 
 /** Yields leaves, with a proof after each bundle and after every `unprovenBytesMax`. Throws FETCH_GONE. */
 export async function* leafAnswers(
-  { store }: HeldAuditLog,
-  { from, size, withKept }: Omit<Extract<Wanted, { kind: 'leaves' }>, 'kind'>,
+  { store }: ServedAuditLog,
+  { from, size, withKept }: Omit<Extract<FetchQuery, { kind: 'leaves' }>, 'kind'>,
 ): AsyncGenerator<FetchAnswer> {
   let unproven = 0
   for (let next = from; next < size;) {
@@ -180,7 +180,7 @@ export async function* leafAnswers(
 
 /** Returns null if this node's log has not reached `size` yet. Throws FETCH_GONE if it will not be able to answer. */
 export async function treeAnswer(
-  auditLog: HeldAuditLog,
+  auditLog: ServedAuditLog,
   size: number,
 ): Promise<TreeEvidence | null> {
   const { store } = auditLog

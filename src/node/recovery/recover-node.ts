@@ -51,7 +51,7 @@ export interface RecoveredNode {
   >
 }
 
-interface Founders {
+interface GenesisNodes {
   readonly nodes: readonly { readonly id: string; readonly role: 'voter' | 'learner' }[]
 }
 
@@ -67,7 +67,7 @@ export async function recoverNode(options: {
 }): Promise<RecoveredNode> {
   const { genesis, clusterId, logStore, stateStore, auditLog, snapshotStore } = options
   const latest = snapshotStore.latest()
-  const snapshot = latest === null ? foundingOf(genesis) : metaOf(latest)
+  const snapshot = latest === null ? genesisSnapshotOf(genesis) : metaOf(latest)
   const log = await finishInstall(options.recovered, snapshot, logStore)
   const { machine, appliedIndex, rebuilt, setAside } = await recoverState({
     genesis,
@@ -98,7 +98,7 @@ export async function recoverNode(options: {
 }
 
 /** Returns genesis as the snapshot at index 0. */
-export function foundingOf({ nodes }: Founders): SnapshotMeta {
+export function genesisSnapshotOf({ nodes }: GenesisNodes): SnapshotMeta {
   const ids = (role: 'voter' | 'learner'): readonly string[] =>
     nodes.filter((node) => node.role === role).map(({ id }) => id)
   return initialSnapshot(ids('voter'), ids('learner'))
@@ -166,7 +166,7 @@ function configurationAt(
 
 /** Returns the snapshot from which each node of a restored cluster starts, in place of genesis. */
 export function restoredStart({ body, records, stateDigest, leaves }: BegunEpoch): EpochStart {
-  const { configuration } = foundingOf(body)
+  const { configuration } = genesisSnapshotOf(body)
   const index = logIndex(body.index)
   const snapshot = { index, term: term(body.term), configuration, configurationIndex: index }
   return { snapshot, stateDigest, records, leaves }

@@ -44,9 +44,9 @@ interface RecoverStateOptions {
 /** Throws STORE_DAMAGED if the required snapshot is missing or damaged. */
 export async function recoverState(options: RecoverStateOptions): Promise<RecoveredState> {
   const { genesis, clusterId, stateStore, snapshotStore, firstIndex, lastIndex } = options
-  const leaves = new PlacedAuditLog(options.auditLog)
+  const leaves = new AuditLogAligner(options.auditLog)
   const read = await readStored(options)
-  const why = read.kind === 'whole' ? await misfit(leaves, read.machine) : null
+  const why = read.kind === 'whole' ? await mismatch(leaves, read.machine) : null
   const stored: Stored = why === null ? read : { kind: 'broken', why }
   if (stored.kind === 'whole') {
     const { machine, applied } = stored
@@ -65,14 +65,14 @@ export async function recoverState(options: RecoverStateOptions): Promise<Recove
   }
   if (firstIndex > 1) throw missingSnapshot(firstIndex)
   const founded = createMachine(genesis, clusterId)
-  await leaves.found(founded)
+  await leaves.startAtGenesis(founded)
   const digest = founded.recomputeDigest()
   await replaceStore(stateStore, [[...founded.records()]], { index: 0, term: 0, digest })
   const machine = machineOn(options, digest)
   return { machine, appliedIndex: 0, rebuilt, setAside: leaves.setAside }
 }
 
-async function misfit(leaves: PlacedAuditLog, machine: Machine): Promise<string | null> {
+async function mismatch(leaves: AuditLogAligner, machine: Machine): Promise<string | null> {
   if (!(await leaves.continueAt(machine))) return 'the audit log has lost leaves'
   if (!(await leaves.namesStateOf(machine))) return 'the audit log does not match the state'
   return null
@@ -169,7 +169,7 @@ async function readStored(options: RecoverStateOptions): Promise<Stored> {
  * Aligns the audit log with a state at startup. Damaged leaves do not stop the node: the stored log is set aside and
  * fetched again from the peers.
  */
-class PlacedAuditLog {
+class AuditLogAligner {
   readonly #store: AuditLogStore
   #setAside: string | null = null
 
@@ -185,7 +185,7 @@ class PlacedAuditLog {
   /** Returns false if leaves of this state are lost, so that an older state must be used. */
   async continueAt(machine: Machine): Promise<boolean> {
     let isThere = true
-    await this.#orAnew(async () => {
+    await this.#resetOnDamage(async () => {
       if (this.#setAside !== null) await this.#store.startAt(treeOf(machine))
       else isThere = (await this.#store.continueAt(treeOf(machine))) === 'ready'
     })
@@ -206,18 +206,18 @@ class PlacedAuditLog {
   }
 
   async startAt(machine: Machine): Promise<void> {
-    await this.#orAnew(() => this.#store.startAt(treeOf(machine)))
+    await this.#resetOnDamage(() => this.#store.startAt(treeOf(machine)))
   }
 
   /** Starts the audit log at genesis, which may have leaves of its own. */
-  async found(machine: Machine): Promise<void> {
-    await this.#orAnew(async () => {
+  async startAtGenesis(machine: Machine): Promise<void> {
+    await this.#resetOnDamage(async () => {
       await this.#store.startAt({ size: 0, frontier: [] })
       await this.#store.append(machine.genesisLeaves())
     })
   }
 
-  async #orAnew(place: () => Promise<void>): Promise<void> {
+  async #resetOnDamage(place: () => Promise<void>): Promise<void> {
     try {
       await place()
     } catch (thrown) {

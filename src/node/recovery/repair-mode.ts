@@ -23,11 +23,11 @@ import type {
   SnapshotStore,
   StateCheck,
 } from '../../storage/index.js'
-import type { FetchAnswer, Wanted } from '../../wire/index.js'
+import type { FetchAnswer, FetchQuery } from '../../wire/index.js'
 import { Pause } from '../clock.js'
 import type { Clock, PeerEvents, PeerMember, Peers, RepairFacts } from '../ports/index.js'
 import { SnapshotTrust, type SnapshotTrustPorts } from '../snapshots/snapshot-trust.js'
-import { answerFetch, type HeldLog } from './peer-answers.js'
+import { answerFetch, type ServedLog } from './peer-answers.js'
 
 /** Delay after a round in which no peer could help. */
 const roundGapMs = 1000
@@ -35,7 +35,7 @@ const roundGapMs = 1000
 /** The storage operations that a repair needs, passed in by server/start/. */
 export interface RepairStorage {
   repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome>
-  heldLog(report: DamageReport): HeldLog
+  heldLog(report: DamageReport): ServedLog
 }
 
 export interface RepairModeOptions {
@@ -145,9 +145,9 @@ export class RepairMode {
         this.#displaced = why
         this.stop()
       },
-      transferAsked: () => Promise.reject(repairing()),
+      transferRequested: () => Promise.reject(repairing()),
       // Checking the signers needs an intact state. The notice will be sent again.
-      restoreShown: () => 'unproven',
+      restoreNoticeReceived: () => 'unproven',
       fetched: (_from, wanted) =>
         answerFetch(wanted, { snapshots: report.snapshots, log, audit: null }),
     }
@@ -230,7 +230,7 @@ export function createRepairSources(options: RepairPeers): RepairSources {
     },
     async snapshot(minIndex, into) {
       for (const peer of others) {
-        const wanted: Wanted = { kind: 'snapshot', index: 0, offset: 0, minIndex }
+        const wanted: FetchQuery = { kind: 'snapshot', index: 0, offset: 0, minIndex }
         const received = await ask(peer, () =>
           receive(peers.fetch(peer, wanted), {
             minIndex,

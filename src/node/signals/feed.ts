@@ -52,10 +52,10 @@ export class Feed {
   }
 
   /** Records the source's problem, or null if it works. Returns true if that is a change. */
-  heard(why: string | null, nowMs: number): boolean {
-    const isNews = why !== (this.#problem?.why ?? null)
+  setProblem(why: string | null, nowMs: number): boolean {
+    const hasChanged = why !== (this.#problem?.why ?? null)
     this.#problem = why === null ? null : { why, atMs: nowMs }
-    return isNews
+    return hasChanged
   }
 
   between(from: number, to: number): readonly Sample[] {
@@ -68,7 +68,7 @@ export class Feed {
     const isFresh =
       heardAt !== null && !isAhead({ at: heardAt }, nowMs) && nowMs - heardAt <= this.#patienceMs
     const isEarly = last === null && nowMs - this.#sinceMs <= this.#patienceMs
-    const isLately = this.#problem !== null && nowMs - this.#problem.atMs <= this.#patienceMs
+    const isRecent = this.#problem !== null && nowMs - this.#problem.atMs <= this.#patienceMs
     return {
       id: this.source.id,
       kind: this.source.kind,
@@ -77,7 +77,7 @@ export class Feed {
       ...(heardAt === null || heardAt === last?.at ? {} : { heardAt }),
       ageMs: last === null ? null : Math.max(0, nowMs - last.at),
       units: this.units?.count ?? null,
-      problem: isLately ? (this.#problem?.why ?? null) : null,
+      problem: isRecent ? (this.#problem?.why ?? null) : null,
     }
   }
 
@@ -179,7 +179,7 @@ export interface UnitValue {
 }
 
 /** The values of one or more units in one interval. */
-export interface HeardRound {
+export interface UnitRound {
   readonly at: number
   readonly units: readonly UnitValue[]
 }
@@ -237,11 +237,11 @@ export class UnitRounds {
    * Adds one unit's sample. The first sample after a full interval ends the round, since every unit has had time to
    * report.
    */
-  hear(
+  add(
     reader: Reader,
     { at, value }: Sample,
     nowMs: number,
-  ): { readonly outcome: Outcome; readonly round: HeardRound | null } {
+  ): { readonly outcome: Outcome; readonly round: UnitRound | null } {
     const last = this.#latest.get(reader.unit) ?? null
     const outcome = timeliness({ at, value }, last, { intervalMs: this.#intervalMs, nowMs })
     if (outcome !== 'taken') return { outcome, round: null }
@@ -250,14 +250,14 @@ export class UnitRounds {
     return { outcome, round: this.#isOver(at) ? this.#ended(at) : null }
   }
 
-  total({ units }: HeardRound): number {
+  total({ units }: UnitRound): number {
     return totalOf(
       this.#total,
       units.map(({ value }) => value),
     )
   }
 
-  keep({ at, units }: HeardRound): void {
+  keep({ at, units }: UnitRound): void {
     const place = this.#rounds % roundsKeptMax
     this.#times[place] = at
     for (const [unit, { values, last }] of this.#kept) {
@@ -304,7 +304,7 @@ export class UnitRounds {
     return at - this.#begunAt >= this.#intervalMs
   }
 
-  #ended(at: number): HeardRound {
+  #ended(at: number): UnitRound {
     // Keep to the signal's interval, even if the only unit reports slightly early each time.
     this.#begunAt = Math.max((this.#begunAt ?? at) + this.#intervalMs, at - this.#intervalMs / 2)
     const oldest = at - intervalsCarried * this.#intervalMs

@@ -9,17 +9,17 @@ import {
   sampleBehindMsMax,
   scrapeAgeMsMax,
 } from './limits.js'
-import type { HeardRound, UnitValue } from './feed.js'
+import type { UnitRound, UnitValue } from './feed.js'
 
 export type PulledValue =
   | { readonly kind: 'sample'; readonly sample: Sample }
   /** The result of a query with a value for each unit. */
-  | { readonly kind: 'round'; readonly round: HeardRound }
+  | { readonly kind: 'round'; readonly round: UnitRound }
   /** The value comes from a scrape that was already sampled. */
   | { readonly kind: 'same' }
   | { readonly kind: 'problem'; readonly why: string }
 
-interface Asked {
+interface QueryOptions {
   /** The label that names units; undefined if the query gives one value. */
   readonly by?: string | undefined
   /** The scrapes seen for this query. The caller reports which values became samples. */
@@ -28,7 +28,7 @@ interface Asked {
 
 export interface PrometheusLink {
   /** Rejects if no complete answer arrives, or with the signal's reason on abort. */
-  ask(query: string, signal: AbortSignal, asked: Asked): Promise<PulledValue>
+  ask(query: string, signal: AbortSignal, asked: QueryOptions): Promise<PulledValue>
 }
 
 /** `authorization` is the whole header value, or null to send none. */
@@ -218,11 +218,11 @@ interface PullOptions {
 export class Pull {
   readonly #options: PullOptions
   readonly #scrapes = new ScrapeWatch()
-  #question = new AbortController()
+  #request = new AbortController()
   #isStopped = false
   #latest: PulledValue['kind'] | null = null
   #cancel: () => void
-  #asking: Promise<unknown> = Promise.resolve()
+  #inFlight: Promise<unknown> = Promise.resolve()
 
   /** The first query is at a random time in the first interval, to spread the load. */
   constructor(options: PullOptions) {
@@ -236,14 +236,14 @@ export class Pull {
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#cancel()
-    this.#question.abort()
-    await this.#asking
+    this.#request.abort()
+    await this.#inFlight
   }
 
   #next(): void {
     const { clock, intervalMs } = this.#options
     const beganMs = clock.monotonicMs()
-    this.#asking = this.#ask().then((kind) => {
+    this.#inFlight = this.#ask().then((kind) => {
       if (this.#isStopped) return
       const spentMs = clock.monotonicMs() - beganMs
       const restMs = intervalMs - (spentMs % intervalMs)
@@ -260,7 +260,7 @@ export class Pull {
     const { link, query, by, intervalMs, clock, heard } = this.#options
     const timeoutMs = Math.min(intervalMs, pullTimeoutMs)
     const question = new AbortController()
-    this.#question = question
+    this.#request = question
     const cancel = clock.after(timeoutMs, () => {
       question.abort(new Error(`timeout after ${timeoutMs / 1000} s`))
     })

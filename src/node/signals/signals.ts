@@ -24,7 +24,7 @@ import {
 import { decodeMetrics } from '../../wire/index.js'
 import type { Clock, ConfigReads, NodePort, Random, Subscription } from '../ports/index.js'
 import type { ConfiguredSources } from './configured-sources.js'
-import { factsOf, watchSignal, type Feed, type HeardRound, type WatchedSignal } from './feed.js'
+import { factsOf, watchSignal, type Feed, type UnitRound, type WatchedSignal } from './feed.js'
 import { missingIntervals, signalsMax, unitsMax } from './limits.js'
 import { MetricReader, UnitReaders } from './metric-reader.js'
 import type { Exporter, Outcome, SignalFacts, SignalsPort, TakenSample } from '../ports/status.js'
@@ -133,7 +133,7 @@ export class Signals implements SignalsPort {
         for (const point of decodeMetrics(body, format, (metric) => wanted.has(metric))) {
           for (const { signal, feed, reader } of feeds) {
             const read = reader.read(point)
-            if (read === 'other') this.#heard(signal, feed, severalSeries)
+            if (read === 'other') this.#reportProblem(signal, feed, severalSeries)
             else if (read === null) continue
             else if ('reader' in read) this.#offerOfUnit(signal, feed, read.reader, read.sample)
             else this.#offer(signal, feed, read)
@@ -215,23 +215,23 @@ export class Signals implements SignalsPort {
       random,
       heard: (value) => {
         const signal = this.#watched.get(name)?.signal
-        return signal === undefined ? null : this.#heardPulled(signal, feed, value)
+        return signal === undefined ? null : this.#handlePulled(signal, feed, value)
       },
     })
     this.#pulls.set(feed, pull)
   }
 
   /** Returns the sample that was accepted, if any. */
-  #heardPulled(signal: Signal, feed: Feed, value: PulledValue): Pick<Sample, 'at'> | null {
+  #handlePulled(signal: Signal, feed: Feed, value: PulledValue): Pick<Sample, 'at'> | null {
     if (value.kind === 'problem') {
-      this.#heard(signal, feed, value.why)
+      this.#reportProblem(signal, feed, value.why)
       return null
     }
     const outcome = this.#offerPulled(signal, feed, value)
     // The latest scrape may be older than the limit for a missing source.
     if (outcome !== 'untimely') feed.confirm(this.#nowMs())
     const isFull = feed.units?.leavesOut === true
-    this.#heard(signal, feed, outcome === 'untimely' ? otherClock : isFull ? tooMany : null)
+    this.#reportProblem(signal, feed, outcome === 'untimely' ? otherClock : isFull ? tooMany : null)
     if (outcome !== 'taken' || value.kind === 'same') return null
     return value.kind === 'round' ? value.round : value.sample
   }
@@ -260,25 +260,25 @@ export class Signals implements SignalsPort {
   }
 
   #offerOfUnit(signal: Signal, feed: Feed, reader: Reader, sample: Sample): Outcome {
-    const heard = feed.units?.hear(reader, sample, this.#nowMs())
-    if (heard === undefined) return 'untimely'
-    if (heard.round !== null) {
-      this.#offerRound(signal, feed, heard.round)
-      if (feed.units?.leavesOut === true) this.#heard(signal, feed, tooMany)
+    const added = feed.units?.add(reader, sample, this.#nowMs())
+    if (added === undefined) return 'untimely'
+    if (added.round !== null) {
+      this.#offerRound(signal, feed, added.round)
+      if (feed.units?.leavesOut === true) this.#reportProblem(signal, feed, tooMany)
     }
-    return heard.outcome
+    return added.outcome
   }
 
   /** The signal's value is the total of all units. */
-  #offerRound(signal: Signal, feed: Feed, round: HeardRound): Outcome {
+  #offerRound(signal: Signal, feed: Feed, round: UnitRound): Outcome {
     const value = feed.units?.total(round) ?? Number.NaN
     const outcome = this.#offer(signal, feed, { at: round.at, value })
     if (outcome === 'taken') feed.units?.keep(round)
     return outcome
   }
 
-  #heard(signal: Signal, feed: Feed, why: string | null): void {
-    if (!feed.heard(why, this.#nowMs())) return
+  #reportProblem(signal: Signal, feed: Feed, why: string | null): void {
+    if (!feed.setProblem(why, this.#nowMs())) return
     const facts = { signal: signal.name, source: feed.source.id }
     if (why === null) this.#options.log.info(facts, 'a signal source works again')
     else this.#options.log.warn({ ...facts, why }, 'a signal source returns no value')

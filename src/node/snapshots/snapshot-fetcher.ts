@@ -14,12 +14,12 @@ import type { Clock, FetchProgress, Peers } from '../ports/index.js'
 import { AvoidedPeers, type SnapshotTrust } from './snapshot-trust.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 
-export interface SnapshotWish {
+export interface SnapshotRequest {
   readonly from: NodeId
   readonly snapshot: SnapshotMeta
 }
 
-interface Source extends SnapshotWish {
+interface Source extends SnapshotRequest {
   /** Index of the snapshot to request; 0 for the newest. */
   readonly wanted: number
 }
@@ -39,7 +39,7 @@ interface SnapshotFetcherPorts {
   readonly rare?: FaultPoint
   /** Called when the snapshot is synced and verified. */
   readonly fetched: (info: SnapshotInfo) => void
-  readonly gaveUp: (wish: SnapshotWish, why: CountersignError) => void
+  readonly gaveUp: (request: SnapshotRequest, why: CountersignError) => void
   /** Called when the local disk fails, which stops the node. */
   readonly failed: (thrown: unknown) => void
 }
@@ -47,7 +47,7 @@ interface SnapshotFetcherPorts {
 export class SnapshotFetcher {
   readonly #ports: SnapshotFetcherPorts
   readonly #avoided: AvoidedPeers
-  #wish: SnapshotWish | null = null
+  #request: SnapshotRequest | null = null
   #progress: FetchProgress | null = null
   #run: Promise<void> | null = null
   #stopped = false
@@ -62,38 +62,39 @@ export class SnapshotFetcher {
     return this.#progress
   }
 
-  fetch(wish: SnapshotWish): void {
+  fetch(request: SnapshotRequest): void {
     if (this.#stopped) return
     const isUnderWay =
-      this.#wish?.from === wish.from && this.#wish.snapshot.index === wish.snapshot.index
+      this.#request?.from === request.from &&
+      this.#request.snapshot.index === request.snapshot.index
     if (isUnderWay) return
-    this.#wish = wish
+    this.#request = request
     this.#run ??= this.#fetchAll()
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
-    this.#wish = null
+    this.#request = null
     this.#ports.trust.stop()
     await this.#run
   }
 
   async #fetchAll(): Promise<void> {
-    let wish = this.#wish
-    while (wish !== null) {
-      await this.#fetchOne(wish)
-      if (this.#wish === wish) this.#wish = null
-      wish = this.#wish
+    let request = this.#request
+    while (request !== null) {
+      await this.#fetchOne(request)
+      if (this.#request === request) this.#request = null
+      request = this.#request
     }
     this.#run = null
   }
 
-  async #fetchOne(wish: SnapshotWish): Promise<void> {
+  async #fetchOne(request: SnapshotRequest): Promise<void> {
     const { store, fetched } = this.#ports
-    for (const source of this.#sourcesOf(wish)) {
+    for (const source of this.#sourcesOf(request)) {
       try {
-        const held = store.info(wish.snapshot.index)
-        const info = held ?? (await this.#receive(wish, source))
+        const held = store.info(request.snapshot.index)
+        const info = held ?? (await this.#receive(request, source))
         if (info !== null) fetched(info)
         return
       } catch (thrown) {
@@ -105,7 +106,7 @@ export class SnapshotFetcher {
   }
 
   /** Yields the offering peer first. The others are tried only once its snapshot was refused. */
-  *#sourcesOf({ from, snapshot }: SnapshotWish): Generator<Source> {
+  *#sourcesOf({ from, snapshot }: SnapshotRequest): Generator<Source> {
     const { index } = snapshot
     if (!this.#avoided.has(from)) yield { from, snapshot, wanted: index }
     for (const { id, connected } of this.#ports.peers.links()) {
@@ -127,7 +128,7 @@ export class SnapshotFetcher {
   }
 
   /** Returns null if a newer request has replaced this one. */
-  async #receive(wish: SnapshotWish, source: Source): Promise<SnapshotInfo | null> {
+  async #receive(request: SnapshotRequest, source: Source): Promise<SnapshotInfo | null> {
     const { store, clusterId } = this.#ports
     const first = this.#ask(source, 0)
     const info = checked(await nextAnswer(first), source, clusterId)
@@ -139,11 +140,11 @@ export class SnapshotFetcher {
       answers = this.#ask(rest, receiver.storedBytes)
       checked(await nextAnswer(answers), rest, clusterId)
     }
-    return this.#store(wish, source.from, { info, receiver, answers })
+    return this.#store(request, source.from, { info, receiver, answers })
   }
 
   async #store(
-    wish: SnapshotWish,
+    request: SnapshotRequest,
     from: NodeId,
     { info, receiver, answers }: Transfer,
   ): Promise<SnapshotInfo | null> {
@@ -152,7 +153,7 @@ export class SnapshotFetcher {
       this.#progress = { from, index: info.index, storedBytes, size: info.size }
       if (storedBytes >= info.size) break
       const answer = await nextAnswer(answers)
-      if (this.#wish !== wish) {
+      if (this.#request !== request) {
         await answers.return?.()
         return null
       }
@@ -166,7 +167,7 @@ export class SnapshotFetcher {
     }
     await answers.return?.()
     try {
-      return await receiver.finish(this.#ports.trust.checkOf(from, () => this.#wish === wish))
+      return await receiver.finish(this.#ports.trust.checkOf(from, () => this.#request === request))
     } catch (thrown) {
       await receiver.abort()
       throw thrown

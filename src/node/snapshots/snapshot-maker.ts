@@ -158,7 +158,7 @@ export class SnapshotMaker {
       const meta = { index, term: term(applied.term), configuration, configurationIndex }
       const head = { ...meta, clusterId, chain, stateDigest: applied.digest }
       const info = await snapshotStore.save(head, this.#checked(applied, first, view))
-      if (rare?.('snapshot-maker: a snapshot is told late') === true) await this.#breathe()
+      if (rare?.('snapshot-maker: a snapshot is told late') === true) await this.#yield()
       await stateStore.settle(info.index)
       saved(metaOf(info))
       const fedNow = fed()
@@ -183,7 +183,7 @@ export class SnapshotMaker {
       const [key, value] = next.value
       digest.add(recordHash(key, value))
       yield next.value
-      if (this.#interrupted || this.#ports.turns.isSpent(value.length)) await this.#breathe()
+      if (this.#interrupted || this.#ports.turns.isSpent(value.length)) await this.#yield()
     }
     if (digest.hex() === applied.digest) return
     const error = new CountersignError(
@@ -197,7 +197,7 @@ export class SnapshotMaker {
     throw error
   }
 
-  async #breathe(): Promise<void> {
+  async #yield(): Promise<void> {
     await this.#ports.turns.next()
     if (this.#interrupted) throw new Interrupted()
   }

@@ -40,7 +40,7 @@ export interface SnapshotTrustPorts {
   readonly relied: (on: Reliance) => Promise<void>
 }
 
-type Word =
+type PeerVerdict =
   | TreeVerdict
   /** The peer's log has not reached that size, or the peer does not answer now. */
   | { readonly kind: 'later' }
@@ -57,11 +57,11 @@ export class SnapshotTrust {
   readonly #ports: SnapshotTrustPorts
   readonly #pause: Pause
   /** Peers whose snapshot contradicted their own evidence. They are not asked about other snapshots. */
-  readonly #liars: AvoidedPeers
+  readonly #discredited: AvoidedPeers
 
   constructor(ports: SnapshotTrustPorts) {
     this.#ports = ports
-    this.#liars = new AvoidedPeers(ports.clock)
+    this.#discredited = new AvoidedPeers(ports.clock)
     this.#pause = new Pause(ports.clock)
   }
 
@@ -91,7 +91,7 @@ export class SnapshotTrust {
   }
 
   async #requireKnown(
-    { tree, epoch }: Stated,
+    { tree, epoch }: OfferedTree,
     from: NodeId,
     isWanted: () => boolean,
   ): Promise<void> {
@@ -102,19 +102,19 @@ export class SnapshotTrust {
       let why = 'no peer can show its audit log'
       let isLate = false
       for (const peer of [from, ...this.#others(from)]) {
-        const word = await this.#ask(peer, { tree, epoch })
-        if (word.kind === 'refused') {
-          if (peer === from) this.#liars.avoid(from)
-          throw refused(from, peer, word.why)
+        const verdict = await this.#ask(peer, { tree, epoch })
+        if (verdict.kind === 'refused') {
+          if (peer === from) this.#discredited.avoid(from)
+          throw refused(from, peer, verdict.why)
         }
-        if (word.kind === 'certified') {
-          log.info({ from, size, certified: word.size }, 'the snapshot is certified')
+        if (verdict.kind === 'certified') {
+          log.info({ from, size, certified: verdict.size }, 'the snapshot is certified')
           return
         }
-        if (word.kind === 'later') isLate = true
-        if (word.kind !== 'open') continue
+        if (verdict.kind === 'later') isLate = true
+        if (verdict.kind !== 'open') continue
         vouching.push(peer)
-        ;({ why } = word)
+        ;({ why } = verdict)
       }
       if (!isLate) {
         const isAlone = vouching.every((peer) => peer === from)
@@ -145,10 +145,10 @@ export class SnapshotTrust {
 
   #others(from: NodeId): readonly NodeId[] {
     const connected = this.#ports.peers.links().filter((link) => link.connected)
-    return connected.map(({ id }) => id).filter((id) => id !== from && !this.#liars.has(id))
+    return connected.map(({ id }) => id).filter((id) => id !== from && !this.#discredited.has(id))
   }
 
-  async #ask(peer: NodeId, { tree, epoch }: Stated): Promise<Word> {
+  async #ask(peer: NodeId, { tree, epoch }: OfferedTree): Promise<PeerVerdict> {
     try {
       const { size } = tree
       for await (const answer of this.#ports.peers.fetch(peer, { kind: 'tree', size })) {
@@ -187,7 +187,7 @@ export class SnapshotTrust {
 }
 
 /** The audit tree of an offered state, and its epoch. */
-interface Stated {
+interface OfferedTree {
   readonly tree: StatedTree
   readonly epoch: Json
 }
@@ -228,7 +228,7 @@ export class SnapshotConfirmation {
   }
 
   /** Seeks a confirmation if one is needed. Rejects if the disk fails. */
-  async look(): Promise<void> {
+  async recheck(): Promise<void> {
     const { signedTrees, log } = this.#ports
     if (this.#isAsking || !this.#isNeeded()) return
     this.#isAsking = true

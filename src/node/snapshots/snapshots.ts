@@ -12,12 +12,12 @@ import type {
   SnapshotStore,
   StateStore,
 } from '../../storage/index.js'
-import type { FetchAnswer, Wanted } from '../../wire/index.js'
+import type { FetchAnswer, FetchQuery } from '../../wire/index.js'
 import { firstCovering } from '../certification/receipts.js'
 import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
 import type { Clock, Peers, SnapshotFacts } from '../ports/index.js'
-import { SnapshotFetcher, type SnapshotWish } from './snapshot-fetcher.js'
+import { SnapshotFetcher, type SnapshotRequest } from './snapshot-fetcher.js'
 import {
   metaOf,
   SnapshotMaker,
@@ -87,8 +87,8 @@ export class Snapshots {
     })
   }
 
-  fetch(wish: SnapshotWish): void {
-    this.#fetcher.fetch(wish)
+  fetch(request: SnapshotRequest): void {
+    this.#fetcher.fetch(request)
   }
 
   stored(batch: StoredBatch): Promise<void> {
@@ -114,7 +114,7 @@ export class Snapshots {
   /** Passes through the answers to a peer's fetch, counts snapshot bytes, and reports the progress to Raft. */
   async *counted(
     peer: NodeId,
-    wanted: Wanted,
+    wanted: FetchQuery,
     answers: AsyncIterable<FetchAnswer>,
   ): AsyncGenerator<FetchAnswer> {
     const minIndex = wanted.kind === 'snapshot' ? wanted.minIndex : undefined

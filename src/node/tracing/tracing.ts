@@ -36,7 +36,7 @@ export interface TracingOptions {
   readonly instance: string
   readonly version: string
   /** Called with the exporter's error when spans start to get lost, and with null when they arrive again. */
-  readonly told: (problem: string | null) => void
+  readonly onProblem: (problem: string | null) => void
 }
 
 /** Spans queued for export. Further ones are dropped. */
@@ -47,7 +47,7 @@ const finishMsMax = 2_000
 
 export function startTracing(options: TracingOptions): Tracing {
   const ids = new OrderedIds()
-  const exporter = watched(new OTLPTraceExporter({ url: options.url }), options.told)
+  const exporter = watched(new OTLPTraceExporter({ url: options.url }), options.onProblem)
   const processor = new BatchSpanProcessor(exporter, {
     maxQueueSize: waitingMax,
     scheduledDelayMillis: 1000,
@@ -143,13 +143,13 @@ function contextOf({ traceId, spanId }: Pick<SpanContext, 'traceId' | 'spanId'>)
 }
 
 /** Reports once when exports start to fail, and once when they recover. */
-function watched(exporter: SpanExporter, told: TracingOptions['told']): SpanExporter {
+function watched(exporter: SpanExporter, onProblem: TracingOptions['onProblem']): SpanExporter {
   let isLosing = false
   return {
     export(spans, done) {
       exporter.export(spans, (result) => {
         const isLost = result.error !== undefined
-        if (isLost !== isLosing) told(result.error?.message ?? null)
+        if (isLost !== isLosing) onProblem(result.error?.message ?? null)
         isLosing = isLost
         done(result)
       })

@@ -85,7 +85,7 @@ export class Acceptor {
     this.#server.register(fetchPath, fetch, asBuffer, asBytes, 'serverStream')
     this.#server.register(transferPath, this.#transfer.bind(this), asBuffer, asBytes, 'unary')
     const showRestore = (call: TransferCall, reply: TransferReply): void => {
-      serveRestore(call, reply, (shown) => events.peer.restoreShown(shown))
+      serveRestore(call, reply, (shown) => events.peer.restoreNoticeReceived(shown))
     }
     this.#server.register(showRestorePath, showRestore, asBuffer, asBytes, 'unary')
     this.#injector = this.#newInjector()
@@ -180,17 +180,17 @@ export class Acceptor {
     stream.start()
   }
 
-  async #admit(node: NodeId, comer: InboundStream): Promise<Admission> {
-    if (node === this.#options.nodeId) return this.#ownAddress.arrives(comer)
+  async #admit(node: NodeId, newcomer: InboundStream): Promise<Admission> {
+    if (node === this.#options.nodeId) return this.#ownAddress.arrives(newcomer)
     const ports = {
       nowMs: () => performance.now(),
       rollCallMs: this.#timing.rollCallMs,
-      standing: (id: NodeId) => this.#streams.get(id),
+      connected: (id: NodeId) => this.#streams.get(id),
       copied: (id: NodeId, address: string) => {
         this.#events.peer.copySeen({ node: id, address })
       },
     }
-    return admitOne(ports, node, comer)
+    return admitOne(ports, node, newcomer)
   }
 
   #fetch(call: FetchCall): void {
@@ -214,7 +214,7 @@ export class Acceptor {
     const served = serveTransfer(call, reply, {
       options: this.#options,
       memberList: this.#memberList,
-      transfer: (to) => this.#events.peer.transferAsked(to),
+      transfer: (to) => this.#events.peer.transferRequested(to),
       identified: () => {
         this.#guard.admit(remote)
       },

@@ -14,13 +14,13 @@ import {
   decodeFetchAnswer,
   decodeFetchRequest,
   decodeRestoreAnswer,
-  decodeRestoreShown,
+  decodeRestoreNotice,
   decodeTransferAnswer,
   decodeTransferRequest,
   encodeFetchAnswer,
   encodeFetchRequest,
   encodeRestoreAnswer,
-  encodeRestoreShown,
+  encodeRestoreNotice,
   encodeTransferAnswer,
   encodeTransferRequest,
   fetchPath,
@@ -28,18 +28,18 @@ import {
   transferPath,
   type FetchAnswer,
   type RestoreOutcome,
-  type RestoreShown,
+  type RestoreNotice,
   type TransferOutcome,
-  type Wanted,
+  type FetchQuery,
 } from '../../wire/index.js'
-import type { LeaderKnown } from '../ports/index.js'
+import type { LeaderInfo } from '../ports/index.js'
 import { asBuffer, asBytes, openClient, refusalOf, refusalStatus } from './channel.js'
 import { fetchesMax, fetchesOfOneMax } from './limits.js'
 import {
   defaultTiming,
   type KnownPeer,
   type PeersOptions,
-  type Speaker,
+  type CallerIdentity,
   type TransportTiming,
 } from './options.js'
 import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
@@ -55,7 +55,7 @@ export async function* fetchFrom(
   timing: TransportTiming,
   memberList: MemberList,
   peer: KnownPeer,
-  wanted: Wanted,
+  wanted: FetchQuery,
 ): AsyncGenerator<FetchAnswer> {
   const address = parseAddress(peer.address)
   if (address === null) throw new CountersignError('UNREACHABLE', `${peer.id} has no address.`)
@@ -136,7 +136,7 @@ export type FetchCall = ServerWritableStream<Uint8Array, Uint8Array>
 interface FetchServiceOptions {
   readonly options: PeersOptions
   readonly memberList: MemberList
-  readonly answers: (from: NodeId, wanted: Wanted) => AsyncIterable<FetchAnswer>
+  readonly answers: (from: NodeId, wanted: FetchQuery) => AsyncIterable<FetchAnswer>
   /** Called when the caller is authenticated. */
   readonly identified: () => void
 }
@@ -218,14 +218,14 @@ async function write(call: FetchCall, answer: FetchAnswer): Promise<boolean> {
  * Throws UNREACHABLE, PEER_REFUSED, NODE_REMOVED, NODE_STARTING, NODE_STOPPING, INPUT_INVALID or TRANSFER_FAILED.
  */
 export async function askForTransfer(
-  speaker: Speaker,
+  speaker: CallerIdentity,
   peer: { readonly id: NodeId; readonly address: string },
   to: NodeId | null,
   deadlineMs: number,
 ): Promise<TransferOutcome> {
   const request = encodeTransferRequest({ hello: ownHello(speaker), to })
   const outcome = decodeTransferAnswer(
-    await askOnce(speaker, peer, { path: transferPath, request, deadlineMs }),
+    await callOnce(speaker, peer, { path: transferPath, request, deadlineMs }),
   )
   const { clusterId, nodeId } = outcome.hello
   if (clusterId === speaker.clusterId && nodeId === peer.id) return outcome
@@ -233,18 +233,18 @@ export async function askForTransfer(
 }
 
 /** Makes one unary call over a new connection. */
-async function askOnce(
+async function callOnce(
   speaker: Pick<PeersOptions, 'tls'>,
   peer: { readonly id: NodeId; readonly address: string },
-  question: { readonly path: string; readonly request: Uint8Array; readonly deadlineMs: number },
+  call: { readonly path: string; readonly request: Uint8Array; readonly deadlineMs: number },
 ): Promise<Uint8Array> {
   const address = parseAddress(peer.address)
   if (address === null) throw new CountersignError('UNREACHABLE', `${peer.id} has no address.`)
   const client = openClient(speaker, defaultTiming, peer, address)
-  const { path, request } = question
+  const { path, request } = call
   try {
     return await new Promise<Uint8Array>((resolve, reject) => {
-      const deadline = Date.now() + question.deadlineMs
+      const deadline = Date.now() + call.deadlineMs
       const answered = (error: ServiceError | null, bytes?: Uint8Array): void => {
         if (error !== null) reject(refusalOf(error))
         else resolve(bytes ?? new Uint8Array())
@@ -262,7 +262,7 @@ export type TransferReply = sendUnaryData<Uint8Array>
 interface TransferServiceParts {
   readonly options: PeersOptions
   readonly memberList: MemberList
-  readonly transfer: (to: NodeId | null) => Promise<LeaderKnown>
+  readonly transfer: (to: NodeId | null) => Promise<LeaderInfo>
   /** Called when the caller is authenticated. */
   readonly identified: () => void
 }
@@ -299,12 +299,12 @@ export async function serveTransfer(
 export async function showRestore(
   speaker: Pick<PeersOptions, 'tls'>,
   peer: { readonly id: string; readonly address: string },
-  shown: RestoreShown,
+  shown: RestoreNotice,
   deadlineMs: number,
 ): Promise<RestoreOutcome> {
-  const request = encodeRestoreShown(shown)
+  const request = encodeRestoreNotice(shown)
   return decodeRestoreAnswer(
-    await askOnce(speaker, peer, { path: showRestorePath, request, deadlineMs }),
+    await callOnce(speaker, peer, { path: showRestorePath, request, deadlineMs }),
   )
 }
 
@@ -312,10 +312,10 @@ export async function showRestore(
 export function serveRestore(
   call: ServerUnaryCall<Uint8Array, Uint8Array>,
   reply: sendUnaryData<Uint8Array>,
-  evaluate: (shown: RestoreShown) => RestoreOutcome,
+  evaluate: (shown: RestoreNotice) => RestoreOutcome,
 ): void {
   try {
-    reply(null, encodeRestoreAnswer(evaluate(decodeRestoreShown(call.request))))
+    reply(null, encodeRestoreAnswer(evaluate(decodeRestoreNotice(call.request))))
   } catch (thrown) {
     reply(refusalStatus(CountersignError.from(thrown)))
   }

@@ -8,7 +8,7 @@ import { CountersignError } from '../../base/errors.js'
 import { strangersMax } from './limits.js'
 import { parseAddress } from '../../base/address.js'
 
-interface Guest {
+interface Connection {
   readonly socket: net.Socket
   timer: NodeJS.Timeout | null
 }
@@ -23,7 +23,7 @@ export class ConnectionGuard {
   readonly #options: ConnectionGuardOptions
   readonly #server: net.Server
   /** Keyed by `remoteAddress:remotePort`, which is how grpc-js names the peer of a call. */
-  readonly #guests = new Map<string, Guest>()
+  readonly #connections = new Map<string, Connection>()
   #cut = 0
 
   constructor(options: ConnectionGuardOptions) {
@@ -67,18 +67,18 @@ export class ConnectionGuard {
 
   /** Marks the connection from this address as authenticated. */
   admit(remote: string): void {
-    const guest = this.#guests.get(remote)
-    if (guest === undefined || guest.timer === null) return
-    clearTimeout(guest.timer)
-    guest.timer = null
+    const connection = this.#connections.get(remote)
+    if (connection === undefined || connection.timer === null) return
+    clearTimeout(connection.timer)
+    connection.timer = null
   }
 
   /** Closes the connection after its one stream has ended, leaving a moment for the status to reach the peer. */
   dismiss(remote: string): void {
-    const guest = this.#guests.get(remote)
-    if (guest === undefined) return
-    if (guest.timer !== null) clearTimeout(guest.timer)
-    guest.timer = setTimeout(() => guest.socket.destroy(), 100)
+    const connection = this.#connections.get(remote)
+    if (connection === undefined) return
+    if (connection.timer !== null) clearTimeout(connection.timer)
+    connection.timer = setTimeout(() => connection.socket.destroy(), 100)
   }
 
   async close(): Promise<void> {
@@ -87,7 +87,7 @@ export class ConnectionGuard {
         resolve()
       })
     })
-    for (const guest of this.#guests.values()) guest.socket.destroy()
+    for (const connection of this.#connections.values()) connection.socket.destroy()
     await closed
   }
 
@@ -95,24 +95,26 @@ export class ConnectionGuard {
     // A peer may reset the connection before TLS has attached its listeners.
     socket.on('error', () => socket.destroy())
     const remote = `${String(socket.remoteAddress)}:${String(socket.remotePort)}`
-    const guest: Guest = {
+    const connection: Connection = {
       socket,
       timer: setTimeout(() => {
         this.#cut += 1
         socket.destroy()
       }, this.#options.admitWithinMs),
     }
-    this.#guests.set(remote, guest)
+    this.#connections.set(remote, connection)
     socket.once('close', () => {
-      if (guest.timer !== null) clearTimeout(guest.timer)
-      if (this.#guests.get(remote) === guest) this.#guests.delete(remote)
+      if (connection.timer !== null) clearTimeout(connection.timer)
+      if (this.#connections.get(remote) === connection) this.#connections.delete(remote)
     })
     this.#cutOldestStranger()
     this.#options.opened(socket)
   }
 
   #cutOldestStranger(): void {
-    const strangers = [...this.#guests.values()].filter((guest) => guest.timer !== null)
+    const strangers = [...this.#connections.values()].filter(
+      (connection) => connection.timer !== null,
+    )
     if (strangers.length <= strangersMax) return
     this.#cut += 1
     strangers[0]?.socket.destroy()

@@ -17,7 +17,7 @@ import type { MemberList } from './peer-identity.js'
 /** A stream that lasted this long resets the backoff. */
 const steadyAfterMs = 1000
 /** The shortest interval between diagnoses of a failing handshake. */
-const lookAgainMs = 10_000
+const recheckMs = 10_000
 
 export class Dialer {
   readonly #options: PeersOptions
@@ -37,7 +37,7 @@ export class Dialer {
   #helloTimeoutMs: number
   #hello: Hello | null = null
   #lastError: string | null = null
-  #lookedAtMs = Number.NEGATIVE_INFINITY
+  #diagnosedAtMs = Number.NEGATIVE_INFINITY
 
   constructor(
     options: PeersOptions,
@@ -94,7 +94,7 @@ export class Dialer {
   }
 
   /** Records the Hello from the peer's inbound stream. */
-  heard(hello: Hello): void {
+  received(hello: Hello): void {
     this.#hello = hello
   }
 
@@ -139,7 +139,7 @@ export class Dialer {
     const timing = { ...this.#timing, helloTimeoutMs: this.#helloTimeoutMs }
     const whom = [memberList, this.#presence, peer, this.#address] as const
     const stream = new OutboundStream(this.#options, timing, ...whom, {
-      standing: (hello, certificate) => {
+      connected: (hello, certificate) => {
         this.#certificate.seen(certificate)
         this.#hello = hello
         this.#lastError = null
@@ -150,10 +150,10 @@ export class Dialer {
       copySeen: (address) => {
         this.#events.copySeen({ node: this.#options.nodeId, address })
       },
-      ended: (error, stoodMs) => {
+      ended: (error, openMs) => {
         this.#stream = null
         if (this.#stopped) return
-        if (stoodMs === null && error.code === 'UNREACHABLE') void this.#noteUnconnected(error)
+        if (openMs === null && error.code === 'UNREACHABLE') void this.#noteUnconnected(error)
         else this.#note(error)
         if (saysThatWeAreRemoved(error, this.#peer)) this.#events.removedBy(this.#peer.id)
         if (error.code === 'NODE_COPIED') {
@@ -162,13 +162,13 @@ export class Dialer {
         }
         // Do not redial while stopping, which could disturb this node's next process.
         if (this.#presence.isLeaving) return
-        if (stoodMs === null) {
+        if (openMs === null) {
           const { helloTimeoutMaxMs } = this.#timing
           this.#helloTimeoutMs = Math.min(2 * this.#helloTimeoutMs, helloTimeoutMaxMs)
           this.#retryLater()
           return
         }
-        if (stoodMs >= steadyAfterMs) this.#backoff.reset()
+        if (openMs >= steadyAfterMs) this.#backoff.reset()
         this.#events.disconnected(this.#peer.id, error)
         // Redial at once: a refused probe is the fastest way to learn that a leader has died.
         void this.#dial()
@@ -189,10 +189,10 @@ export class Dialer {
   /** Finds out and logs why a peer with an open port gives no stream. */
   async #noteUnconnected(error: CountersignError): Promise<void> {
     const now = performance.now()
-    if (this.#lastError !== null && now - this.#lookedAtMs < lookAgainMs) return
-    this.#lookedAtMs = now
+    if (this.#lastError !== null && now - this.#diagnosedAtMs < recheckMs) return
+    this.#diagnosedAtMs = now
     const { helloTimeoutMs } = this.#timing
-    await this.#certificate.lookNow()
+    await this.#certificate.refresh()
     const why = await tlsFailure(this.#options, this.#peer, this.#address, helloTimeoutMs)
     if (this.#stopped || this.outbox !== null) return
     // Strip the timestamp from gRPC's message, or each attempt would look like a new reason.

@@ -12,7 +12,7 @@ import {
   type KnownRun,
   type OwnPresence,
   type Presence,
-  type SpeakingProcess,
+  type PeerProcess,
 } from './one-identity.js'
 
 export type Call = ServerDuplexStream<Uint8Array, Uint8Array>
@@ -90,7 +90,7 @@ export class InboundStream {
   }
 
   /** Sends a roll call, because the given process claims to be the same node. */
-  presence({ address, run }: SpeakingProcess, withinMs: number): Promise<Presence> {
+  presence({ address, run }: PeerProcess, withinMs: number): Promise<Presence> {
     if (this.#ended) return Promise.resolve('silent')
     return new Promise((resolve) => {
       const timer = setTimeout(() => {

@@ -14,9 +14,9 @@ import type { NodeId } from '../../raft/index.js'
 import type { Run } from '../../wire/index.js'
 
 /** A process with an open stream. */
-interface StandingProcess extends SpeakingProcess {
+interface ConnectedProcess extends PeerProcess {
   /** Checks whether the process is still alive, now that `other` claims to be the same node. */
-  presence(other: SpeakingProcess, withinMs: number): Promise<Presence>
+  presence(other: PeerProcess, withinMs: number): Promise<Presence>
   dismiss(why: CountersignError): void
 }
 
@@ -24,7 +24,7 @@ interface OneIdentityPorts {
   readonly nowMs: () => number
   readonly rollCallMs: number
   /** Returns the process that is currently connected as this node. */
-  readonly standing: (node: NodeId) => StandingProcess | undefined
+  readonly connected: (node: NodeId) => ConnectedProcess | undefined
   /** Called when two processes run as this node. The one at `address` is told to stop. */
   readonly copied: (node: NodeId, address: string) => void
 }
@@ -36,22 +36,24 @@ const admitted: Admission = { kind: 'admitted' }
  * or a second process. Each reports how long it has run, so the two ages can be compared on this node's clock.
  */
 export async function admitOne(
-  { nowMs, rollCallMs, standing, copied }: OneIdentityPorts,
+  { nowMs, rollCallMs, connected, copied }: OneIdentityPorts,
   node: NodeId,
-  comer: SpeakingProcess,
+  newcomer: PeerProcess,
 ): Promise<Admission> {
   for (;;) {
-    const other = standing(node)
-    if (other === undefined || isSameProcess(other.run, comer.run)) return admitted
-    const presence = await other.presence(comer, rollCallMs)
+    const other = connected(node)
+    if (other === undefined || isSameProcess(other.run, newcomer.run)) return admitted
+    const presence = await other.presence(newcomer, rollCallMs)
     // Another stream may have replaced it meanwhile.
-    if (standing(node) !== other) continue
+    if (connected(node) !== other) continue
     if (presence !== 'present') return admitted
-    const [younger, elder] = isYounger(comer.run, other.run) ? [comer, other] : [other, comer]
+    const [younger, elder] = isYounger(newcomer.run, other.run)
+      ? [newcomer, other]
+      : [other, newcomer]
     // With equal ids, it may only be an attempt that the same process has abandoned.
     if (younger.run?.id !== elder.run?.id) copied(node, younger.address)
     const error = copiedError(node, elder, nowMs())
-    if (younger === comer) return { kind: 'refused', error }
+    if (younger === newcomer) return { kind: 'refused', error }
     other.dismiss(error)
     return admitted
   }
@@ -60,7 +62,7 @@ export async function admitOne(
 /** The error for the younger process. It names the older one's address. */
 export function copiedError(
   nodeId: NodeId,
-  { run, address }: SpeakingProcess,
+  { run, address }: PeerProcess,
   nowMs: number,
 ): CountersignError {
   const seconds = String(Math.round((nowMs - (run?.startedMs ?? nowMs)) / 1000))
@@ -74,7 +76,7 @@ export interface KnownRun extends Pick<Run, 'id' | 'attempt'> {
   readonly startedMs: number
 }
 
-export interface SpeakingProcess {
+export interface PeerProcess {
   /** Null for an older build, which does not identify its process. */
   readonly run: KnownRun | null
   /** The address that it dials from. */
@@ -96,17 +98,17 @@ export function knownRun({ id, attempt, ageMs }: Run, nowMs: number): KnownRun {
 }
 
 /** An older build does not identify its process, and is assumed to be the same one. */
-export function isSameProcess(standing: KnownRun | null, comer: KnownRun | null): boolean {
-  if (standing === null || comer === null) return true
-  return comer.id === standing.id && comer.attempt > standing.attempt
+export function isSameProcess(connected: KnownRun | null, newcomer: KnownRun | null): boolean {
+  if (connected === null || newcomer === null) return true
+  return newcomer.id === connected.id && newcomer.attempt > connected.attempt
 }
 
 /** Compares two live processes. If a running machine was cloned, the one that connects later counts as younger. */
-export function isYounger(comer: KnownRun | null, standing: KnownRun | null): boolean {
-  if (comer === null || standing === null) return true
-  if (comer.id === standing.id) return true
-  if (comer.startedMs === standing.startedMs) return comer.id > standing.id
-  return comer.startedMs > standing.startedMs
+export function isYounger(newcomer: KnownRun | null, connected: KnownRun | null): boolean {
+  if (newcomer === null || connected === null) return true
+  if (newcomer.id === connected.id) return true
+  if (newcomer.startedMs === connected.startedMs) return newcomer.id > connected.id
+  return newcomer.startedMs > connected.startedMs
 }
 
 /**

@@ -41,7 +41,7 @@ export interface PeerIdentity {
 }
 
 /** The options needed to send a Hello and authenticate. */
-export type Speaker = Pick<
+export type CallerIdentity = Pick<
   PeersOptions,
   'clusterId' | 'nodeId' | 'incarnation' | 'featureLevelMax' | 'clientAddress' | 'pageUrl' | 'tls'
 >

@@ -27,11 +27,11 @@ type Stream = ClientDuplexStream<Uint8Array, Uint8Array>
 
 interface OutboundEvents {
   /** Called when Hellos are exchanged. `certificate` is the peer's, in DER. */
-  standing(hello: Hello, certificate: Uint8Array | undefined): void
+  connected(hello: Hello, certificate: Uint8Array | undefined): void
   /** Another process dials the same peer from `address` and claims to be this node. */
   copySeen?(address: string): void
   /** Called once. `openMs` is how long the stream was open; null if it never opened. */
-  ended(error: CountersignError, stoodMs: number | null): void
+  ended(error: CountersignError, openMs: number | null): void
 }
 
 export class OutboundStream {
@@ -44,7 +44,7 @@ export class OutboundStream {
   readonly #timing: TransportTiming
   #stream: Stream | null = null
   #helloTimer: NodeJS.Timeout | null = null
-  #stoodSince: number | null = null
+  #openSince: number | null = null
   #ended = false
   /** Null until Hello has passed both ways. */
   outbox: Outbox | null = null
@@ -122,7 +122,7 @@ export class OutboundStream {
       return
     }
     if (this.#helloTimer !== null) clearTimeout(this.#helloTimer)
-    this.#stoodSince = performance.now()
+    this.#openSince = performance.now()
     this.outbox = new Outbox({
       write: (frame, flushed) => {
         this.#stream?.write(frame, flushed)
@@ -132,7 +132,7 @@ export class OutboundStream {
       },
       stuckAfterMs: this.#options.electionTimeoutMs,
     })
-    this.#events.standing(hello, certificate?.raw)
+    this.#events.connected(hello, certificate?.raw)
   }
 
   #end(error: CountersignError): void {
@@ -143,8 +143,8 @@ export class OutboundStream {
     this.outbox = null
     this.#stream?.cancel()
     this.#client.close()
-    const stoodMs = this.#stoodSince === null ? null : performance.now() - this.#stoodSince
-    this.#events.ended(error, stoodMs)
+    const openMs = this.#openSince === null ? null : performance.now() - this.#openSince
+    this.#events.ended(error, openMs)
   }
 }
 
@@ -189,7 +189,7 @@ export class Outbox {
    * Sends a frame other than Raft messages. These are small, rare and retried, so they are dropped while the stream is
    * full.
    */
-  sendApart(frame: Frame): void {
+  sendFrame(frame: Frame): void {
     if (this.#closed || !this.#streamHasRoom()) return
     this.#write(encodeFrame(frame))
   }

@@ -10,7 +10,7 @@ import {
   isYounger,
   type Admission,
   type OwnPresence,
-  type SpeakingProcess,
+  type PeerProcess,
 } from './one-identity.js'
 import type { PeersOptions, TransportTiming } from './options.js'
 import { OutboundStream } from './outbound-stream.js'
@@ -60,7 +60,7 @@ export class OwnAddress {
       const stream = new OutboundStream(
         ...([this.#options, this.#timing, onlySelf, this.#presence, self, address] as const),
         {
-          standing: ({ run }) => {
+          connected: ({ run }) => {
             // If this process is the older one, this is its only way to learn of the copy.
             if (run?.id !== this.#presence.run.id) {
               this.#events.copySeen({ node: id, address: self.address })
@@ -102,21 +102,21 @@ export class OwnAddress {
   }
 
   /** Handles a stream that claims to be this node. Usually it comes from this process's own check. */
-  arrives(comer: SpeakingProcess): Admission {
+  arrives(newcomer: PeerProcess): Admission {
     const { nodeId } = this.#options
     const nowMs = performance.now()
     const own = this.#presence.run.known(nowMs)
-    if (comer.run?.id === own.id) return { kind: 'greeted' }
+    if (newcomer.run?.id === own.id) return { kind: 'greeted' }
     if (this.#presence.isLeaving) {
       const error = new CountersignError('NODE_STOPPING', `${nodeId} is shutting down.`)
       return { kind: 'refused', error }
     }
-    this.#events.copySeen({ node: nodeId, address: comer.address })
-    if (isYounger(comer.run, own)) {
+    this.#events.copySeen({ node: nodeId, address: newcomer.address })
+    if (isYounger(newcomer.run, own)) {
       const elder = { run: own, address: this.#memberList.ownAddress }
       return { kind: 'refused', error: copiedError(nodeId, elder, nowMs) }
     }
-    this.#events.displaced(copiedError(nodeId, comer, nowMs))
+    this.#events.displaced(copiedError(nodeId, newcomer, nowMs))
     return { kind: 'greeted' }
   }
 }

@@ -3,7 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { Hello } from '../../wire/index.js'
 import type { KnownMembers, PeerMember } from '../ports/index.js'
-import { protocol, type KnownPeer, type PeersOptions, type Speaker } from './options.js'
+import { protocol, type KnownPeer, type PeersOptions, type CallerIdentity } from './options.js'
 
 /** Returns the DNS name in a node's certificate, which TLS verifies as the host name. */
 export function certificateName(nodeId: string): string {
@@ -11,7 +11,7 @@ export function certificateName(nodeId: string): string {
 }
 
 /** `peerAddress` lets nodes that do not know this one yet dial back. */
-export function ownHello(options: Omit<Speaker, 'tls'>, peerAddress = ''): Hello {
+export function ownHello(options: Omit<CallerIdentity, 'tls'>, peerAddress = ''): Hello {
   return {
     clusterId: options.clusterId,
     nodeId: options.nodeId,

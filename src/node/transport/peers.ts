@@ -48,21 +48,21 @@ export function createPeers(options: PeersOptions): GrpcPeers {
 
   function createAcceptor(events: PeerEvents, own: OwnAddress): Acceptor {
     try {
-      const heard: AcceptorEvents = {
+      const acceptorEvents: AcceptorEvents = {
         peer: events,
         arrived: (peer, hello) => {
           if (!memberList.knows(peer) && parseAddress(hello.peerAddress) !== null) {
             const { incarnation, peerAddress: address } = hello
             events.introduced({ id: peer, address, incarnation })
           }
-          dialers.get(peer)?.heard(hello)
+          dialers.get(peer)?.received(hello)
           dialers.get(peer)?.hurry()
         },
         left: (peer) => {
           dialers.get(peer)?.hurry()
         },
       }
-      return new Acceptor(options, timing, memberList, heard, presence, own)
+      return new Acceptor(options, timing, memberList, acceptorEvents, presence, own)
     } catch (cause) {
       const message = 'The TLS key, certificate or CA of the peer port cannot be used.'
       throw new CountersignError('CONFIG_INVALID', message, { cause })
@@ -115,7 +115,7 @@ export function createPeers(options: PeersOptions): GrpcPeers {
   /** Sends only to a peer that supports this feature level. An older build closes the stream on an unknown frame. */
   function sendSince(level: number, to: NodeId, frame: Frame): void {
     const dialer = dialers.get(to)
-    if ((dialer?.link().hello?.featureLevelMax ?? 0) >= level) dialer?.outbox?.sendApart(frame)
+    if ((dialer?.link().hello?.featureLevelMax ?? 0) >= level) dialer?.outbox?.sendFrame(frame)
   }
 
   return {
@@ -125,10 +125,10 @@ export function createPeers(options: PeersOptions): GrpcPeers {
       dialers.get(to)?.outbox?.send(messages)
     },
     requestStamp(to, request) {
-      dialers.get(to)?.outbox?.sendApart({ kind: 'stampRequest', ...request })
+      dialers.get(to)?.outbox?.sendFrame({ kind: 'stampRequest', ...request })
     },
     sendStamp(to, stamp) {
-      dialers.get(to)?.outbox?.sendApart({ kind: 'stamp', ...stamp })
+      dialers.get(to)?.outbox?.sendFrame({ kind: 'stamp', ...stamp })
     },
     requestCosignature(to, size) {
       sendSince(3, to, { kind: 'cosignRequest', size })
@@ -142,15 +142,15 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     sendStatement(to, { envelope, detached }) {
       sendSince(6, to, { kind: 'statement', envelope, detached })
     },
-    sendVitals(to, told) {
+    sendVitals(to, report) {
       const dialer = dialers.get(to)
       if ((dialer?.link().hello?.protocolMax ?? 0) >= 2)
-        dialer?.outbox?.sendApart({ kind: 'vitals', told })
+        dialer?.outbox?.sendFrame({ kind: 'vitals', report })
     },
-    sendDiskReport(to, stand) {
+    sendDiskReport(to, report) {
       const dialer = dialers.get(to)
       if ((dialer?.link().hello?.protocolMax ?? 0) >= 3)
-        dialer?.outbox?.sendApart({ kind: 'stand', stand })
+        dialer?.outbox?.sendFrame({ kind: 'diskReport', report })
     },
     leave() {
       presence.leave()

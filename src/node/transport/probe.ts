@@ -46,7 +46,7 @@ export function probe(address: HostPort, timeoutMs: number): Probe {
   return { result, cancel: () => socket.destroy() }
 }
 
-const lookAgainMs = 60_000
+const recheckMs = 60_000
 
 /**
  * Fetches a peer's current certificate; an open stream knows only the one it started with. Returns null on a timeout or
@@ -78,13 +78,13 @@ export function shownCertificate(
 
 /** Tracks one peer's certificate. One that expires soon is fetched periodically until it is renewed. */
 export class PeerCertificate {
-  readonly #look: () => Promise<CertificateSummary | null>
+  readonly #fetch: () => Promise<CertificateSummary | null>
   #latest: CertificateSummary | null = null
   #timer: NodeJS.Timeout | undefined
   #isStopped = false
 
-  constructor(look: () => Promise<CertificateSummary | null>) {
-    this.#look = look
+  constructor(fetch: () => Promise<CertificateSummary | null>) {
+    this.#fetch = fetch
   }
 
   get latest(): CertificateSummary | null {
@@ -96,10 +96,10 @@ export class PeerCertificate {
     if (der !== undefined) this.#take(summaryOf(new X509Certificate(der)))
   }
 
-  async lookNow(): Promise<void> {
-    const found = await this.#look()
+  async refresh(): Promise<void> {
+    const found = await this.#fetch()
     if (found !== null) this.#take(found)
-    else this.#lookLater()
+    else this.#scheduleRefresh()
   }
 
   stop(): void {
@@ -109,17 +109,17 @@ export class PeerCertificate {
 
   #take(found: CertificateSummary): void {
     this.#latest = found
-    this.#lookLater()
+    this.#scheduleRefresh()
   }
 
-  #lookLater(): void {
+  #scheduleRefresh(): void {
     clearTimeout(this.#timer)
     // A fetch may complete after `stop`.
     if (this.#isStopped) return
     if (this.#latest === null || this.#latest.endsAtMs - Date.now() > warnDays * dayMs) return
     this.#timer = setTimeout(() => {
-      void this.lookNow()
-    }, lookAgainMs).unref()
+      void this.refresh()
+    }, recheckMs).unref()
   }
 }
 

@@ -205,7 +205,7 @@ async function startTracingOf(
     version,
     service: 'countersign',
     instance: self.id,
-    told: (problem) => {
+    onProblem: (problem) => {
       if (problem === null) log.info({ url }, 'the trace collector accepts spans again')
       else log.warn({ url, problem }, 'dropping spans: the trace collector does not accept them')
     },

@@ -2,7 +2,7 @@
 import type { NodeConfig } from '../../node/config/index.js'
 import { findSelf, readGenesis } from '../../node/membership/identity.js'
 import {
-  speakerOf,
+  callerIdentityOf,
   transferBy,
   type TransferResult,
 } from '../../node/membership/leadership-transfer.js'
@@ -22,7 +22,7 @@ export async function composeTransfer(
   config: NodeConfig,
   options: { readonly to: string | null; readonly deadlineMs: number },
 ): Promise<TransferResult> {
-  const speaker = await speakerOf(config)
+  const speaker = await callerIdentityOf(config)
   return transferBy(config, options.to, (peer, to) =>
     askForTransfer(speaker, peer, to, options.deadlineMs),
   )

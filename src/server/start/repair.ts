@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import { systemClock } from '../../node/clock.js'
 import { heldEntries } from '../../node/recovery/peer-answers.js'
-import { foundingOf } from '../../node/recovery/recover-node.js'
+import { genesisSnapshotOf } from '../../node/recovery/recover-node.js'
 import { RepairMode, type RepairStorage } from '../../node/recovery/repair-mode.js'
 import { createMachine, requireKnownLevel } from '../../state-machine/index.js'
 import {
@@ -65,7 +65,7 @@ async function repair(parts: NodeParts, report: DamageReport, stop: AbortSignal)
     storage: repairStorageOn(disk),
     nodeId: self.id,
     members: known,
-    founding: foundingOf(genesis),
+    founding: genesisSnapshotOf(genesis),
     machine: createMachine(genesis, clusterId),
     peers: peersOf(parts),
     clock: systemClock,

@@ -31,7 +31,7 @@ import {
   texts,
   uint64,
   word,
-  type Both,
+  type Converts,
 } from './message.js'
 import { rollout, rolloutSummary } from './rollout.js'
 import { refused } from './refusals.js'
@@ -51,7 +51,7 @@ const seat = message(() => v1.Seat, {
   group: text,
   filledBy: optional(text),
   candidates: texts,
-}) satisfies Both<SeatView>
+}) satisfies Converts<SeatView>
 
 const floor = {
   floorNeed: as('need', number),
@@ -66,20 +66,20 @@ const reviewState = {
   until: optional(uint64),
 }
 
-const reviewSummary = message(() => v1.Review, reviewState) satisfies Both<ReviewSummary>
+const reviewSummary = message(() => v1.Review, reviewState) satisfies Converts<ReviewSummary>
 
 const review = message(() => v1.Review, {
   ...reviewState,
   why: text,
   seats: list(seat),
   floor: joined(message(() => v1.Review, floor)),
-}) satisfies Both<ReviewView>
+}) satisfies Converts<ReviewView>
 
 export const waitingReview = message(() => v1.WaitingReview, {
   changeId: text,
   title: text,
   ...reviewState,
-}) satisfies Both<WaitingReview>
+}) satisfies Converts<WaitingReview>
 
 // ---- signed messages --------------------------------------------------------------------------
 
@@ -91,7 +91,7 @@ const revision = message(() => v1.Revision, {
   at: uint64,
   superseded: flag,
   message: spread(signedMessage),
-}) satisfies Both<RevisionView>
+}) satisfies Converts<RevisionView>
 
 const report = message(() => v1.RiskReport, {
   person: text,
@@ -102,7 +102,7 @@ const report = message(() => v1.RiskReport, {
   messageDigest: text,
   message: spread(signedMessage),
   counts: flag,
-}) satisfies Both<RiskReportView>
+}) satisfies Converts<RiskReportView>
 
 const decision = message(() => v1.Decision, {
   person: text,
@@ -115,7 +115,7 @@ const decision = message(() => v1.Decision, {
   message: spread(signedMessage),
   counts: flag,
   whyNot: optional(refused),
-}) satisfies Both<DecisionView>
+}) satisfies Converts<DecisionView>
 
 const action = message(() => v1.Action, {
   person: text,
@@ -123,7 +123,7 @@ const action = message(() => v1.Action, {
   index: uint64,
   at: uint64,
   message: spread(signedMessage),
-}) satisfies Both<ActionView>
+}) satisfies Converts<ActionView>
 
 // ---- outcome ----------------------------------------------------------------------------------
 
@@ -156,7 +156,7 @@ const activation = message(() => v1.Activation, {
       previousModRevision: uint64,
     }),
   ),
-}) satisfies Both<Activation>
+}) satisfies Converts<Activation>
 
 const next = message(() => v1.Explanation, {
   nextAt: as('at', uint64),
@@ -175,7 +175,7 @@ export const explanation = message(() => v1.Explanation, {
       (wire, name) => (wire?.nextWhat ? next.fromWire(wire, name) : undefined),
     ),
   ),
-}) satisfies Both<Explanation>
+}) satisfies Converts<Explanation>
 
 export const rollback = message(() => v1.WayBack, {
   state: named('way_back.state', word('none', 'planned', 'open', 'closed')),
@@ -201,7 +201,7 @@ export const rollback = message(() => v1.WayBack, {
   until: optional(uint64),
   first: texts,
   expectedMs: named('expected_ms', explicit(uint64)),
-}) satisfies Both<RollbackView>
+}) satisfies Converts<RollbackView>
 
 // ---- the change -------------------------------------------------------------------------------
 
@@ -225,7 +225,7 @@ export const changeSummary = message(() => v1.ChangeSummary, {
   activatedIndex: optional(uint64),
   review: optional(reviewSummary),
   rollout: optional(rolloutSummary),
-}) satisfies Both<ChangeSummary>
+}) satisfies Converts<ChangeSummary>
 
 /** The summary without review and rollout, which the full change carries in more detail. */
 const ownSummary = custom<Omit<ChangeSummary, 'review' | 'rollout'>, V1Summary>(
@@ -258,4 +258,4 @@ export const change = message(() => v1.Change, {
   rollout: optional(rollout),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
-}) satisfies Both<ChangeView>
+}) satisfies Converts<ChangeView>

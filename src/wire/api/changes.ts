@@ -21,11 +21,11 @@ import {
   uint64,
   unary,
   word,
-  type Both,
+  type Converts,
   type ValueOf,
 } from './message.js'
 import { refused } from './refusals.js'
-import { changeStates, rules, signedMessage, standingContent } from './values.js'
+import { changeStates, rules, signedMessage, liveContent } from './values.js'
 
 const v1 = countersign.v1
 type V1StreamAnswer = countersign.v1.StreamSubmitResponse.$Properties
@@ -86,9 +86,9 @@ export type NumberedAnswer = ValueOf<(typeof proposeStream)['response']>
 const diff = message(() => v1.DiffItem, {
   path: text,
   modRevision: uint64,
-  before: optional(standingContent),
-  after: optional(standingContent),
-}) satisfies Both<DiffView>
+  before: optional(liveContent),
+  after: optional(liveContent),
+}) satisfies Converts<DiffView>
 
 const transition = message(() => v1.PreviewedTransition, {
   changeId: text,
@@ -122,7 +122,7 @@ const preview = message(() => v1.PreviewResponse, {
   explanation: optional(explanation),
   wayBack: optional(rollback),
   transitions: as('events', transitions),
-}) satisfies Both<PreviewView>
+}) satisfies Converts<PreviewView>
 
 const risk = custom<Json | null, Uint8Array>(
   (report) => (report === null ? null : encodeCanonical(report)),

@@ -22,7 +22,7 @@ import {
   uint64,
   unary,
   word,
-  type Both,
+  type Converts,
   type Codec,
 } from './message.js'
 import { runningRollout } from './rollout.js'
@@ -178,7 +178,7 @@ const autopilot = message(() => v1.AutopilotInForce, {
   changeId: text,
   contentDigest: text,
   since: named('autopilot.since', uint64),
-}) satisfies Both<AutopilotInForce>
+}) satisfies Converts<AutopilotInForce>
 
 const isolated = message(() => v1.IsolatedNode, {
   node: text,
@@ -188,7 +188,7 @@ const isolated = message(() => v1.IsolatedNode, {
   at: named('isolated.at', uint64),
   index: named('isolated.index', uint64),
   replaceableAt: optional(uint64),
-}) satisfies Both<HealingView['isolated'][number]>
+}) satisfies Converts<HealingView['isolated'][number]>
 
 const released = message(() => v1.HealingEpisode, {
   releasedIndex: as('index', named('episode.released_index', uint64)),
@@ -214,7 +214,7 @@ const episode = message(() => v1.HealingEpisode, {
   ),
   standby: optional(text),
   outcome: named('episode.outcome', optional(word('worked', 'failed'))),
-}) satisfies Both<Episode>
+}) satisfies Converts<Episode>
 
 const experience = message(() => v1.HealingExperience, {
   action: named('experience.action', action),
@@ -223,7 +223,7 @@ const experience = message(() => v1.HealingExperience, {
   failed: number,
   failedIndex: optional(uint64),
   held: named('experience.held', optional(word('failed', 'unproved'))),
-}) satisfies Both<HealingView['experience'][number]>
+}) satisfies Converts<HealingView['experience'][number]>
 
 const healing = message(() => v1.GetHealingResponse, {
   autopilot: optional(autopilot),

@@ -19,12 +19,12 @@ import {
   uint64,
   unary,
   word,
-  type Both,
+  type Converts,
   type Codec,
   type ValueOf,
 } from './message.js'
 import { entryRollout, reader } from './rollout.js'
-import { content, standingContent } from './values.js'
+import { content, liveContent } from './values.js'
 
 const v1 = countersign.v1
 type V1Viewer = Pick<countersign.v1.GetEntryRequest.$Properties, 'reader' | 'tree'>
@@ -33,7 +33,7 @@ type V1Viewer = Pick<countersign.v1.GetEntryRequest.$Properties, 'reader' | 'tre
 
 const entry = message(() => v1.Entry, {
   path: text,
-  content: named('The content of an entry', standingContent),
+  content: named('The content of an entry', liveContent),
   createRevision: uint64,
   modRevision: uint64,
   changeId: text,
@@ -46,7 +46,7 @@ const entry = message(() => v1.Entry, {
     }),
   ),
   rollout: optional(entryRollout),
-}) satisfies Both<EntryView>
+}) satisfies Converts<EntryView>
 
 /** `tree` takes precedence if a reader is named too. */
 const viewer = custom<Viewer | undefined, V1Viewer>(
@@ -73,7 +73,7 @@ const historyItem = message(() => v1.HistoryItem, {
   approvers: texts,
   content: named('The content of a past write', content),
   rollout: optional(entryRollout),
-}) satisfies Both<HistoryView>
+}) satisfies Converts<HistoryView>
 
 // ---- watch ------------------------------------------------------------------------------------
 
@@ -83,7 +83,7 @@ const written = message(() => v1.WrittenPath, {
   previousModRevision: uint64,
   createRevision: uint64,
   content: named('The content of a written path', content),
-}) satisfies Both<WrittenPath>
+}) satisfies Converts<WrittenPath>
 
 const started = message(() => v1.WatchStarted, { revision: uint64 })
 const progress = message(() => v1.WatchProgress, { revision: uint64 })

@@ -22,7 +22,7 @@ import {
   uint64,
   unary,
   word,
-  type Both,
+  type Converts,
 } from './message.js'
 import { signedMessage } from './values.js'
 
@@ -40,7 +40,7 @@ const summary = message(() => v1.IncidentSummary, {
   endedAt: optional(uint64),
   timeToDetectMs: explicit(uint64),
   timeToRestoreMs: explicit(uint64),
-}) satisfies Both<IncidentSummary>
+}) satisfies Converts<IncidentSummary>
 
 const step = message(() => v1.IncidentStep, {
   at: uint64,
@@ -55,7 +55,7 @@ const step = message(() => v1.IncidentStep, {
   by: texts,
   through: optional(text),
   stage: explicit(number),
-}) satisfies Both<IncidentStep>
+}) satisfies Converts<IncidentStep>
 
 const detection = message(() => v1.Detection, {
   person: text,
@@ -71,7 +71,7 @@ const detection = message(() => v1.Detection, {
   at: uint64,
   messageDigest: text,
   message: spread(signedMessage),
-}) satisfies Both<DetectionView>
+}) satisfies Converts<DetectionView>
 
 const incident = message(() => v1.Incident, {
   summary: spread(named('The summary of the incident', summary)),
@@ -87,7 +87,7 @@ const incident = message(() => v1.Incident, {
       takenBack: explicit(uint64),
     }),
   ),
-}) satisfies Both<IncidentView>
+}) satisfies Converts<IncidentView>
 
 export const incidentsMethods = {
   list: unary(

@@ -316,7 +316,7 @@ const snakeCase = (name: string): string =>
   name.replaceAll(/[A-Z]/g, (capital) => `_${capital.toLowerCase()}`)
 
 /** With `satisfies`, checks that a declaration both encodes and decodes this type. */
-export interface Both<Value> {
+export interface Converts<Value> {
   readonly toWire: (value: Value) => unknown
   readonly fromWire: (wire: null, name: string) => Value
 }

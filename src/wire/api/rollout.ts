@@ -19,7 +19,7 @@ import {
   texts,
   uint64,
   word,
-  type Both,
+  type Converts,
 } from './message.js'
 
 const v1 = countersign.v1
@@ -29,7 +29,7 @@ const label = message(() => v1.Label, { name: text, value: text })
 export const reader = message(() => v1.Reader, {
   unit: text,
   labels: optional(list(label)),
-}) satisfies Both<Reader>
+}) satisfies Converts<Reader>
 
 /** A stage has either labels or a share. */
 const stageFields = message(() => v1.Stage, { share: number, labels: list(label), bake: text })
@@ -50,7 +50,7 @@ const summary = {
   ...progress,
 }
 
-export const rolloutSummary = message(() => v1.Rollout, summary) satisfies Both<RolloutSummary>
+export const rolloutSummary = message(() => v1.Rollout, summary) satisfies Converts<RolloutSummary>
 
 export const rollout = message(() => v1.Rollout, {
   ...summary,
@@ -71,16 +71,16 @@ export const rollout = message(() => v1.Rollout, {
     }),
   ),
   asked: texts,
-}) satisfies Both<RolloutView>
+}) satisfies Converts<RolloutView>
 
 export const runningRollout = message(() => v1.RunningRollout, {
   changeId: text,
   title: text,
   rollout: spread(message(() => v1.Rollout, { ...summary, until: optional(uint64) })),
-}) satisfies Both<RunningRollout>
+}) satisfies Converts<RunningRollout>
 
 export const entryRollout = message(() => v1.EntryRollout, {
   changeId: text,
   modRevision: named('rollout.mod_revision', uint64),
   ...progress,
-}) satisfies Both<EntryRollout>
+}) satisfies Converts<EntryRollout>

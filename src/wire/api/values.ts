@@ -17,7 +17,7 @@ type V1Content = countersign.v1.EntryContent.$Properties
 
 /** The content of a path, or its deletion. */
 type Content = HistoryView['content']
-type WrittenContent = EntryView['content']
+type LiveContent = EntryView['content']
 type Rules = ChangeView['rules']
 
 export const changeStates: readonly ChangeState[] = [
@@ -87,7 +87,7 @@ function contentFromWire(wire: V1Content | null | undefined, name: string): Cont
 
 export const content = custom(contentToWire, contentFromWire)
 
-export const standingContent = custom<WrittenContent, V1Content>(contentToWire, (wire, name) => {
+export const liveContent = custom<LiveContent, V1Content>(contentToWire, (wire, name) => {
   const found = contentFromWire(wire, name)
   if (found.kind === 'deleted') throw malformed(`${name} is deleted`)
   return found

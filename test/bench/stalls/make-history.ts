@@ -8,7 +8,7 @@ import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { composePropose, sign, type SignedMessage } from '../../../src/client/index.js'
 import { readGenesis } from '../../../src/node/membership/identity.js'
-import { foundingOf, recoverNode } from '../../../src/node/recovery/recover-node.js'
+import { genesisSnapshotOf, recoverNode } from '../../../src/node/recovery/recover-node.js'
 import { logIndex, term } from '../../../src/raft/index.js'
 import { payloadType, signBody, type Json, type Signer } from '../../../src/signing/index.js'
 import { readKeyFile } from '../../../src/signing/key-file.js'
@@ -107,7 +107,7 @@ tick()
 progress('writing the data directories')
 const snapshot = {
   ...{ index: logIndex(index), term: term(1), configurationIndex: logIndex(0) },
-  configuration: foundingOf(genesis).configuration,
+  configuration: genesisSnapshotOf(genesis).configuration,
 }
 const records = [...machine.records()]
 let first: string | null = null

@@ -78,14 +78,14 @@ const peerFrames: readonly Frame[] = [
   },
   {
     kind: 'vitals',
-    told: {
+    report: {
       ...{ id: 2, answeredId: 1, heldMs: 3, wallMs: 4 },
       vitals: { diskMs: 1, pausedMs: 0, links: [link] },
     },
   },
   {
-    kind: 'stand',
-    stand: { writes: 4, ...last, start: { atMs: 9, writes: 2 }, setBack: [setBack] },
+    kind: 'diskReport',
+    report: { writes: 4, ...last, start: { atMs: 9, writes: 2 }, setBack: [setBack] },
   },
   ...submitted
     .slice(0, 1)

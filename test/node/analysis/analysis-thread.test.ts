@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { AnalysisThread } from '../../../src/node/analysis/analysis-thread.js'
-import { analysesBeside } from '../../../src/node/analysis/analyses.js'
+import { analysesWith } from '../../../src/node/analysis/analyses.js'
 import {
   DeltaReceiver,
   DeltaSender,
@@ -67,7 +67,7 @@ const subject: Subject = {
 await t.test('what the thread finds is what the analyses find here', async (t) => {
   const thread = new AnalysisThread('test')
   t.teardown(() => thread.close())
-  const here = assess(subject, analysesBeside([]), 'test')
+  const here = assess(subject, analysesWith([]), 'test')
   const rules = here.findings.map(({ ruleId }) => ruleId)
   for (const rule of ['security.certificate-off', 'values.range', 'conflict.same-path']) {
     t.ok(rules.includes(rule), rule)
@@ -93,11 +93,11 @@ await t.test('a report does not depend on what was analysed before', (t) => {
         configuration: viewOf(Object.fromEntries(stands)),
       }
       // As it stands in a thread that has seen all before it, and as one that begins with it has it.
-      for (const portion of sender.portionsOf(change)) listener.hear(structuredClone(portion))
+      for (const portion of sender.portionsOf(change)) listener.receive(structuredClone(portion))
       const { configuration } = change
       const copy = { ...structuredClone({ ...change, configuration: null }), configuration }
       const [warm, fresh] = [listener.subjectOf(headOf(change)), copy].map((each) =>
-        assess(each, analysesBeside([]), 'test'),
+        assess(each, analysesWith([]), 'test'),
       )
       t.equal(JSON.stringify(warm), JSON.stringify(fresh))
       if (!isActivated) return
@@ -116,7 +116,7 @@ await t.test('threads begin anew once too much was told', (t) => {
   const [sender, listener] = [new DeltaSender<Json>(() => 10, 25), new DeltaReceiver<Json>()]
   const numbersOf = (things: Named<Json>): readonly number[] => {
     const told = [...sender.send(things)]
-    for (const delta of told) listener.hear(delta)
+    for (const delta of told) listener.receive(delta)
     t.same(listener.take(), things)
     return told.flatMap(({ numbers }) => [...numbers])
   }
@@ -152,7 +152,7 @@ await t.test('each portion stays small, however large the subject is', (t) => {
   const sizes = [JSON.stringify(headOf(large)).length]
   for (const portion of new SubjectSender().portionsOf(large)) {
     sizes.push(JSON.stringify(portion).length)
-    listener.hear(portion)
+    listener.receive(portion)
   }
   t.ok(Math.max(...sizes) < 200_000)
   const heard = listener.subjectOf(headOf(large))

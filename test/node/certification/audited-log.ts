@@ -1,6 +1,6 @@
 /** The audit log of a StateMachineHarness, in a store that a node could serve to its peers. */
 import { createMachine, type Leaf, type Machine } from '../../../src/state-machine/index.js'
-import type { HeldAuditLog } from '../../../src/node/recovery/peer-answers.js'
+import type { ServedAuditLog } from '../../../src/node/recovery/peer-answers.js'
 import { verifyStrict } from '../../../src/signing/index.js'
 import type { TreePoint } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
@@ -55,7 +55,7 @@ export function treeIn(machine: Machine): TreePoint {
 }
 
 /** Returns the audit log as a node holds it after applying all entries. */
-export async function holderOf({ machine, leaves }: ToldLog): Promise<HeldAuditLog> {
+export async function holderOf({ machine, leaves }: ToldLog): Promise<ServedAuditLog> {
   const store = new MemoryAuditLogDisk().open()
   await store.continueAt({ size: 0, frontier: [] })
   await store.append(leaves)

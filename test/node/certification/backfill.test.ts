@@ -10,7 +10,7 @@ import type { Clock, Peers } from '../../../src/node/ports/index.js'
 import { encodeDetached } from '../../../src/signing/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
-import type { FetchAnswer, Wanted } from '../../../src/wire/index.js'
+import type { FetchAnswer, FetchQuery } from '../../../src/wire/index.js'
 import { auditHarness, holderOf, tell, treeIn } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/work.js'
@@ -42,7 +42,7 @@ const holder = await holderOf(told)
 const { machine } = told
 const whole = treeIn(machine)
 
-type Answers = (wanted: Extract<Wanted, { kind: 'leaves' }>) => AsyncIterable<FetchAnswer>
+type Answers = (wanted: Extract<FetchQuery, { kind: 'leaves' }>) => AsyncIterable<FetchAnswer>
 
 const honest: Answers = (wanted) => leafAnswers(holder, wanted)
 
@@ -54,7 +54,7 @@ function peersOf(answers: Readonly<Record<string, Answers>>): {
   const link = { address: '', connected: true, hello: null, lastError: null }
   const peers = {
     links: () => Object.keys(answers).map((id) => ({ id, ...link })),
-    fetch: (from: string, wanted: Wanted) => {
+    fetch: (from: string, wanted: FetchQuery) => {
       asked.push(from)
       const answer = answers[from]
       if (wanted.kind !== 'leaves' || answer === undefined) throw new Error('no such question')

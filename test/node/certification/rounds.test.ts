@@ -7,7 +7,7 @@ import { Certifier } from '../../../src/node/certification/certifier.js'
 import { Cosignatures, cosignerName } from '../../../src/node/certification/cosignatures.js'
 import { CosignedTrees } from '../../../src/node/certification/cosigned-trees.js'
 import { CheckpointWait } from '../../../src/node/certification/checkpoint-wait.js'
-import { cosignedAtMs, FreshNote } from '../../../src/node/certification/audit-view.js'
+import { cosignedAtMs, NoteRefresher } from '../../../src/node/certification/audit-view.js'
 import { parseNote, signNote, type Note } from '../../../src/signing/index.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { factsOf, keysOfNodes, origin, rootAt } from './facts.js'
@@ -43,7 +43,7 @@ class Fixture {
     this.asked.push(size)
     if (!this.away.has(to)) queueMicrotask(() => this.answer(to, size))
   }
-  readonly handOver = { votersBefore: () => Promise.resolve(this.votersBefore) }
+  readonly previousVoters = { votersBefore: () => Promise.resolve(this.votersBefore) }
   readonly auditLog = { size: Infinity, rootAt: (size: number) => Promise.resolve(rootAt(size)) }
   readonly failed = (thrown: unknown): void => {
     t.threw(thrown)
@@ -58,7 +58,11 @@ class Fixture {
   readonly cosigned = new CosignedTrees(this)
   readonly certifier = new Certifier({
     ...{ machine: this.machine, cosignatures: this.cosignatures, clock: this.clock, log: this.log },
-    ...{ cosigned: this.cosigned, handOver: this.handOver, checkpointWait: this.checkpointWait },
+    ...{
+      cosigned: this.cosigned,
+      previousVoters: this.previousVoters,
+      checkpointWait: this.checkpointWait,
+    },
     leads: () => this.leads,
     propose: (command) => {
       this.proposed.push(command)
@@ -220,7 +224,7 @@ await t.test('after a change of the nodes a receipt waits for the leader’s tre
   t.same(fixture.asked, [])
   fixture.certifier.leadershipChanged()
   await fixture.pass(0)
-  fixture.cosigned.look()
+  fixture.cosigned.recheck()
   t.match(await tree, { note: 'in the log' })
 })
 
@@ -259,7 +263,7 @@ await t.test('a reader of the log waits for its checkpoint, but in vain only onc
   await read()
   t.equal(served, 2)
   await fixture.pass(250)
-  checkpointWait.look()
+  checkpointWait.recheck()
   await read()
   t.equal(served, 4)
 })
@@ -331,7 +335,7 @@ await t.test('only the leader certifies, also when it was one a moment ago', asy
   await fixture.pass(1000)
   t.same(fixture.asked, [])
   fixture.leads = true
-  fixture.certifier.look()
+  fixture.certifier.recheck()
   fixture.clock.pass(0)
   fixture.leads = false
   await fixture.pass(0)
@@ -358,7 +362,7 @@ await t.test('at rest the certified note is cosigned again, and served', async (
   const note = command?.kind === 'checkpoint' ? new TextDecoder().decode(command.note) : ''
   const certified = { size: 10, root: rootAt(10), note }
   fixture.facts = factsOf(keys, { certified, wantsCheckpoint: false })
-  const fresh = new FreshNote(fixture)
+  const fresh = new NoteRefresher(fixture)
   fresh.start()
   await fixture.pass(0)
   t.equal(fresh.of(certified), note)
@@ -380,7 +384,7 @@ await t.test('at rest the certified note is cosigned again, and served', async (
 await t.test('a tree that is not the latest is not cosigned again', async (t) => {
   const fixture = new Fixture()
   fixture.facts = factsOf(keys, { certified: { size: 8, root: rootAt(8), note: '' } })
-  new FreshNote(fixture).start()
+  new NoteRefresher(fixture).start()
   await fixture.pass(0)
   t.same([fixture.asked, fixture.reminded], [[], [10]])
 })

@@ -42,7 +42,7 @@ await t.test('a follower tells the leader who watches it', (t) => {
 
 await t.test('the leader knows who reads a path on any node, and forgets it', (t) => {
   const { clock, consumers } = nodeOf('self', [shop])
-  consumers.heard('node-2', [cart, shop])
+  consumers.received('node-2', [cart, shop])
   t.same(consumers.of(['/prod/cart', '/test/a']), ['cart', 'shop'])
   t.same(consumers.of(['/prod/cart_size']), ['shop'])
   clock.pass(16_000)

@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
 import { ClockWatch } from '../../../src/node/health/clock-watch.js'
-import { Exchange } from '../../../src/node/health/exchange.js'
+import { VitalsExchange } from '../../../src/node/health/vitals-exchange.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 
 const minute = 60_000
@@ -24,12 +24,12 @@ function clusterOf(skews: Readonly<Record<string, number>>) {
           info: (text: string) => lines.push(`${id}: ${text}`),
         } as never,
       })
-      const exchange: Exchange = new Exchange({
+      const exchange: VitalsExchange = new VitalsExchange({
         clock,
         peers: {
           sendVitals: (to, told) => {
             if (silent.has(id) || silent.has(to)) return
-            nodes.get(to)?.exchange.heard(id, told)
+            nodes.get(to)?.exchange.received(id, told)
           },
         },
         tripTook: () => undefined,

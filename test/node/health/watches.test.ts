@@ -1,6 +1,6 @@
 import t from 'tap'
 import { DiskLatency } from '../../../src/node/engine/latencies.js'
-import { Exchange } from '../../../src/node/health/exchange.js'
+import { VitalsExchange } from '../../../src/node/health/vitals-exchange.js'
 import { PauseWatch } from '../../../src/node/clock.js'
 import { LinkWatch } from '../../../src/node/health/health-watch.js'
 import type { ClockSample, Vitals } from '../../../src/incidents/index.js'
@@ -15,7 +15,7 @@ await t.test('two nodes learn the way there and back, and how their clocks diffe
   const words: ClockSample[] = []
   const onWay: [string, VitalsReport][] = []
   const create = (self: string, skewMs: number) =>
-    new Exchange({
+    new VitalsExchange({
       clock: { monotonicMs: () => nowMs + skewMs, wallMs: () => 5_000_000 + nowMs - skewMs },
       peers: { sendVitals: (_to, told) => onWay.push([self, told]) },
       tripTook: (peer, ms) => trips.push([peer, ms]),
@@ -28,7 +28,7 @@ await t.test('two nodes learn the way there and back, and how their clocks diffe
   ])
   const arrive = (at: string) => {
     const next = onWay.shift()
-    if (next !== undefined) nodes.get(at)?.heard(...next)
+    if (next !== undefined) nodes.get(at)?.received(...next)
   }
   nodes.get('a')?.send(['b'], vitals)
   nowMs = 30
@@ -62,13 +62,13 @@ await t.test('a disk: the middle of the latest writes, and one that does not com
 await t.test('pauses add up for ten seconds', (t) => {
   let nowMs = 0
   const pauses = new PauseWatch(() => nowMs)
-  pauses.stood(400)
+  pauses.paused(400)
   nowMs = 6_000
-  pauses.stood(700)
+  pauses.paused(700)
   t.equal(pauses.recentMs(), 1_100)
   nowMs = 11_000
   t.equal(pauses.recentMs(), 700)
-  pauses.stood(1_200_000)
+  pauses.paused(1_200_000)
   t.equal(pauses.recentMs(), 10_000, 'no more than there was')
   t.end()
 })
@@ -79,7 +79,7 @@ await t.test('a link: silence, breaks of a minute, and the middle of the round t
   for (const ms of [4, 800, 5]) links.tripTook('b', ms)
   links.broke('b')
   nowMs = 2_000
-  links.heard('b')
+  links.received('b')
   links.broke('b')
   nowMs = 3_000
   t.same(links.vitals(['b']), [{ peer: 'b', roundTripMs: 5, silentMs: 1_000, breaks: 2 }])

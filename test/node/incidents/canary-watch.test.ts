@@ -65,7 +65,7 @@ class Fleet {
         if (harm !== null) values.set(unit, noisy + harm)
       }
       this.#rounds.push({ at: this.now, values })
-      const [bad] = this.watch.look(this.#changes(), [signal], this.now)
+      const [bad] = this.watch.check(this.#changes(), [signal], this.now)
       if (bad !== undefined) {
         return { after, why: bad.alert.why, isBlamed: (bad.byUnits?.culprit.score ?? 0) > 0 }
       }
@@ -157,17 +157,17 @@ await t.test('of two changes that share units, the one that did it', async (t) =
   const hasOf = (id: string) => (unit: string) => isReached(half, 0, id, { unit })
   const ids = Array.from({ length: 200 }, (_, n) => n.toString(16).padStart(32, '0'))
   const guilty = ids.find((id) => units.filter(hasOf(id)).length === units.length / 2) ?? ''
-  const sick = hasOf(guilty)
+  const problems = hasOf(guilty)
   // Most of its units have the guilty one too, and most of the others have not.
   const shared = ids.find((id) => {
     const [having, lacking] = [units.filter(hasOf(id)), units.filter((unit) => !hasOf(id)(unit))]
-    const sickOf = (side: readonly string[]): number => side.filter(sick).length / side.length
+    const sickOf = (side: readonly string[]): number => side.filter(problems).length / side.length
     return sickOf(having) > 0.5 && sickOf(having) < 0.8 && sickOf(lacking) < 0.5
   })
   t.ok(shared)
   const draw = noise(5)
   const rounds = Array.from({ length: 64 }, (_, n): Round => {
-    const harm = (unit: string): number => (n >= 60 && sick(unit) ? 30 : 0)
+    const harm = (unit: string): number => (n >= 60 && problems(unit) ? 30 : 0)
     return {
       at: start + n * second,
       values: new Map(units.map((unit) => [unit, 10 + draw() + harm(unit)])),
@@ -187,7 +187,7 @@ await t.test('of two changes that share units, the one that did it', async (t) =
       roundsOf: (_signal, _source, after) => rounds.filter(({ at }) => at > after),
       readerOf: (_signal, _source, unit) => ({ unit }),
     })
-    const bad = watch.look(order.map(change), [signal], start + 64 * second)
+    const bad = watch.check(order.map(change), [signal], start + 64 * second)
     t.same(
       watch.facts().map(({ verdict }) => verdict),
       ['worse', 'worse'],
@@ -215,8 +215,8 @@ await t.test('of large fleets one signal after the other is begun, and none is l
     ...{ mayFreeze: false, rollout: { stages, moves: [{ stage: 0, at: now, index: 1 }] } },
   }
   const signals = names.map((name) => ({ ...signal, name }))
-  const begun = [1, 2, 3, 4].map((look) => {
-    watch.look([change], signals, now + look * second)
+  const begun = [1, 2, 3, 4].map((check) => {
+    watch.check([change], signals, now + check * second)
     return watch.facts().length
   })
   t.same(begun, [1, 2, 3, 3])

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { isHeard } from '../../../src/node/membership/identity-watch.js'
+import { mayReachRaft } from '../../../src/node/membership/identity-watch.js'
 import { logIndex, term, type Message } from '../../../src/raft/index.js'
 
 const end = (lastTerm: number, lastIndex: number) => ({
@@ -35,8 +35,9 @@ await t.test('a node that went back elects nobody who lacks what it had', (t) =>
     ['once it has everything again', vote(3, 8), { ...behind, own: end(3, 20) }, true],
     ['nobody is left who has it', vote(3, 8), { ...behind, others: [end(3, 8)] }, true],
   ]
-  for (const [why, message, known, heard] of cases) t.equal(isHeard(message, known), heard, why)
+  for (const [why, message, known, heard] of cases)
+    t.equal(mayReachRaft(message, known), heard, why)
   const nothing = { had: null, own: end(1, 1), others: [] }
-  t.equal(isHeard(vote(0, 0), nothing), true, 'whoever forgot nothing hears all')
+  t.equal(mayReachRaft(vote(0, 0), nothing), true, 'whoever forgot nothing hears all')
   t.end()
 })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import type { NodeConfig } from '../../../src/node/config/index.js'
-import { transferBy, type Asked } from '../../../src/node/membership/leadership-transfer.js'
+import { transferBy, type PeerTarget } from '../../../src/node/membership/leadership-transfer.js'
 import { term } from '../../../src/raft/index.js'
 import type { TransferOutcome } from '../../../src/wire/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
@@ -63,7 +63,7 @@ await t.test('the command follows hints, and passes over nodes that are down', a
   const down = new CountersignError('UNREACHABLE', 'It is down.')
   const harness =
     (answers: Readonly<Record<string, () => TransferOutcome>>) =>
-    ({ id }: Asked): Promise<TransferOutcome> => {
+    ({ id }: PeerTarget): Promise<TransferOutcome> => {
       asked.push(id)
       const answer = answers[id]
       return answer === undefined ? Promise.reject(down) : Promise.resolve(answer())

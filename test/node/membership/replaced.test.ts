@@ -4,7 +4,7 @@ import { stateOldCluster, type OldCluster } from '../../../src/approval/index.js
 import { beginEpoch } from '../../../src/state-machine/index.js'
 import { ReplacedNodes, Replacement, type Replaced } from '../../../src/node/membership/replaced.js'
 import { jointToJson, verifyStrict, type Json } from '../../../src/signing/index.js'
-import type { RestoreOutcome, RestoreShown } from '../../../src/wire/index.js'
+import type { RestoreOutcome, RestoreNotice } from '../../../src/wire/index.js'
 import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
 import { ended, planned, restored, signed } from '../../support/state-machine/restores.js'
 import { minute } from '../../support/state-machine/harness.js'
@@ -95,7 +95,7 @@ function leaderOf(old: OldCluster | null, answers: Readonly<Record<string, Resto
   const nodes = new ReplacedNodes({
     ...{ machine: harness.machine, clock: new ManualClock(), log: quiet },
     leads: () => true,
-    show: ({ id, address }, shown: RestoreShown) => {
+    show: ({ id, address }, shown: RestoreNotice) => {
       said.push(`${shown.asks ? 'ask' : 'tell'} ${id} at ${address}`)
       const answer = answers[id]
       return answer === undefined ? Promise.reject(new Error('silent')) : Promise.resolve(answer)

@@ -107,7 +107,7 @@ await t.test(
     const heard = { startedMs: 100, writes: 9, lastTerm: 3, lastIndex: 20 }
     const before = [{ node: 'b', incarnation: 'b1', ...heard }]
     const wentBack = (incarnation: string, atMs: number, writes: number): boolean =>
-      new PeerDisks(before).heard('b', incarnation, {
+      new PeerDisks(before).received('b', incarnation, {
         ...stand(50, 4, 60),
         start: { atMs, writes },
       }) !== null

@@ -10,12 +10,12 @@ import { SnapshotTrust } from '../../../src/node/snapshots/snapshot-trust.js'
 import { logIndex, term, type Configuration, type Entry } from '../../../src/raft/index.js'
 import type { RepairSources } from '../../../src/storage/index.js'
 import { MemorySnapshotDisk } from '../../support/memory-stores.js'
-import type { FetchAnswer, Holding, Wanted } from '../../../src/wire/index.js'
+import type { FetchAnswer, Holding, FetchQuery } from '../../../src/wire/index.js'
 import { entry } from '../../storage/log-store.js'
 import { StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const clusterId = 'c1'.repeat(32)
-type Answering = (peer: string, wanted: Wanted) => AsyncIterable<FetchAnswer>
+type Answering = (peer: string, wanted: FetchQuery) => AsyncIterable<FetchAnswer>
 
 function sourcesOf(answers: Answering, configuration: Partial<Configuration>): RepairSources {
   const whole = { voters: [], outgoing: [], learners: [], target: null, ...configuration }

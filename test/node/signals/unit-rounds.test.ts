@@ -3,12 +3,12 @@ import fc from 'fast-check'
 import t from 'tap'
 import { unitsOfSourceMax } from '../../../src/node/signals/limits.js'
 import { UnitReaders } from '../../../src/node/signals/metric-reader.js'
-import { UnitRounds, type HeardRound } from '../../../src/node/signals/feed.js'
+import { UnitRounds, type UnitRound } from '../../../src/node/signals/feed.js'
 import type { MetricPoint } from '../../../src/wire/index.js'
 
 const start = 1_700_000_000_000
 const intervalMs = 5000
-const roundOf = (at: number, values: Readonly<Record<string, number>>): HeardRound => ({
+const roundOf = (at: number, values: Readonly<Record<string, number>>): UnitRound => ({
   at,
   units: Object.entries(values).map(([unit, value]) => ({ reader: { unit }, value })),
 })
@@ -57,7 +57,7 @@ await t.test('units that speak one by one make a round each interval', async () 
       const ended = spoken
         .flat()
         .sort((a, b) => a.at - b.at)
-        .flatMap(({ unit, at }) => rounds.hear({ unit }, { at, value: 1 }, at).round ?? [])
+        .flatMap(({ unit, at }) => rounds.add({ unit }, { at, value: 1 }, at).round ?? [])
       return (
         ended.length >= 9 &&
         ended.length <= 12 &&
@@ -69,13 +69,13 @@ await t.test('units that speak one by one make a round each interval', async () 
 
 await t.test('each unit is judged by its own clock, and an old message says nothing', async (t) => {
   const rounds = new UnitRounds('sum', intervalMs)
-  const hear = (unit: string, at: number, nowMs = at): string =>
-    rounds.hear({ unit }, { at, value: 1 }, nowMs).outcome
-  t.equal(hear('a', start), 'taken')
-  t.equal(hear('a', start), 'old')
-  t.equal(hear('b', start), 'taken')
-  t.equal(hear('b', start + 1000), 'soon')
-  t.equal(hear('c', start - 100_000, start), 'untimely')
+  const add = (unit: string, at: number, nowMs = at): string =>
+    rounds.add({ unit }, { at, value: 1 }, nowMs).outcome
+  t.equal(add('a', start), 'taken')
+  t.equal(add('a', start), 'old')
+  t.equal(add('b', start), 'taken')
+  t.equal(add('b', start + 1000), 'soon')
+  t.equal(add('c', start - 100_000, start), 'untimely')
 })
 
 await t.test('no flood of names fills the memory', async (t) => {

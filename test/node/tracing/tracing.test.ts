@@ -14,7 +14,7 @@ const high = 'fffffff1'.padEnd(32, 'a')
 function tracingOf(on: Collector, instance: string, more: Partial<TracingOptions> = {}): Tracing {
   return startTracing({
     ...{ url: on.url, share: 100, service: 'countersign', instance, version: '1' },
-    told: () => undefined,
+    onProblem: () => undefined,
     ...more,
   })
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { logIndex, term } from '../../../src/raft/index.js'
-import type { FetchAnswer, SnapshotDescription, Wanted } from '../../../src/wire/index.js'
+import type { FetchAnswer, SnapshotDescription, FetchQuery } from '../../../src/wire/index.js'
 import { fetchesMax, fetchesOfOneMax } from '../../../src/node/transport/limits.js'
 import { createPeers } from '../../../src/node/transport/index.js'
 import { at, clusterId, eventually, group, patient, Recorder, startPeers } from './nodes.js'
@@ -34,7 +34,7 @@ await t.test('a snapshot, entries and a holding come as they were given', async 
   const owner = await startPeers(t, first)
   const asker = await startPeers(t, second)
   const payload = new Uint8Array([1, 2, 3])
-  const given: Record<Wanted['kind'], readonly FetchAnswer[]> = {
+  const given: Record<FetchQuery['kind'], readonly FetchAnswer[]> = {
     snapshot: [
       { kind: 'snapshot', snapshot: description },
       { kind: 'part', part: new Uint8Array([1, 2]) },
@@ -55,7 +55,7 @@ await t.test('a snapshot, entries and a holding come as they were given', async 
     tree: [{ kind: 'tree', tree: null }],
   }
   owner.seen.answers = ({ kind }) => of(given[kind])
-  const wanted: readonly Wanted[] = [
+  const wanted: readonly FetchQuery[] = [
     { kind: 'snapshot', index: 7, offset: 2 },
     { kind: 'entries', from: logIndex(4), to: logIndex(5) },
     { kind: 'holding', index: logIndex(9), term: term(2) },
@@ -111,7 +111,7 @@ await t.test('a refusal keeps its code: gone, busy, silent', async (t) => {
   await eventually(() =>
     [asker, ...others].every(({ peers }) => peers.links().every(({ connected }) => connected)),
   )
-  const wanted: Wanted = { kind: 'snapshot', index: 7, offset: 0 }
+  const wanted: FetchQuery = { kind: 'snapshot', index: 7, offset: 0 }
   owner.seen.answers = () => {
     throw new CountersignError('FETCH_GONE', 'It is gone.')
   }
@@ -175,7 +175,7 @@ await t.test('identity is checked before anything is answered', async (t) => {
   const [first, second] = await group(2)
   if (first === undefined || second === undefined) throw new Error('no options')
   const owner = await startPeers(t, first)
-  const wanted: Wanted = { kind: 'entries', from: logIndex(1), to: logIndex(2) }
+  const wanted: FetchQuery = { kind: 'entries', from: logIndex(1), to: logIndex(2) }
   const strangers = [
     { ...second, clusterId: 'c2'.repeat(32) },
     { ...second, incarnation: 'ff'.repeat(16) },

@@ -9,7 +9,7 @@ import {
 } from '../../../src/provisioning/authority.js'
 import type {
   CopySeen,
-  LeaderKnown,
+  LeaderInfo,
   PeerEvents,
   PeerFrame,
   PeerHello,
@@ -23,10 +23,10 @@ import type { Envelope } from '../../../src/signing/index.js'
 import type {
   FetchAnswer,
   RestoreOutcome,
-  RestoreShown,
+  RestoreNotice,
   DiskReport,
   VitalsReport,
-  Wanted,
+  FetchQuery,
 } from '../../../src/wire/index.js'
 import {
   createPeers,
@@ -103,11 +103,11 @@ export class Recorder implements PeerEvents {
   readonly vitals: { from: string; told: VitalsReport }[] = []
   readonly stands: { from: string; stand: DiskReport }[] = []
   readonly statements: ({ from: string } & Statement)[] = []
-  readonly fetches: { from: string; wanted: Wanted }[] = []
+  readonly fetches: { from: string; wanted: FetchQuery }[] = []
   /** Answers the fetches of peers. */
-  answers: (wanted: Wanted) => AsyncIterable<FetchAnswer> = nothing
+  answers: (wanted: FetchQuery) => AsyncIterable<FetchAnswer> = nothing
   /** Answers requests for a leadership transfer. */
-  leaderKnown: () => Promise<LeaderKnown> = () =>
+  leaderKnown: () => Promise<LeaderInfo> = () =>
     Promise.resolve({ asked: false, leader: null, term: term(0), address: null })
   readonly #changed = new EventEmitter()
 
@@ -135,13 +135,13 @@ export class Recorder implements PeerEvents {
         this.consumers.push({ from, consumers: frame.consumers })
         break
       case 'vitals':
-        this.vitals.push({ from, told: frame.told })
+        this.vitals.push({ from, told: frame.report })
         break
       case 'statement':
         this.statements.push({ from, envelope: frame.envelope, detached: frame.detached })
         break
-      case 'stand':
-        this.stands.push({ from, stand: frame.stand })
+      case 'diskReport':
+        this.stands.push({ from, stand: frame.report })
         break
     }
     this.#changed.emit('changed')
@@ -165,12 +165,12 @@ export class Recorder implements PeerEvents {
     this.#note(`refused ${peer}`)
   }
 
-  restoreShown({ restore, asks }: RestoreShown): RestoreOutcome {
+  restoreNoticeReceived({ restore, asks }: RestoreNotice): RestoreOutcome {
     this.#note(`restore ${JSON.stringify(restore)} ${asks ? 'asked' : 'shown'}`)
     return 'ends'
   }
 
-  fetched(from: string, wanted: Wanted): AsyncIterable<FetchAnswer> {
+  fetched(from: string, wanted: FetchQuery): AsyncIterable<FetchAnswer> {
     this.fetches.push({ from, wanted })
     return this.answers(wanted)
   }
@@ -196,7 +196,7 @@ export class Recorder implements PeerEvents {
     while (!isTrue()) await once(this.#changed, 'changed')
   }
 
-  transferAsked(to: string | null): Promise<LeaderKnown> {
+  transferRequested(to: string | null): Promise<LeaderInfo> {
     this.#note(`transfer to ${to ?? 'anybody'}`)
     return this.leaderKnown()
   }
@@ -207,7 +207,7 @@ export class Recorder implements PeerEvents {
   }
 }
 
-async function* nothing(wanted: Wanted): AsyncIterable<FetchAnswer> {
+async function* nothing(wanted: FetchQuery): AsyncIterable<FetchAnswer> {
   await Promise.resolve()
   if (wanted.kind === 'holding') yield { kind: 'holding', holding: 'unknown' }
 }

@@ -164,15 +164,15 @@ await t.test('a queue that emptied in time does not', async (t) => {
 
 await t.test('stamps go beside the messages, and are dropped when there is no room', (t) => {
   const stream = new SlowStream()
-  stream.outbox.sendApart({ kind: 'stampRequest', id: 1, lastIndex: 2 })
+  stream.outbox.sendFrame({ kind: 'stampRequest', id: 1, lastIndex: 2 })
   t.strictSame(stream.kinds, ['stampRequest'])
   fill(stream)
   const frames = stream.kinds.length
-  stream.outbox.sendApart({ kind: 'stampRequest', id: 2, lastIndex: 2 })
+  stream.outbox.sendFrame({ kind: 'stampRequest', id: 2, lastIndex: 2 })
   t.equal(stream.kinds.length, frames)
   stream.outbox.close()
   stream.flushAll()
-  stream.outbox.sendApart({ kind: 'stampRequest', id: 3, lastIndex: 2 })
+  stream.outbox.sendFrame({ kind: 'stampRequest', id: 3, lastIndex: 2 })
   t.notMatch(stream.kinds.at(-1), 'stampRequest', 'a closed outbox sends nothing')
   t.end()
 })

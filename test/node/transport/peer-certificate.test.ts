@@ -14,7 +14,7 @@ async function looksAfter(between: (certificate: PeerCertificate) => void): Prom
       looks += 1
       return Promise.resolve({ fingerprint: 'a', endsAtMs: Date.now() + dayMs } as never)
     })
-    const looked = certificate.lookNow()
+    const looked = certificate.refresh()
     between(certificate)
     await looked
     mock.timers.tick(minute)

@@ -1,7 +1,7 @@
 /** In a large configuration the subject of an analysis is read in small steps, stays bounded, and has what matters. */
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { analysesBeside } from '../../../src/node/analysis/analyses.js'
+import { analysesWith } from '../../../src/node/analysis/analyses.js'
 import { assess } from '../../../src/risk/index.js'
 import { encodeDetached, type Json } from '../../../src/signing/index.js'
 import { AuditHarness, quorum } from '../../support/state-machine/audit-harness.js'
@@ -51,7 +51,7 @@ const proposal = (set: Record<string, Json>) => harness.proposeCommand({ by: 'al
 const subjectOf = (set: Record<string, Json>) =>
   atOnce(harness.machine.reads.proposedSubject(proposal(set)))!
 const findingsOf = (set: Record<string, Json>) =>
-  assess(subjectOf(set), analysesBeside([]), 'test').findings
+  assess(subjectOf(set), analysesWith([]), 'test').findings
 const rules = (set: Record<string, Json>) => findingsOf(set).map(({ ruleId }) => ruleId)
 
 await t.test('each step reads a few records, and a second subject hardly any', async (t) => {

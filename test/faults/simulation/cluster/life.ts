@@ -1,13 +1,13 @@
 /** One life of a simulated node: the stores opened, repaired if need be, recovered, and a real node. */
 import { Turns } from '../../../../src/base/turns.js'
 import { JumpGuardedClock, sampleEveryMs } from '../../../../src/node/engine/jump-guarded-clock.js'
-import { analysesBeside } from '../../../../src/node/analysis/analyses.js'
+import { analysesWith } from '../../../../src/node/analysis/analyses.js'
 import { assess } from '../../../../src/risk/index.js'
 import { createMachine, type Machine } from '../../../../src/state-machine/index.js'
 import { ClusterNode } from '../../../../src/node/cluster-node.js'
 import { heldEntries } from '../../../../src/node/recovery/peer-answers.js'
 import type { Clock, PeerHello, PeerMember, Peers } from '../../../../src/node/ports/index.js'
-import { foundingOf, recoverNode } from '../../../../src/node/recovery/recover-node.js'
+import { genesisSnapshotOf, recoverNode } from '../../../../src/node/recovery/recover-node.js'
 import { RepairMode } from '../../../../src/node/recovery/repair-mode.js'
 import { membersOf } from '../../../../src/raft/index.js'
 import type { Verify } from '../../../../src/signing/index.js'
@@ -102,7 +102,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
   const node = new ClusterNode({
     identity: hello,
     version: 'simulated',
-    assess: (subject) => Promise.resolve(assess(subject, analysesBeside([]), 'simulated')),
+    assess: (subject) => Promise.resolve(assess(subject, analysesWith([]), 'simulated')),
     clientAddress: hello.clientAddress,
     raft,
     machine,
@@ -169,7 +169,7 @@ async function repair(parts: LifeParts): Promise<void> {
     },
     nodeId: hello.nodeId,
     members: known,
-    founding: foundingOf(world.founded.genesis),
+    founding: genesisSnapshotOf(world.founded.genesis),
     machine: createMachine(world.founded.genesis, world.founded.clusterId),
     peers: silent(linksOf(parts), parts),
     clock: process,

@@ -12,7 +12,7 @@ import type {
   PeerMember,
   Peers,
 } from '../../../../src/node/ports/index.js'
-import type { FetchAnswer, Wanted } from '../../../../src/wire/index.js'
+import type { FetchAnswer, FetchQuery } from '../../../../src/wire/index.js'
 import type { EventDigest } from '../digest.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'
@@ -112,14 +112,14 @@ export class Links {
           at.events.frame(self, { kind: 'consumers', consumers })
         })
       },
-      sendVitals: (to, told) => {
+      sendVitals: (to, report) => {
         this.post(self, to, 'vitals', (at) => {
-          at.events.frame(self, { kind: 'vitals', told })
+          at.events.frame(self, { kind: 'vitals', report })
         })
       },
-      sendDiskReport: (to, stand) => {
+      sendDiskReport: (to, report) => {
         this.post(self, to, 'stand', (at) => {
-          at.events.frame(self, { kind: 'stand', stand })
+          at.events.frame(self, { kind: 'diskReport', report })
         })
       },
       leave: () => undefined,
@@ -290,7 +290,7 @@ export class Links {
     process: SimProcess,
     self: NodeId,
     from: NodeId,
-    wanted: Wanted,
+    wanted: FetchQuery,
   ): AsyncGenerator<FetchAnswer> {
     const caller = this.endpoints.get(self)
     const source = this.endpoints.get(from)

@@ -130,7 +130,7 @@ function rareEvents(events: PeerEvents, chance: Chance): PeerEvents {
     refused: (peer) => {
       if (!chance('events: a refusal is not heard')) events.refused(peer)
     },
-    restoreShown: (shown) => events.restoreShown(shown),
+    restoreNoticeReceived: (shown) => events.restoreNoticeReceived(shown),
     fetched: async function* (from, wanted) {
       if (chance('events: what a peer fetches is gone')) {
         throw new CountersignError('FETCH_GONE', 'simulated: it is gone.')
@@ -149,7 +149,7 @@ function rareEvents(events: PeerEvents, chance: Chance): PeerEvents {
     removedBy: (peer) => {
       events.removedBy(peer)
     },
-    transferAsked: (to) => events.transferAsked(to),
+    transferRequested: (to) => events.transferRequested(to),
   }
 }
 

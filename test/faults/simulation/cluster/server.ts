@@ -3,7 +3,7 @@ import { featureLevelMax } from '../../../../src/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { ClusterNode } from '../../../../src/node/cluster-node.js'
 import type { PeerHello, PeerMember } from '../../../../src/node/ports/index.js'
-import { foundingOf } from '../../../../src/node/recovery/recover-node.js'
+import { genesisSnapshotOf } from '../../../../src/node/recovery/recover-node.js'
 import { decodeConfiguration, type Configuration, type NodeId } from '../../../../src/raft/index.js'
 import type { Verify } from '../../../../src/signing/index.js'
 import type { SeededRandom } from '../../../support/random.js'
@@ -116,7 +116,7 @@ export class Server {
     const onDisk =
       (entry === undefined ? null : decodeConfiguration(entry.payload)) ??
       this.disk.snapshots.latest()?.configuration ??
-      foundingOf(this.world.founded.genesis).configuration
+      genesisSnapshotOf(this.world.founded.genesis).configuration
     const inMemory = this.life?.running?.raft.status().configuration
     return inMemory === undefined ? [onDisk] : [onDisk, inMemory]
   }

@@ -3,7 +3,7 @@
  * that allows it. Nothing follows from it here.
  */
 import type { HealingView } from '../../../../src/state-machine/index.js'
-import { wordsAboutNodes } from '../../../../src/node/incidents/healer.js'
+import { reportsOnNodes } from '../../../../src/node/incidents/healer.js'
 import type { NodeId } from '../../../../src/raft/index.js'
 import type { Schedule } from '../schedule.js'
 import type { WatchedNode } from './watched-node.js'
@@ -37,7 +37,7 @@ export class Isolations {
   #look(): void {
     const nowMs = this.#schedule.nowMs
     const wanted = [...this.#all.values()].flatMap(({ watch }) =>
-      wordsAboutNodes(this.#view, {
+      reportsOnNodes(this.#view, {
         ...{ health: watch.all(), nowMs },
         isHeld: () => false,
         holdsLog: () => false,

@@ -93,7 +93,7 @@ export class WatchedNode {
 
   heard(message: Message): void {
     this.enter(() => {
-      this.watch.heard(message.from, [message])
+      this.watch.received(message.from, [message])
     })
   }
 
@@ -103,7 +103,7 @@ export class WatchedNode {
     if (ms <= heartbeatTicks * tickMs) return
     this.schedule.after(ms, () => {
       // In the mean the pause begins halfway to the next deadline.
-      this.watch.pauses.stood(ms - (heartbeatTicks * tickMs) / 2)
+      this.watch.pauses.paused(ms - (heartbeatTicks * tickMs) / 2)
     })
   }
 

@@ -10,22 +10,22 @@ import type { Clock, Peers } from '../ports/index.js'
 /** Send times are kept for this many messages. A reply to an older one gives no measurement. */
 const sentKept = 16
 
-interface ExchangeOptions {
+interface VitalsExchangeOptions {
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>
   readonly peers: Pick<Peers, 'sendVitals'>
   readonly tripTook: (peer: NodeId, ms: number) => void
-  readonly clockShown: (peer: NodeId, word: ClockSample) => void
+  readonly clockShown: (peer: NodeId, sample: ClockSample) => void
 }
 
-export class Exchange {
+export class VitalsExchange {
   /** The latest report of each peer, however old. */
   readonly vitals = new Map<NodeId, Vitals>()
-  readonly #options: ExchangeOptions
+  readonly #options: VitalsExchangeOptions
   readonly #sentAt = new Map<number, OwnClocks>()
-  readonly #heard = new Map<NodeId, { readonly id: number; readonly atMs: number }>()
+  readonly #lastReceived = new Map<NodeId, { readonly id: number; readonly atMs: number }>()
   #lastId = 0
 
-  constructor(options: ExchangeOptions) {
+  constructor(options: VitalsExchangeOptions) {
     this.#options = options
   }
 
@@ -35,21 +35,21 @@ export class Exchange {
     this.#sentAt.set(this.#lastId, now)
     this.#sentAt.delete(this.#lastId - sentKept)
     for (const peer of others) {
-      const heard = this.#heard.get(peer)
+      const received = this.#lastReceived.get(peer)
       this.#options.peers.sendVitals(peer, {
         id: this.#lastId,
-        answeredId: heard?.id ?? 0,
-        heldMs: heard === undefined ? 0 : Math.round(now.monotonicMs - heard.atMs),
+        answeredId: received?.id ?? 0,
+        heldMs: received === undefined ? 0 : Math.round(now.monotonicMs - received.atMs),
         wallMs: Math.max(0, Math.round(now.wallMs)),
         vitals,
       })
     }
   }
 
-  heard(from: NodeId, { id, answeredId, heldMs, wallMs, vitals }: VitalsReport): void {
+  received(from: NodeId, { id, answeredId, heldMs, wallMs, vitals }: VitalsReport): void {
     const now = this.#now()
     this.vitals.set(from, vitals)
-    this.#heard.set(from, { id, atMs: now.monotonicMs })
+    this.#lastReceived.set(from, { id, atMs: now.monotonicMs })
     const sentAt = this.#sentAt.get(answeredId)
     if (sentAt === undefined) return
     const tripMs = Math.max(0, now.monotonicMs - sentAt.monotonicMs - heldMs)

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { BeatWatch } from '../../../src/node/health/beat-watch.js'
+import { HeartbeatGaps } from '../../../src/node/health/heartbeat-gaps.js'
 import type { Message } from '../../../src/raft/index.js'
 
 const beat = (term: number) => [{ kind: 'heartbeat', term }] as unknown as readonly Message[]
@@ -8,14 +8,14 @@ const vote = [{ kind: 'preVote' }] as unknown as readonly Message[]
 function watched() {
   let nowMs = 0
   const own = { graceMs: 0 }
-  const beats = new BeatWatch(
+  const beats = new HeartbeatGaps(
     () => nowMs,
     () => own.graceMs,
   )
   const hear = (from: string, gapsMs: readonly number[], messages = beat(1)): void => {
     for (const gapMs of gapsMs) {
       nowMs += gapMs
-      beats.heard(from, messages)
+      beats.received(from, messages)
     }
   }
   return { beats, hear, own }

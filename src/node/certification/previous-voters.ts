@@ -10,7 +10,7 @@ const genesisRevision = 1
  * Finds the voters at the last certified tree, if the membership has changed since. An external verifier knows those
  * voters, and accepts the new ones from a tree that a majority of the old ones has cosigned.
  */
-export class HandOver {
+export class PreviousVoters {
   readonly #machine: Pick<Machine, 'membership' | 'reads'>
   readonly #auditLog: Pick<AuditLogStore, 'entry'>
   /** Membership changes up to this revision are covered by a certified tree. */

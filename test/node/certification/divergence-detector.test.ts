@@ -3,7 +3,10 @@ import { pino } from 'pino'
 import t from 'tap'
 import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
 import { cosignerName } from '../../../src/node/certification/cosignatures.js'
-import { OtherTrees, type OtherTree } from '../../../src/node/certification/divergence.js'
+import {
+  DivergenceDetector,
+  type MajorityTree,
+} from '../../../src/node/certification/divergence.js'
 import { toHex } from '../../../src/signing/index.js'
 import { factsOf, keysOfNodes, origin, rootAt } from './facts.js'
 
@@ -22,8 +25,8 @@ function signedBy(node: string, root: Uint8Array) {
 function nodeA(own = (at: number) => Promise.resolve(rootAt(at))) {
   const asked: string[] = []
   const told: string[] = []
-  const outvoted: OtherTree[] = []
-  const trees = new OtherTrees({
+  const outvoted: MajorityTree[] = []
+  const trees = new DivergenceDetector({
     nodeId: 'a',
     machine: {
       audit: () => factsOf(keys, { cosignQuorum: 3 }),
@@ -48,19 +51,19 @@ await t.test(
   'whoever hears of another tree asks the other voters which one is right',
   async (t) => {
     const { trees, asked, told, outvoted } = nodeA()
-    await trees.heard('b', signedBy('b', rootAt(size)))
+    await trees.received('b', signedBy('b', rootAt(size)))
     t.same(asked, [])
     const other = rootAt(size + 1)
-    await trees.heard('c', signedBy('c', other))
+    await trees.received('c', signedBy('c', other))
     t.same([asked, told], [['b', 'd'], ['c']])
     t.same(outvoted, [])
-    await trees.heard('d', signedBy('d', other))
+    await trees.received('d', signedBy('d', other))
     t.same(trees.differing, [
       { node: 'c', size },
       { node: 'd', size },
     ])
     t.same(outvoted, [], 'two of four voters are no majority')
-    await trees.heard('b', signedBy('b', other))
+    await trees.received('b', signedBy('b', other))
     t.match(outvoted, [{ size, root: other }])
   },
 )
@@ -70,6 +73,6 @@ await t.test('a node whose own tree is damaged on the disk is not the wrong one'
   const root = rootAt(size)
   trees.applied([{ kind: 'certified', size, root: toHex(root), note: '' }])
   await trees.stored()
-  for (const id of ['b', 'c', 'd']) await trees.heard(id, signedBy(id, root))
+  for (const id of ['b', 'c', 'd']) await trees.received(id, signedBy(id, root))
   t.same([trees.differing, outvoted], [[], []])
 })

@@ -16,47 +16,51 @@ import type { ConfigReads } from '../ports/index.js'
 import {
   approvalPatienceMs,
   expiryNoticeMsMax,
-  lookedThroughMax,
+  scannedMax,
   noticeLifeMs,
   pathsListedMax,
   patienceMs,
 } from './limits.js'
 
 /** Notices hold only titles, paths and names, never values. */
-export function noticesIn(reads: ConfigReads, look: Look): readonly Notice[] {
+export function noticesIn(reads: ConfigReads, scan: NoticeScan): readonly Notice[] {
   return [
-    ...reads.incidents({ limit: lookedThroughMax }).flatMap((one) => ofIncident(reads, one, look)),
+    ...reads.incidents({ limit: scannedMax }).flatMap((one) => ofIncident(reads, one, scan)),
     ...reads
-      .changes({ states: ['OPEN'], limit: lookedThroughMax })
-      .flatMap((change) => ofOpenChange(reads, change, look)),
-    ...changeNews(reads, look),
-    ...reads.healing().episodes.flatMap((episode) => ofUnhealthyNode(reads, episode, look)),
-    ...reads.live().flatMap((change) => ofStages(reads, change, look)),
+      .changes({ states: ['OPEN'], limit: scannedMax })
+      .flatMap((change) => ofOpenChange(reads, change, scan)),
+    ...changeNotices(reads, scan),
+    ...reads.healing().episodes.flatMap((episode) => ofUnhealthyNode(reads, episode, scan)),
+    ...reads.live().flatMap((change) => ofStages(reads, change, scan)),
     ...reads
       .status()
       .rollouts.filter(({ state }) => state === 'paused')
-      .flatMap((rollout) => ofPause(reads, rollout, look)),
+      .flatMap((rollout) => ofPause(reads, rollout, scan)),
   ]
 }
 
-function ofIncident(reads: ConfigReads, incident: IncidentSummary, look: Look): readonly Notice[] {
+function ofIncident(
+  reads: ConfigReads,
+  incident: IncidentSummary,
+  scan: NoticeScan,
+): readonly Notice[] {
   const { changeId, state, title, trigger, beganIndex, detectedAt, endedAt } = incident
   const what = named(changeId, title)
   const because = trigger === undefined ? '' : ` because of ${trigger}`
   const problem = trigger === undefined ? 'a problem' : `the problem with ${trigger}`
-  const newsOf = (type: NoticeType, news: Omit<News, 'type' | 'data' | 'key'>) =>
-    noticeOf(reads, look, {
-      ...news,
+  const noticeFor = (type: NoticeType, draft: Omit<NoticeDraft, 'type' | 'data' | 'key'>) =>
+    noticeOf(reads, scan, {
+      ...draft,
       type,
       key: changeId,
       data: () => ({ changeId, title, state, signal: trigger ?? null }),
     })
   if (state === 'rolled-back') {
-    if (endedAt === undefined || endedAt < look.nowMs - noticeLifeMs) return []
+    if (endedAt === undefined || endedAt < scan.nowMs - noticeLifeMs) return []
     const back = reads.incident(changeId)?.timeline.find((step) => step.what === 'rolled-back')
     if (back === undefined) return []
     const text = `${what} was rolled back${because} by ${back.by.join(', ')}.`
-    return newsOf('incident.rolled-back', { index: back.index, at: back.at, text })
+    return noticeFor('incident.rolled-back', { index: back.index, at: back.at, text })
   }
   if (state === 'frozen') {
     const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
@@ -67,24 +71,24 @@ function ofIncident(reads: ConfigReads, incident: IncidentSummary, look: Look): 
     const text = `${what} ${why}. Its paths are frozen. Run "countersign incident show ${shortId(changeId)}".`
     return timeline
       .filter((step) => step.what === 'frozen')
-      .flatMap(({ index, at }) => newsOf('incident.frozen', { index, at, text }))
+      .flatMap(({ index, at }) => noticeFor('incident.frozen', { index, at, text }))
   }
-  if (look.nowMs < detectedAt + patienceMs) return []
+  if (scan.nowMs < detectedAt + patienceMs) return []
   const text = `${what} probably causes ${problem} and was not rolled back. Run "countersign incident show ${shortId(changeId)}".`
-  return newsOf('incident.open', { index: beganIndex, at: detectedAt, text })
+  return noticeFor('incident.open', { index: beganIndex, at: detectedAt, text })
 }
 
 function ofOpenChange(
   reads: ConfigReads,
   { changeId, title, author, paths, revision, openedAt, openedIndex }: ChangeSummary,
-  look: Look,
+  scan: NoticeScan,
 ): readonly Notice[] {
   const isFirst = revision === 1
-  if (isFirst && openedAt < look.nowMs - noticeLifeMs) return []
+  if (isFirst && openedAt < scan.nowMs - noticeLifeMs) return []
   const change = (): ChangeView | undefined => reads.change(changeId)
   const at = isFirst ? openedAt : (change()?.revisions.at(-1)?.at ?? openedAt)
-  if (look.nowMs < at + approvalPatienceMs) return []
-  return noticeOf(reads, look, {
+  if (scan.nowMs < at + approvalPatienceMs) return []
+  return noticeOf(reads, scan, {
     type: 'approval.wanted',
     index: openedIndex,
     key: `${changeId}-${revision}`,
@@ -101,35 +105,35 @@ function ofOpenChange(
 function ofUnhealthyNode(
   reads: ConfigReads,
   { node, action, by, symptoms, index, at, standby, released }: HealingView['episodes'][number],
-  look: Look,
+  scan: NoticeScan,
 ): readonly Notice[] {
   if (by === 'people') return []
   const data = () => ({ node, symptoms, standby: standby ?? null })
-  const newsOf = (type: NoticeType, news: Pick<News, 'index' | 'at' | 'text'>) =>
-    noticeOf(reads, look, { ...news, type, key: node, data })
+  const noticeFor = (type: NoticeType, draft: Pick<NoticeDraft, 'index' | 'at' | 'text'>) =>
+    noticeOf(reads, scan, { ...draft, type, key: node, data })
   if (action === 'replace') {
     const text = `The node ${node} is down. ${standby ?? ''} has replaced it. Add a new standby.`
-    return newsOf('node.replaced', { index, at, text })
+    return noticeFor('node.replaced', { index, at, text })
   }
   const why = symptoms.join(', ')
   const text = `The node ${node} is isolated because of ${why}. It votes, but serves no clients. Run "countersign status".`
-  const isolated = newsOf('node.isolated', { index, at, text })
+  const isolated = noticeFor('node.isolated', { index, at, text })
   if (released === undefined) return isolated
   const again = `The node ${node} serves clients again. It was isolated because of ${why}.`
-  return [...isolated, ...newsOf('node.released', { ...released, text: again })]
+  return [...isolated, ...noticeFor('node.released', { ...released, text: again })]
 }
 
 /** Skips the first stage, which is the activation and has its own notice. */
 function ofStages(
   reads: ConfigReads,
   { changeId, title, rollout }: LiveChange,
-  look: Look,
+  scan: NoticeScan,
 ): readonly Notice[] {
   const { moves = [], stages = [] } = rollout ?? {}
   return moves.slice(1).flatMap(({ stage, index, at }) => {
     const place = `stage ${stage + 1} of ${stages.length}`
     const now = stage === stages.length - 1 ? 'everybody' : place
-    return noticeOf(reads, look, {
+    return noticeOf(reads, scan, {
       type: 'rollout.moved',
       index,
       key: `${changeId}-${stage}`,
@@ -143,14 +147,14 @@ function ofStages(
 function ofPause(
   reads: ConfigReads,
   { changeId, title, stage, stages }: RunningRollout,
-  look: Look,
+  scan: NoticeScan,
 ): readonly Notice[] {
   const { paused, moves = [] } = reads.change(changeId)?.rollout ?? {}
   if (paused === undefined) return []
   const { at, by, emergency } = paused
   const why =
     emergency === undefined ? `by ${by.join(', ')}` : 'because an emergency change overwrote it'
-  return noticeOf(reads, look, {
+  return noticeOf(reads, scan, {
     // A rollout may be paused twice at the same stage, so the key has the time.
     type: 'rollout.paused',
     index: moves.at(-1)?.index ?? 0,
@@ -172,14 +176,14 @@ const endings: Readonly<Partial<Record<ChangeState, string>>> = {
  * Notices for a change's author: approved, active, rejected, about to expire, or closed. Covers the newest changes and
  * recently updated older ones.
  */
-function changeNews(reads: ConfigReads, look: Look): readonly Notice[] {
-  const latest = reads.changes({ limit: lookedThroughMax })
-  const open = reads.changes({ states: ['OPEN', 'APPROVED'], limit: lookedThroughMax })
+function changeNotices(reads: ConfigReads, scan: NoticeScan): readonly Notice[] {
+  const latest = reads.changes({ limit: scannedMax })
+  const open = reads.changes({ states: ['OPEN', 'APPROVED'], limit: scannedMax })
   const summaries = new Map([...latest, ...open].map((change) => [change.changeId, change]))
-  const older = [...look.touched].flatMap((changeId) =>
+  const older = [...scan.touched].flatMap((changeId) =>
     summaries.has(changeId) ? [] : (reads.change(changeId) ?? []),
   )
-  return [...summaries.values(), ...older].flatMap((change) => ofChange(reads, change, look))
+  return [...summaries.values(), ...older].flatMap((change) => ofChange(reads, change, scan))
 }
 
 interface Step {
@@ -187,15 +191,15 @@ interface Step {
   /** Undefined if the step has not happened. */
   readonly at: number | undefined
   readonly text: string | (() => string)
-  readonly data?: News['data']
+  readonly data?: NoticeDraft['data']
 }
 
-function ofChange(reads: ConfigReads, change: ChangeSummary, look: Look): readonly Notice[] {
+function ofChange(reads: ConfigReads, change: ChangeSummary, scan: NoticeScan): readonly Notice[] {
   const { changeId, title, author, sponsor, revision, openedIndex, paths } = change
   const key = `${changeId}-${revision}`
-  return stepsOf(reads, change, look.nowMs).flatMap(({ type, at, text, data }) => {
+  return stepsOf(reads, change, scan.nowMs).flatMap(({ type, at, text, data }) => {
     if (at === undefined) return []
-    return noticeOf(reads, look, {
+    return noticeOf(reads, scan, {
       type,
       at,
       text,
@@ -219,7 +223,7 @@ function stepsOf(reads: ConfigReads, change: ChangeSummary, nowMs: number): read
   const milestones = reads.milestones(changeId)
   const { approvedAt, activatedAt, closedAt } = milestones
   const what = named(changeId, title)
-  const from = (word: 'approve' | 'reject'): string[] => whoSaid(word, reads.change(changeId))
+  const from = (word: 'approve' | 'reject'): string[] => peopleWho(word, reads.change(changeId))
   const ending = endings[state]
   return [
     {
@@ -272,7 +276,7 @@ function expiryOf(
 }
 
 /** Returns the people whose last decision on the current revision is `word`. */
-function whoSaid(word: 'approve' | 'reject', change: ChangeView | undefined): string[] {
+function peopleWho(word: 'approve' | 'reject', change: ChangeView | undefined): string[] {
   const those = change?.decisions.filter(({ revision }) => revision === change.revision) ?? []
   const latest = new Map(those.map(({ person, decision }) => [person, decision]))
   return [...latest].flatMap(([person, decision]) => (decision === word ? [person] : []))
@@ -290,7 +294,7 @@ export interface Notice {
   readonly body: string
 }
 
-interface Look {
+interface NoticeScan {
   readonly nowMs: number
   /** True if the notice still has to be sent. Other notices are not built. */
   readonly isNew: (id: string, type: NoticeType) => boolean
@@ -304,11 +308,11 @@ function named(changeId: string, title: string): string {
 
 /** Returns the people who could approve the change now. */
 function candidatesOf(explanation: ChangeView['explanation'] | undefined): string[] {
-  const seats = explanation?.seats ?? []
-  return [...new Set(seats.flatMap(({ candidates }) => candidates))].sort()
+  const required = explanation?.seats ?? []
+  return [...new Set(required.flatMap(({ candidates }) => candidates))].sort()
 }
 
-interface News {
+interface NoticeDraft {
   readonly type: NoticeType
   /** Index of the entry that caused the event, or that opened the change. */
   readonly index: number
@@ -321,8 +325,12 @@ interface News {
   readonly data: () => Readonly<Record<string, Json>>
 }
 
-function noticeOf(reads: ConfigReads, { nowMs, isNew }: Look, news: News): readonly Notice[] {
-  const { type, index, key, at, text, data } = news
+function noticeOf(
+  reads: ConfigReads,
+  { nowMs, isNew }: NoticeScan,
+  draft: NoticeDraft,
+): readonly Notice[] {
+  const { type, index, key, at, text, data } = draft
   if (at < nowMs - noticeLifeMs) return []
   const { clusterId, clusterName } = reads.status()
   // Dots separate the parts of the signed text, so the id must have none.

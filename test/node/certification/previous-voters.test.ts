@@ -1,7 +1,7 @@
 import t from 'tap'
 import { encodeLeaf, type LeafDraft } from '../../../src/audit/index.js'
 import type { Machine } from '../../../src/state-machine/index.js'
-import { HandOver } from '../../../src/node/certification/hand-over.js'
+import { PreviousVoters } from '../../../src/node/certification/previous-voters.js'
 import { origin } from './facts.js'
 
 type Role = 'voter' | 'learner' | null
@@ -45,9 +45,9 @@ const certified = (size: number) => ({ certified: { size, root: new Uint8Array(3
 
 await t.test('nobody, while the nodes are as they were', async (t) => {
   const machine = machineOf({ a: [[1, 'voter']], b: [[1, 'voter']] })
-  const handOver = new HandOver({ machine, auditLog })
-  t.same(await handOver.votersBefore({ certified: null }), [])
-  t.same(await handOver.votersBefore(certified(3)), [])
+  const previousVoters = new PreviousVoters({ machine, auditLog })
+  t.same(await previousVoters.votersBefore({ certified: null }), [])
+  t.same(await previousVoters.votersBefore(certified(3)), [])
 })
 
 await t.test('the voters of the last certified tree, whatever became of them', async (t) => {
@@ -63,11 +63,11 @@ await t.test('the voters of the last certified tree, whatever became of them', a
     ],
     d: [[36, 'voter']],
   }
-  const handOver = new HandOver({ machine: machineOf(story), auditLog })
-  t.same(await handOver.votersBefore({ certified: null }), ['a', 'b'], 'genesis')
-  t.same(await handOver.votersBefore(certified(4)), ['a', 'b'], 'before both changes')
-  t.same(await handOver.votersBefore(certified(5)), [], 'a tree that covers them')
+  const previousVoters = new PreviousVoters({ machine: machineOf(story), auditLog })
+  t.same(await previousVoters.votersBefore({ certified: null }), ['a', 'b'], 'genesis')
+  t.same(await previousVoters.votersBefore(certified(4)), ['a', 'b'], 'before both changes')
+  t.same(await previousVoters.votersBefore(certified(5)), [], 'a tree that covers them')
   const gone = { entry: () => Promise.resolve(null) }
-  const without = new HandOver({ machine: machineOf(story), auditLog: gone })
+  const without = new PreviousVoters({ machine: machineOf(story), auditLog: gone })
   t.same(await without.votersBefore(certified(4)), [], 'a node that lacks the leaf')
 })

@@ -10,23 +10,23 @@ const knownAfterMs = 5_000
 /** A replaced leader that reappears had a one-off fault. With this many in a window, such gaps count as usual. */
 const comebacksUsual = 3
 
-interface Heard {
+interface LeaderMessage {
   readonly leader: NodeId
   readonly atMs: number
 }
 
-export class BeatWatch {
+export class HeartbeatGaps {
   readonly #nowMs: () => number
   readonly #graceMs: () => number
   /** The highest term seen. */
   #term = 0
-  #latest: Heard | null = null
+  #latest: LeaderMessage | null = null
   /** The last message of a leader that was replaced while silent. If it reappears, the election was premature. */
-  #left: Heard | null = null
-  #heardForMs = 0
+  #replaced: LeaderMessage | null = null
+  #observedMs = 0
   #ledForMs = 0
-  readonly #all = new Greatest()
-  readonly #usual = new Greatest()
+  readonly #all = new WindowMax()
+  readonly #usual = new WindowMax()
   #comebacksAtMs: readonly number[] = []
 
   /** `graceMs` returns the extra delay that was allowed for the current message, as in an idle cluster. */
@@ -37,12 +37,12 @@ export class BeatWatch {
 
   /** The longest recent gap between two messages of one leader; null until a leader was observed for long enough. */
   get gapMs(): number | null {
-    return this.#heardForMs < knownAfterMs ? null : this.#all.ms
+    return this.#observedMs < knownAfterMs ? null : this.#all.ms
   }
 
   /** Like `gapMs`, without the gaps of replaced leaders unless those keep occurring. */
   get usualGapMs(): number | null {
-    return this.#heardForMs + this.#ledForMs < knownAfterMs ? null : this.#usual.ms
+    return this.#observedMs + this.#ledForMs < knownAfterMs ? null : this.#usual.ms
   }
 
   /**
@@ -53,9 +53,9 @@ export class BeatWatch {
     this.#ledForMs += ms
   }
 
-  heard(from: NodeId, messages: readonly Message[]): void {
+  received(from: NodeId, messages: readonly Message[]): void {
     const atMs = this.#nowMs()
-    if (this.#left?.leader === from) this.#cameBack(atMs, atMs - this.#left.atMs)
+    if (this.#replaced?.leader === from) this.#cameBack(atMs, atMs - this.#replaced.atMs)
     for (const { kind, term } of messages) {
       // A pre-vote carries a term that has not started.
       if (kind === 'preVote' || kind === 'preVoteReply' || term < this.#term) continue
@@ -71,34 +71,34 @@ export class BeatWatch {
 
   /** Called when a peer's stream breaks. The peer was really gone, so the gap does not count. */
   broke(peer: NodeId): void {
-    if (this.#left?.leader === peer) this.#left = null
+    if (this.#replaced?.leader === peer) this.#replaced = null
     if (this.#latest?.leader === peer) this.#latest = null
   }
 
   /** Ends the current leadership, on a message of `from`. */
   #ended(from: NodeId): void {
-    if (this.#latest !== null && this.#latest.leader !== from) this.#left = this.#latest
+    if (this.#latest !== null && this.#latest.leader !== from) this.#replaced = this.#latest
     this.#latest = null
   }
 
   #followed(atMs: number, wholeMs: number): void {
-    this.#heardForMs += wholeMs
+    this.#observedMs += wholeMs
     // The grace is looked up only for a gap that could be a new maximum.
     const gapMs = wholeMs > this.#usual.latestMs ? wholeMs - this.#graceMs() : wholeMs
-    this.#all.took(atMs, gapMs)
-    this.#usual.took(atMs, gapMs)
+    this.#all.add(atMs, gapMs)
+    this.#usual.add(atMs, gapMs)
   }
 
   #cameBack(atMs: number, gapMs: number): void {
-    this.#left = null
+    this.#replaced = null
     this.#comebacksAtMs = [...this.#comebacksAtMs.filter((at) => at > atMs - windowMs), atMs]
-    this.#all.took(atMs, gapMs)
-    if (this.#comebacksAtMs.length >= comebacksUsual) this.#usual.took(atMs, gapMs)
+    this.#all.add(atMs, gapMs)
+    if (this.#comebacksAtMs.length >= comebacksUsual) this.#usual.add(atMs, gapMs)
   }
 }
 
 /** The maximum over the current and the previous window. */
-class Greatest {
+class WindowMax {
   latestMs = 0
   #beforeMs = 0
   #sinceMs = 0
@@ -107,7 +107,7 @@ class Greatest {
     return Math.max(this.latestMs, this.#beforeMs)
   }
 
-  took(atMs: number, ms: number): void {
+  add(atMs: number, ms: number): void {
     if (atMs - this.#sinceMs > windowMs) {
       this.#sinceMs = atMs
       this.#beforeMs = this.latestMs
