@@ -19,7 +19,11 @@ const layers = {
   incidents: { pure: true },
   'state-machine': { pure: true },
   wire: { types: ['raft', 'approval', 'audit', 'state-machine'], npm: ['protobufjs'] },
-  storage: { types: ['raft', 'state-machine'], npm: ['level'], node: ['fs', 'os', 'path'] },
+  storage: {
+    types: ['raft', 'state-machine'],
+    npm: ['level', 'crc-32'],
+    node: ['fs', 'os', 'path'],
+  },
   client: {
     types: ['raft', 'state-machine', 'storage'],
     npm: ['@grpc/grpc-js', 'age-encryption', 'diff', '@openfeature/server-sdk'],

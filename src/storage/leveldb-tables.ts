@@ -6,7 +6,7 @@
  * CRC-32C of both. The footer points to the index and the metaindex, which point to all other blocks.
  */
 import { join } from 'node:path'
-import { crc32c, maskedCrc } from './crc32c.js'
+import { crc32c } from './crc32c.js'
 import { readWhole, type Files } from './files.js'
 
 const footerBytes = 48
@@ -80,7 +80,13 @@ function soundBlock(table: Buffer, { offset, size }: Handle): Buffer | null {
   const end = offset + size + trailerBytes
   if (end > table.length) return null
   const block = table.subarray(offset, offset + size + 1)
-  return maskedCrc(crc32c(block)) === table.readUInt32LE(end - 4) ? block : null
+  return maskedCrc(block) === table.readUInt32LE(end - 4) ? block : null
+}
+
+/** LevelDB stores each CRC rotated and offset, because the CRC of data that contains CRCs is weak. */
+function maskedCrc(bytes: Uint8Array): number {
+  const crc = crc32c(bytes)
+  return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }
 
 /** Returns the block handles in an index block, or null if it cannot be parsed. */
@@ -162,7 +168,7 @@ function* recordsIn(log: Buffer): Generator<Buffer | null> {
     if (end > log.length) return
     if (
       headerBytes + length > left ||
-      maskedCrc(crc32c(log.subarray(at + 6, end))) !== log.readUInt32LE(at)
+      maskedCrc(log.subarray(at + 6, end)) !== log.readUInt32LE(at)
     ) {
       yield null
       return
