@@ -2,7 +2,7 @@
  * Tests whether a signal differs between consumers with and without a change. The method is that of Kayenta's canary
  * analysis, with an exact test for few samples and a minimum effect size.
  */
-import { mannWhitney, quantile, shiftBetween, type Direction } from './statistics.js'
+import { mannWhitney, medianOf, shiftBetween, type Direction } from './statistics.js'
 
 /** Samples from the same period, of consumers with and without the change. */
 export interface Sides {
@@ -53,11 +53,4 @@ function comparable(samples: readonly number[]): readonly number[] {
   if (values.length <= samplesMax) return values
   const step = values.length / samplesMax
   return Array.from({ length: samplesMax }, (_, at) => values[Math.floor((at + 0.5) * step)] ?? 0)
-}
-
-function medianOf(values: readonly number[]): number {
-  return quantile(
-    [...values].sort((a, b) => a - b),
-    0.5,
-  )
 }

@@ -1,4 +1,4 @@
-export type { Direction, Sample } from './statistics.js'
+export { medianOf, type Direction, type Sample } from './statistics.js'
 
 export { explain, type Verdict } from './detection/verdict.js'
 export {

@@ -48,6 +48,11 @@ export function quantile(rising: ArrayLike<number>, share: number): number {
   return below + (place - Math.floor(place)) * (above - below)
 }
 
+/** Returns the median of a non-empty list. */
+export function medianOf(values: readonly number[]): number {
+  return quantile(Float64Array.from(values).sort(), 0.5)
+}
+
 /** Estimates how much higher `second` is: the median of all pairwise differences (Hodges and Lehmann 1963). */
 export function shiftBetween(first: readonly number[], second: readonly number[]): number {
   const differences = new Float64Array(first.length * second.length)

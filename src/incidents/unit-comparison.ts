@@ -6,7 +6,7 @@
 import {
   isUnusual,
   mannWhitney,
-  quantile,
+  medianOf,
   shiftBetween,
   usualRange,
   worsening,
@@ -65,7 +65,7 @@ const noData = { verdict: 'no data', shift: 0, p: 1, worseSince: null } as const
 
 interface Gap {
   readonly at: number
-  /** The difference between the medians of the two groups. */
+  /** The difference between the medians of the two groups, so that one outlying unit does not decide for its group. */
   readonly gap: number
   /** The difference between their means. */
   readonly meanGap: number
@@ -198,11 +198,6 @@ export class UnitComparison {
       without: has.filter((one) => one === false).length,
     }
   }
-}
-
-/** The median keeps one outlying unit from deciding for its group. */
-function medianOf(values: readonly number[]): number {
-  return quantile(Float64Array.from(values).sort(), 0.5)
 }
 
 function meanOf(values: readonly number[]): number {

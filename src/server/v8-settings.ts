@@ -6,7 +6,7 @@
 import { setFlagsFromString } from 'node:v8'
 
 const settings = [
-  // On a machine with much memory V8 lets the heap grow to four times what is in use.
+  // By default, on a machine with much memory, V8 lets the heap grow to four times what is in use.
   { ours: '--heap-growing-percent=50', usual: '--heap-growing-percent=0' },
   // Few objects survive a scavenge, so waking other threads costs more than copying them.
   { ours: '--no-parallel-scavenge', usual: '--parallel-scavenge' },

@@ -158,7 +158,7 @@ interface View {
   copy?: OutgoingState
 }
 
-/** The state machine has its own cache. */
+/** Reads bypass LevelDB's cache, because the state machine has its own. */
 const uncached: object = { fillCache: false }
 
 const keyOf = (key: string): Buffer => (isDerivedKey(key) ? derivedKey(key) : recordKey(key))

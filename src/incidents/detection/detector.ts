@@ -141,7 +141,7 @@ export class Detector {
     if (Math.abs(distance) < deviationsMin * unit) return false
     const { direction } = this.#settings
     if (direction === 'either') return true
-    // Unrest has no direction.
+    // The `unrest` aspect measures jitter, which has no direction.
     return aspect !== 'unrest' && distance > 0 === (direction === 'up')
   }
 }

@@ -156,7 +156,7 @@ interface Run {
   readonly bits: number
 }
 
-/** Below 20 characters, words cannot be told from tokens by their entropy. */
+/** Below 20 characters, words cannot be distinguished from tokens by their entropy. */
 const lengthMin = 20
 /** Long random hex has almost 4 bits per character. Words spelled with a to f stay far below 3. */
 const hexBitsMin = 3

@@ -66,7 +66,7 @@ function findSecret(field: ChangedField): Finding | null {
   return null
 }
 
-/** Shorter texts are words such as `none` and `file`. */
+/** The minimum length of a secret. Shorter values are words such as `none` and `file`. */
 const secretLengthMin = 6
 
 const secretWords = [

@@ -4,6 +4,7 @@
  */
 import { havingOf } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
+import { medianOf } from '../../incidents/index.js'
 import type { ConfigReads, SignalFacts, SignalsPort } from '../../node/ports/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
 import type { ChangeView, DetectionView, IncidentView } from '../../state-machine/index.js'
@@ -208,8 +209,12 @@ function unitsAround({ facts, signals, change, window }: SignalContext, source: 
       0,
       moves.findLastIndex((move) => move.at <= at),
     )
-    const sideOf = (wanted: boolean): number | null =>
-      medianOf([...values].flatMap(([unit, value]) => (has[stage]?.(unit) === wanted ? value : [])))
+    const sideOf = (hasChange: boolean): number | null => {
+      const side = [...values].flatMap(([unit, value]) =>
+        has[stage]?.(unit) === hasChange && Number.isFinite(value) ? value : [],
+      )
+      return side.length === 0 ? null : medianOf(side)
+    }
     return { at, withChange: sideOf(true), others: sideOf(false) }
   })
   return {
@@ -239,12 +244,6 @@ function* activationsIn(
     return { changeId, title, at: activation.at, index: activation.index }
   })
   return found.toSorted((a, b) => a.index - b.index)
-}
-
-function medianOf(values: readonly number[]): number | null {
-  const sorted = values.filter(Number.isFinite).sort((a, b) => a - b)
-  const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]]
-  return low === undefined || high === undefined ? null : (low + high) / 2
 }
 
 const orNull = (value: number): number | null => (Number.isFinite(value) ? value : null)

@@ -128,7 +128,7 @@ export class Live {
     this.#isSending = true
     const touched = this.#touched
     this.#touched = new Set()
-    // So many changes at once are quicker sent as a snapshot than one by one.
+    // With this many modified changes, a snapshot is cheaper than an update.
     if (touched.size > changesInEventMax) {
       this.#requireSnapshots()
       touched.clear()
@@ -212,7 +212,7 @@ export class LiveUpdates {
             : null,
           changes: yield* changeRows(now, [...touched]),
           incidents: now().incidents({ limit: latestIncidents }),
-          // Whether any path is restricted is public. Whether such a change was touched is not.
+          // Reveal only that restricted paths exist, which is public, and not that a restricted change was modified.
           mayOmit: now().list('/sys/readers/', { limit: 1 }).length > 0,
         }
       },

@@ -15,6 +15,7 @@ export type DigestOf = (bytes: Uint8Array) => string
 export interface PartStore {
   /** Opens the store if it exists. Throws TILES_DAMAGED or STORE_FAILED. */
   open(): Promise<void>
+  /** Durably stores the parts. */
   put(parts: readonly Uint8Array[], digestOf?: DigestOf): Promise<void>
   /** Returns null if the part is not stored. Throws TILES_DAMAGED if it does not match its digest. */
   get(digest: string, digestOf?: DigestOf): Promise<Uint8Array | null>
@@ -43,7 +44,6 @@ export class DetachedParts implements PartStore {
     }
   }
 
-  /** Durable when it resolves. */
   async put(parts: readonly Uint8Array[], digestOf: DigestOf = detachedDigest): Promise<void> {
     if (parts.length === 0) return
     try {

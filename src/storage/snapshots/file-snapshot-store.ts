@@ -328,7 +328,7 @@ async function* partContents(
   }
 }
 
-/** Wraps the records being saved, so that an error from them can be told from a disk error. */
+/** Wraps the records being saved, to distinguish their errors from disk errors. */
 class TrackedRecords implements AsyncIterable<SnapshotRecord> {
   hasFailed = false
   readonly #records: AsyncIterable<SnapshotRecord>
