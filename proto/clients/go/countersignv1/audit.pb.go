@@ -26,11 +26,11 @@ type GetReceiptRequest struct {
 	unknownFields protoimpl.UnknownFields
 
 	ChangeId string `protobuf:"bytes,1,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
-	// promised, certified (empty means that), witnessed
+	// promised, certified (the default), witnessed
 	Level string `protobuf:"bytes,2,opt,name=level,proto3" json:"level,omitempty"`
 	// Answer from this node's applied state without asking the leader.
 	Local bool `protobuf:"varint,3,opt,name=local,proto3" json:"local,omitempty"`
-	// Include the lineage (docs/audit.md#lineage). Clusters founded at feature level 11 or later always do.
+	// Include the lineage (docs/audit.md#lineage). Clusters created at feature level 11 or later always do.
 	Lineage bool `protobuf:"varint,4,opt,name=lineage,proto3" json:"lineage,omitempty"`
 }
 
@@ -99,7 +99,7 @@ type GetReceiptResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// A file: JSON, as docs/audit.md has it. Always verify it.
+	// The receipt file: JSON, as described in docs/audit.md. Always verify it.
 	Receipt []byte `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
 }
 
@@ -147,9 +147,9 @@ type GetCheckpointRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Leaves of the tree that the caller knows; 0: none, and no proof is wanted.
+	// Size of the tree that the caller knows; 0 for no proof.
 	Known uint64 `protobuf:"varint,1,opt,name=known,proto3" json:"known,omitempty"`
-	// Leaves of the other tree; 0: that of the checkpoint in the answer.
+	// Size of the other tree; 0 for the checkpoint in the answer.
 	Size uint64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
 }
 
@@ -206,9 +206,9 @@ type GetCheckpointResponse struct {
 
 	// A signed note (C2SP). Always verify it.
 	Checkpoint []byte `protobuf:"bytes,1,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
-	// That the larger tree begins with the smaller one: RFC 9162, 2.1.4. Empty for equal sizes.
+	// The proof that the larger tree extends the smaller one (RFC 9162, 2.1.4). Empty for equal sizes.
 	Consistency [][]byte `protobuf:"bytes,2,rep,name=consistency,proto3" json:"consistency,omitempty"`
-	// No activation in the tree of the checkpoint is newer. A reader at this revision is up to date with it.
+	// No activation in the checkpoint's tree is newer than this revision, so a reader at it is up to date.
 	Revision uint64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
 }
 

@@ -434,7 +434,7 @@ type ListChangesRequest struct {
 	Author string   `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
 	// At most 1000; 0 means 100. Newest first.
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	// Continue before this log index of opening (`next` of the page before).
+	// Continue with changes opened before this log index (`next` of the previous page).
 	Before uint64 `protobuf:"varint,5,opt,name=before,proto3" json:"before,omitempty"`
 	Local  bool   `protobuf:"varint,6,opt,name=local,proto3" json:"local,omitempty"`
 	// Only changes whose id begins with these 4 to 32 hex digits. Older nodes ignore it.
@@ -529,7 +529,7 @@ type ListChangesResponse struct {
 
 	Changes  []*ChangeSummary `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
 	Revision uint64           `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
-	// 0 when there is no more.
+	// 0 on the last page.
 	Next uint64 `protobuf:"varint,3,opt,name=next,proto3" json:"next,omitempty"`
 }
 
@@ -608,9 +608,9 @@ type ChangeSummary struct {
 	ActivatedIndex uint64 `protobuf:"varint,13,opt,name=activated_index,json=activatedIndex,proto3" json:"activated_index,omitempty"`
 	// Log index of revision 1.
 	OpenedIndex uint64 `protobuf:"varint,14,opt,name=opened_index,json=openedIndex,proto3" json:"opened_index,omitempty"`
-	// Of an emergency that took effect; `state` and `until` only.
+	// Set for an emergency change that took effect. Only `state` and `until` are filled.
 	Review *Review `protobuf:"bytes,15,opt,name=review,proto3" json:"review,omitempty"`
-	// Of a change with stages that took effect.
+	// Set for a staged change that took effect.
 	Rollout *Rollout `protobuf:"bytes,16,opt,name=rollout,proto3" json:"rollout,omitempty"`
 }
 
@@ -766,20 +766,21 @@ type Rollout struct {
 
 	// planned, running, held, paused, everywhere, ended
 	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
-	// The stage that has begun, from 0.
+	// The current stage, counted from 0.
 	Stage  uint32 `protobuf:"varint,2,opt,name=stage,proto3" json:"stage,omitempty"`
 	Stages uint32 `protobuf:"varint,3,opt,name=stages,proto3" json:"stages,omitempty"`
-	// Percent of the readers that name themselves; those with labels of a stage come on top.
+	// The percentage of named readers that have the change. Readers selected by a stage's labels are in addition.
 	Share uint32 `protobuf:"varint,4,opt,name=share,proto3" json:"share,omitempty"`
-	// What follows is in `Change` only, and `until` in the status of a node. The stages as they were signed.
+	// The stages as they were signed. This and the following fields are set only in `Change`; a node's status also has
+	// `until`.
 	Plan []*Stage `protobuf:"bytes,5,rep,name=plan,proto3" json:"plan,omitempty"`
-	// When each began.
+	// When each stage began.
 	Moves []*StageMove `protobuf:"bytes,6,rep,name=moves,proto3" json:"moves,omitempty"`
-	// The stage is watched until then; 0 until the first Tick after it began.
+	// The end of the stage's bake time; 0 until the first Tick after the stage began.
 	Until uint64 `protobuf:"varint,7,opt,name=until,proto3" json:"until,omitempty"`
-	// Of `paused`.
+	// Set in the state `paused`.
 	Paused *Pause `protobuf:"bytes,8,opt,name=paused,proto3" json:"paused,omitempty"`
-	// Who has asked to pause it, or to resume it: not enough yet.
+	// People who have asked to pause or resume it, while there are not enough of them yet.
 	Asked []string `protobuf:"bytes,9,rep,name=asked,proto3" json:"asked,omitempty"`
 }
 
@@ -883,10 +884,10 @@ type Stage struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Percent; 0 where it names labels.
+	// A percentage; 0 for a stage that selects by labels.
 	Share  uint32   `protobuf:"varint,1,opt,name=share,proto3" json:"share,omitempty"`
 	Labels []*Label `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty"`
-	// As it was signed: 15m
+	// The bake time as it was signed, such as 15m.
 	Bake string `protobuf:"bytes,3,opt,name=bake,proto3" json:"bake,omitempty"`
 }
 
@@ -1013,7 +1014,7 @@ type Pause struct {
 
 	At uint64   `protobuf:"varint,1,opt,name=at,proto3" json:"at,omitempty"`
 	By []string `protobuf:"bytes,2,rep,name=by,proto3" json:"by,omitempty"`
-	// The emergency that wrote over a path of the change; empty where people paused it.
+	// The emergency change that overwrote a path of this change; empty if people paused it.
 	Emergency string `protobuf:"bytes,3,opt,name=emergency,proto3" json:"emergency,omitempty"`
 }
 
@@ -1080,7 +1081,7 @@ type Review struct {
 	State string `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	// Log time; 0 until the first Tick after it took effect.
 	Until uint64 `protobuf:"varint,2,opt,name=until,proto3" json:"until,omitempty"`
-	// Of `overdue`: why it could not be rolled back.
+	// In the state `overdue`, why the change could not be rolled back.
 	Why string `protobuf:"bytes,3,opt,name=why,proto3" json:"why,omitempty"`
 	// The required ratifications.
 	Seats     []*Seat  `protobuf:"bytes,4,rep,name=seats,proto3" json:"seats,omitempty"`
@@ -1180,7 +1181,7 @@ type Change struct {
 	// notes. A signer computes the digest from it, without the notes (docs/protocol.md#digests).
 	RulesDigest string `protobuf:"bytes,2,opt,name=rules_digest,json=rulesDigest,proto3" json:"rules_digest,omitempty"`
 	RulesJson   []byte `protobuf:"bytes,3,opt,name=rules_json,json=rulesJson,proto3" json:"rules_json,omitempty"`
-	// Of the risk report that counts; `none` when there is none.
+	// Digest of the risk report that counts; `none` if there is none.
 	RiskDigest   string       `protobuf:"bytes,4,opt,name=risk_digest,json=riskDigest,proto3" json:"risk_digest,omitempty"`
 	Revisions    []*Revision  `protobuf:"bytes,5,rep,name=revisions,proto3" json:"revisions,omitempty"`
 	Decisions    []*Decision  `protobuf:"bytes,6,rep,name=decisions,proto3" json:"decisions,omitempty"`
@@ -1193,17 +1194,17 @@ type Change struct {
 	NextSeq      uint64       `protobuf:"varint,13,opt,name=next_seq,json=nextSeq,proto3" json:"next_seq,omitempty"`
 	// The tier at which the rules apply: low, medium, high; `none` when no rule has `risk`.
 	Tier string `protobuf:"bytes,14,opt,name=tier,proto3" json:"tier,omitempty"`
-	// Of all revisions, in log order.
+	// The risk reports of all revisions, in log order.
 	Reports []*RiskReport `protobuf:"bytes,15,rep,name=reports,proto3" json:"reports,omitempty"`
 	// Absent when the change was closed before it took effect.
 	WayBack *WayBack `protobuf:"bytes,16,opt,name=way_back,json=wayBack,proto3" json:"way_back,omitempty"`
-	// Of an emergency that took effect.
+	// Set for an emergency change that took effect.
 	Review *Review `protobuf:"bytes,17,opt,name=review,proto3" json:"review,omitempty"`
-	// Of a change with stages, unless it was closed before it took effect.
+	// Set for a staged change, unless it was closed before it took effect.
 	Rollout *Rollout `protobuf:"bytes,18,opt,name=rollout,proto3" json:"rollout,omitempty"`
 	// In log order, like the decisions.
 	Actions []*Action `protobuf:"bytes,19,rep,name=actions,proto3" json:"actions,omitempty"`
-	// What a decision on the current revision names in `seen`. From feature level 11 on.
+	// The value that a decision on the current revision puts in `seen`. From feature level 11 on.
 	Challenge *Challenge `protobuf:"bytes,20,opt,name=challenge,proto3" json:"challenge,omitempty"`
 }
 
@@ -1379,7 +1380,7 @@ func (x *Change) GetChallenge() *Challenge {
 	return nil
 }
 
-// It exists only once its revision is in the log. A passkey's approval must name it.
+// A value that exists only once its revision is in the log. An approval by passkey must include it.
 type Challenge struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -1445,17 +1446,17 @@ type WayBack struct {
 	State string         `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
 	Why   string         `protobuf:"bytes,2,opt,name=why,proto3" json:"why,omitempty"`
 	Steps []*WayBackStep `protobuf:"bytes,3,rep,name=steps,proto3" json:"steps,omitempty"`
-	// Paths that it leaves as they are.
+	// Paths that the rollback does not change.
 	Stays []string `protobuf:"bytes,4,rep,name=stays,proto3" json:"stays,omitempty"`
-	// A line of each rule has to be filled.
+	// One line of each rule must be satisfied.
 	By []*GrantRule `protobuf:"bytes,5,rep,name=by,proto3" json:"by,omitempty"`
-	// Who may ask for it, and who has.
+	// The people who may request the rollback, and those who have.
 	People   []string `protobuf:"bytes,6,rep,name=people,proto3" json:"people,omitempty"`
 	Asked    []string `protobuf:"bytes,7,rep,name=asked,proto3" json:"asked,omitempty"`
 	Triggers []string `protobuf:"bytes,8,rep,name=triggers,proto3" json:"triggers,omitempty"`
-	// From the beginning of the bake.
+	// How long the rollback stays available, from the start of the bake time.
 	ForMs uint64 `protobuf:"varint,9,opt,name=for_ms,json=forMs,proto3" json:"for_ms,omitempty"`
-	// 0 before that.
+	// The end of that period; 0 until the bake time starts.
 	Until uint64 `protobuf:"varint,10,opt,name=until,proto3" json:"until,omitempty"`
 	// Later changes that build on this one, the newest first.
 	First []string `protobuf:"bytes,11,rep,name=first,proto3" json:"first,omitempty"`
@@ -1753,7 +1754,7 @@ func (x *GrantLine) GetGroup() string {
 	return ""
 }
 
-// What an analyser says of a revision. The report itself is a detached part (docs/risk.md).
+// An analyser's rating of a revision. The report itself is a detached part (docs/risk.md).
 type RiskReport struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache

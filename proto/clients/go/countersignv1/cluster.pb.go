@@ -25,8 +25,8 @@ type StatusRequest struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The client address of a leader that does not answer the caller; usually empty. The node then checks on its
-	// leader, and answers as soon as another one leads, or after 250 ms.
+	// The client address of a leader that does not answer the caller; usually empty. The node then probes its leader, and
+	// answers as soon as another node leads, or after 250 ms.
 	SilentLeader string `protobuf:"bytes,1,opt,name=silent_leader,json=silentLeader,proto3" json:"silent_leader,omitempty"`
 }
 
@@ -93,7 +93,7 @@ type StatusResponse struct {
 	LogTime             uint64   `protobuf:"varint,15,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	FeatureLevel        uint32   `protobuf:"varint,16,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	Voters              []string `protobuf:"bytes,17,rep,name=voters,proto3" json:"voters,omitempty"`
-	// Only of a leader.
+	// Empty unless the node is the leader.
 	Peers          []*PeerStatus `protobuf:"bytes,18,rep,name=peers,proto3" json:"peers,omitempty"`
 	ChangesByState []*StateCount `protobuf:"bytes,19,rep,name=changes_by_state,json=changesByState,proto3" json:"changes_by_state,omitempty"`
 	Watchers       uint64        `protobuf:"varint,20,opt,name=watchers,proto3" json:"watchers,omitempty"`
@@ -101,7 +101,7 @@ type StatusResponse struct {
 	ClientAddress  string        `protobuf:"bytes,22,opt,name=client_address,json=clientAddress,proto3" json:"client_address,omitempty"`
 	// Authenticated attempts that were refused and recorded.
 	Refusals uint64 `protobuf:"varint,23,opt,name=refusals,proto3" json:"refusals,omitempty"`
-	// Entries of the log that are noise (docs/protocol.md#approval-model); each is the fault of the leader of its term.
+	// Log entries that the leader of their term should have refused ("noise", docs/protocol.md#approval-model).
 	Noise uint64 `protobuf:"varint,24,opt,name=noise,proto3" json:"noise,omitempty"`
 	// The index that /sys/cluster/noiseAcknowledged has to name: 0 without noise, 1 if all is from before feature level 11.
 	LastNoiseIndex uint64 `protobuf:"varint,95,opt,name=last_noise_index,json=lastNoiseIndex,proto3" json:"last_noise_index,omitempty"`
@@ -111,7 +111,7 @@ type StatusResponse struct {
 	SnapshotIndex uint64 `protobuf:"varint,25,opt,name=snapshot_index,json=snapshotIndex,proto3" json:"snapshot_index,omitempty"`
 	// First index that the log still holds.
 	FirstIndex uint64 `protobuf:"varint,26,opt,name=first_index,json=firstIndex,proto3" json:"first_index,omitempty"`
-	// The configuration in force.
+	// The current Raft configuration.
 	Members                []*Member `protobuf:"bytes,27,rep,name=members,proto3" json:"members,omitempty"`
 	ConfigurationIndex     uint64    `protobuf:"varint,28,opt,name=configuration_index,json=configurationIndex,proto3" json:"configuration_index,omitempty"`
 	ConfigurationCommitted bool      `protobuf:"varint,29,opt,name=configuration_committed,json=configurationCommitted,proto3" json:"configuration_committed,omitempty"`
@@ -121,27 +121,27 @@ type StatusResponse struct {
 	AuditLog *AuditLogStatus `protobuf:"bytes,31,opt,name=audit_log,json=auditLog,proto3" json:"audit_log,omitempty"`
 	// Why this leader holds log time back; empty when it does not.
 	TimeHeldBack string `protobuf:"bytes,32,opt,name=time_held_back,json=timeHeldBack,proto3" json:"time_held_back,omitempty"`
-	// Emergencies that have to be ratified, the most urgent first.
+	// Emergency changes that await ratification, most urgent first.
 	Unratified []*WaitingReview `protobuf:"bytes,33,rep,name=unratified,proto3" json:"unratified,omitempty"`
-	// Changes that go out in stages now, the oldest first.
+	// Staged changes that are rolling out, oldest first.
 	Rollouts []*RunningRollout `protobuf:"bytes,34,rep,name=rollouts,proto3" json:"rollouts,omitempty"`
 	// The health of the members, as this node sees it.
 	Health []*NodeHealth `protobuf:"bytes,35,rep,name=health,proto3" json:"health,omitempty"`
-	// Members that vote and store, and neither lead nor serve (`GetHealing` says why).
+	// Isolated members vote and store entries, but do not lead or serve clients. `GetHealing` says why.
 	Isolated []string `protobuf:"bytes,36,rep,name=isolated,proto3" json:"isolated,omitempty"`
-	// The wall clock of the node as it answers, in milliseconds since the epoch; absent: an older build.
+	// The node's wall time, in milliseconds since the epoch; absent from older builds.
 	WallTime *uint64 `protobuf:"varint,60,opt,name=wall_time,json=wallTime,proto3,oneof" json:"wall_time,omitempty"`
 	// The clocks of the nodes, as far as this one knows them.
 	Clocks []*NodeClock `protobuf:"bytes,47,rep,name=clocks,proto3" json:"clocks,omitempty"`
-	// Which clock is wrong, and what to do; empty: none is known to be.
+	// Names the wrong clock and the remedy; empty if none is known to be wrong.
 	ClockProblem string `protobuf:"bytes,48,opt,name=clock_problem,json=clockProblem,proto3" json:"clock_problem,omitempty"`
-	// Members that are not found at the address of their document: they have moved.
+	// Members that have moved, and are not reachable at their registered address.
 	Misplaced []*MisplacedNode `protobuf:"bytes,70,rep,name=misplaced,proto3" json:"misplaced,omitempty"`
-	// Of this node, of the CA, and of the nodes that it has seen.
+	// The certificates of this node, the CA, and the peers seen so far.
 	Certificates []*CertificateStatus `protobuf:"bytes,80,rep,name=certificates,proto3" json:"certificates,omitempty"`
 	// Members that run on an older copy of their disk, until they are replaced.
 	SetBack []*SetBackMember `protobuf:"bytes,37,rep,name=set_back,json=setBack,proto3" json:"set_back,omitempty"`
-	// Nodes that run twice.
+	// Node ids under which two processes run.
 	Copies []*CopiedNode `protobuf:"bytes,38,rep,name=copies,proto3" json:"copies,omitempty"`
 }
 
@@ -498,9 +498,9 @@ type NodeClock struct {
 	unknownFields protoimpl.UnknownFields
 
 	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// Of the clock of a majority, or of the answering node's as long as no majority agrees; behind it below 0.
+	// Offset from the majority's clock, or from the answering node's if no majority agrees. Negative means behind.
 	AheadMs float64 `protobuf:"fixed64,2,opt,name=ahead_ms,json=aheadMs,proto3" json:"ahead_ms,omitempty"`
-	// The truth is at most so far away, to either side.
+	// The measurement error, in either direction.
 	ErrorMs float64 `protobuf:"fixed64,3,opt,name=error_ms,json=errorMs,proto3" json:"error_ms,omitempty"`
 	IsWrong bool    `protobuf:"varint,4,opt,name=is_wrong,json=isWrong,proto3" json:"is_wrong,omitempty"`
 }
@@ -571,9 +571,9 @@ type MisplacedNode struct {
 	unknownFields protoimpl.UnknownFields
 
 	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// host:port of the document.
+	// The registered address (host:port).
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	// Host from which it comes to the others; empty when the answering node does not know.
+	// The host that the node connects from; empty if the answering node does not know.
 	From string `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
 }
 
@@ -637,7 +637,7 @@ type CertificateStatus struct {
 
 	// ca, node
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// The node that has it, or `ca`.
+	// The node's id, or `ca`.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// Milliseconds since the Unix epoch.
 	EndsAtMs uint64 `protobuf:"varint,3,opt,name=ends_at_ms,json=endsAtMs,proto3" json:"ends_at_ms,omitempty"`
@@ -645,7 +645,7 @@ type CertificateStatus struct {
 	Fingerprint string `protobuf:"bytes,4,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
 	// Fingerprint of the CA that issued it; empty when it is not known.
 	Issuer string `protobuf:"bytes,5,opt,name=issuer,proto3" json:"issuer,omitempty"`
-	// It expires soon or has expired: what to do. Empty: nothing.
+	// The remedy, if the certificate has expired or expires soon.
 	Problem string `protobuf:"bytes,6,opt,name=problem,proto3" json:"problem,omitempty"`
 }
 
@@ -729,7 +729,7 @@ type SetBackMember struct {
 	unknownFields protoimpl.UnknownFields
 
 	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// End of the log that it is known to have had.
+	// The end of the node's log before its disk was set back.
 	HadIndex uint64 `protobuf:"varint,2,opt,name=had_index,json=hadIndex,proto3" json:"had_index,omitempty"`
 	// Milliseconds since the Unix epoch, by the clock of the node that noticed it.
 	Noticed uint64 `protobuf:"varint,3,opt,name=noticed,proto3" json:"noticed,omitempty"`
@@ -794,7 +794,7 @@ type CopiedNode struct {
 	unknownFields protoimpl.UnknownFields
 
 	NodeId string `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// Where the newer process is. In the status of that node itself: where the other one is.
+	// The address of the younger process or, in the status of the copied node itself, of the other process.
 	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 }
 
@@ -854,7 +854,7 @@ type NodeHealth struct {
 	Score float64 `protobuf:"fixed64,2,opt,name=score,proto3" json:"score,omitempty"`
 	// flapping, paused, silent, slow-disk, slow-link
 	Symptoms []string `protobuf:"bytes,3,rep,name=symptoms,proto3" json:"symptoms,omitempty"`
-	// When it became so; milliseconds since the Unix epoch by the clock of the node that answers.
+	// When this state began, in milliseconds since the Unix epoch by the answering node's clock.
 	Since uint64 `protobuf:"varint,4,opt,name=since,proto3" json:"since,omitempty"`
 	Why   string `protobuf:"bytes,5,opt,name=why,proto3" json:"why,omitempty"`
 }
@@ -1067,13 +1067,13 @@ type AuditLogStatus struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Leaves, up to what is applied.
+	// The number of leaves at the applied index.
 	Size uint64 `protobuf:"varint,1,opt,name=size,proto3" json:"size,omitempty"`
-	// Of the latest tree that enough nodes have cosigned; 0 before the first.
+	// Size of the latest tree that enough nodes have cosigned; 0 before the first.
 	CertifiedSize uint64 `protobuf:"varint,2,opt,name=certified_size,json=certifiedSize,proto3" json:"certified_size,omitempty"`
-	// Since its newest cosignature, by the clock of the node that answers.
+	// Age of its newest cosignature, by the answering node's clock.
 	CertifiedAgeMs uint64 `protobuf:"varint,3,opt,name=certified_age_ms,json=certifiedAgeMs,proto3" json:"certified_age_ms,omitempty"`
-	// Nodes that have signed another log than the node that answers has made.
+	// Nodes that have signed a different log than the answering node's.
 	Differing []string `protobuf:"bytes,4,rep,name=differing,proto3" json:"differing,omitempty"`
 }
 
@@ -1215,15 +1215,15 @@ type PeerStatus struct {
 	Lag       uint64 `protobuf:"varint,5,opt,name=lag,proto3" json:"lag,omitempty"`
 	SilentMs  uint64 `protobuf:"varint,6,opt,name=silent_ms,json=silentMs,proto3" json:"silent_ms,omitempty"`
 	Connected bool   `protobuf:"varint,7,opt,name=connected,proto3" json:"connected,omitempty"`
-	// False: a learner.
+	// False for a learner.
 	Votes bool `protobuf:"varint,8,opt,name=votes,proto3" json:"votes,omitempty"`
-	// Catch-up rounds of a learner that shall be promoted.
+	// Catch-up rounds of a learner that is to be promoted.
 	CatchUpRounds uint64 `protobuf:"varint,9,opt,name=catch_up_rounds,json=catchUpRounds,proto3" json:"catch_up_rounds,omitempty"`
 	// Why such a learner is not promoted yet. silent: it does not answer. round: its first round is
 	// not over. slow: its last round took too long. others: another learner has not caught up.
 	// majority: too few of the new voters answer. Empty: nothing.
 	WaitsFor string `protobuf:"bytes,10,opt,name=waits_for,json=waitsFor,proto3" json:"waits_for,omitempty"`
-	// Of the round before; 0 before the first is over. It has to be below round_ms_max.
+	// Duration of the last catch-up round; 0 before the first ends. It must be below round_ms_max.
 	LastRoundMs uint64 `protobuf:"varint,11,opt,name=last_round_ms,json=lastRoundMs,proto3" json:"last_round_ms,omitempty"`
 	RoundMsMax  uint64 `protobuf:"varint,12,opt,name=round_ms_max,json=roundMsMax,proto3" json:"round_ms_max,omitempty"`
 }
@@ -1452,16 +1452,16 @@ type GetHealingResponse struct {
 	unknownFields protoimpl.UnknownFields
 
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
-	// Absent while people have set none.
+	// Absent if no autopilot is configured.
 	Autopilot *AutopilotInForce `protobuf:"bytes,2,opt,name=autopilot,proto3" json:"autopilot,omitempty"`
-	// False: detectors report, and nothing is done.
+	// If false, detectors report but the cluster takes no action.
 	AutomationOn bool     `protobuf:"varint,3,opt,name=automation_on,json=automationOn,proto3" json:"automation_on,omitempty"`
 	LogTime      uint64   `protobuf:"varint,4,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	Voters       []string `protobuf:"bytes,5,rep,name=voters,proto3" json:"voters,omitempty"`
-	// Learners that may take the place of a dead voter now, the first choice first.
+	// Learners that may replace a dead voter now, in order of preference.
 	Standbys []string        `protobuf:"bytes,6,rep,name=standbys,proto3" json:"standbys,omitempty"`
 	Isolated []*IsolatedNode `protobuf:"bytes,7,rep,name=isolated,proto3" json:"isolated,omitempty"`
-	// The latest one of each node that was ever unhealthy.
+	// The latest episode of each node that was ever unhealthy.
 	Episodes   []*HealingEpisode    `protobuf:"bytes,8,rep,name=episodes,proto3" json:"episodes,omitempty"`
 	Experience []*HealingExperience `protobuf:"bytes,9,rep,name=experience,proto3" json:"experience,omitempty"`
 }
@@ -1646,7 +1646,7 @@ type IsolatedNode struct {
 	// Log time, milliseconds since the Unix epoch.
 	At    uint64 `protobuf:"varint,5,opt,name=at,proto3" json:"at,omitempty"`
 	Index uint64 `protobuf:"varint,6,opt,name=index,proto3" json:"index,omitempty"`
-	// From then on a standby may take its place; 0: it is not found dead.
+	// The time from which a standby may replace the node; 0 if it is not considered dead.
 	ReplaceableAt uint64 `protobuf:"varint,7,opt,name=replaceable_at,json=replaceableAt,proto3" json:"replaceable_at,omitempty"`
 }
 
@@ -1744,11 +1744,11 @@ type HealingEpisode struct {
 	Index    uint64   `protobuf:"varint,5,opt,name=index,proto3" json:"index,omitempty"`
 	At       uint64   `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`
 	SilentAt uint64   `protobuf:"varint,7,opt,name=silent_at,json=silentAt,proto3" json:"silent_at,omitempty"`
-	// Who took its place.
+	// The node that replaced it.
 	Standby string `protobuf:"bytes,8,opt,name=standby,proto3" json:"standby,omitempty"`
 	// worked, failed; empty while it is not known.
 	Outcome string `protobuf:"bytes,9,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	// When detectors let it serve again; 0 before.
+	// When the detectors released the node; 0 until then.
 	ReleasedIndex uint64 `protobuf:"varint,10,opt,name=released_index,json=releasedIndex,proto3" json:"released_index,omitempty"`
 	ReleasedAt    uint64 `protobuf:"varint,11,opt,name=released_at,json=releasedAt,proto3" json:"released_at,omitempty"`
 }
@@ -1871,9 +1871,9 @@ type HealingExperience struct {
 	Symptom string `protobuf:"bytes,2,opt,name=symptom,proto3" json:"symptom,omitempty"`
 	Worked  uint32 `protobuf:"varint,3,opt,name=worked,proto3" json:"worked,omitempty"`
 	Failed  uint32 `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
-	// Of the latest failure.
+	// Log index of the latest failure.
 	FailedIndex uint64 `protobuf:"varint,5,opt,name=failed_index,json=failedIndex,proto3" json:"failed_index,omitempty"`
-	// Why the autopilot holds this action: failed, unproved; empty when it does not.
+	// Why the autopilot withholds this action: failed, unproved; empty if it does not.
 	Held string `protobuf:"bytes,6,opt,name=held,proto3" json:"held,omitempty"`
 }
 

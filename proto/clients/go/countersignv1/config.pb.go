@@ -259,11 +259,11 @@ type Entry struct {
 	CreateRevision uint64        `protobuf:"varint,3,opt,name=create_revision,json=createRevision,proto3" json:"create_revision,omitempty"`
 	// Log index of the activation that last wrote the path; 0 means that it does not exist.
 	ModRevision uint64 `protobuf:"varint,4,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
-	// Empty for what genesis wrote. Audit.GetReceipt of it proves this value.
+	// Empty for a value from genesis. Pass it to Audit.GetReceipt to get a proof of this value.
 	ChangeId string `protobuf:"bytes,5,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
-	// Of a path /sys/keys/<keyId>.
+	// Set for a path /sys/keys/<keyId>.
 	Key *KeyStanding `protobuf:"bytes,6,opt,name=key,proto3" json:"key,omitempty"`
-	// A new value is on its way to this path. The reader has it if the revision is that of the entry.
+	// Set while a new value is rolling out to this path. The reader has it if its `mod_revision` equals the entry's.
 	Rollout *EntryRollout `protobuf:"bytes,7,opt,name=rollout,proto3" json:"rollout,omitempty"`
 }
 
@@ -356,7 +356,7 @@ type Reader struct {
 	unknownFields protoimpl.UnknownFields
 
 	Unit string `protobuf:"bytes,1,opt,name=unit,proto3" json:"unit,omitempty"`
-	// By name, none twice.
+	// Sorted by name, without duplicates.
 	Labels []*Label `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty"`
 }
 
@@ -468,12 +468,12 @@ type EntryRollout struct {
 	unknownFields protoimpl.UnknownFields
 
 	ChangeId string `protobuf:"bytes,1,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
-	// Of the latest write. Use it as the base of a proposal.
+	// The revision of the latest write. Use it as the base of a proposal.
 	ModRevision uint64 `protobuf:"varint,2,opt,name=mod_revision,json=modRevision,proto3" json:"mod_revision,omitempty"`
-	// The stage that has begun, from 0.
+	// The current stage, counted from 0.
 	Stage  uint32 `protobuf:"varint,3,opt,name=stage,proto3" json:"stage,omitempty"`
 	Stages uint32 `protobuf:"varint,4,opt,name=stages,proto3" json:"stages,omitempty"`
-	// Percent of the readers that name themselves; those with labels of a stage come on top.
+	// The percentage of named readers that have the change. Readers selected by a stage's labels are in addition.
 	Share uint32 `protobuf:"varint,5,opt,name=share,proto3" json:"share,omitempty"`
 }
 
@@ -544,7 +544,7 @@ func (x *EntryRollout) GetShare() uint32 {
 	return 0
 }
 
-// What the cluster keeps of a key beside its document. Times are log time, ms since the Unix epoch.
+// The state of a key, which is not part of its document. Times are log time, in ms since the Unix epoch.
 type KeyStanding struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -556,7 +556,7 @@ type KeyStanding struct {
 	RegisteredAt uint64 `protobuf:"varint,2,opt,name=registered_at,json=registeredAt,proto3" json:"registered_at,omitempty"`
 	// 0 while it is pending.
 	AcknowledgedAt uint64 `protobuf:"varint,3,opt,name=acknowledged_at,json=acknowledgedAt,proto3" json:"acknowledged_at,omitempty"`
-	// Its approvals count in changes opened from then on; 0 as registered_at is.
+	// The key's approvals count in changes opened from this time on. 0 in the same cases as registered_at.
 	CountsFrom uint64 `protobuf:"varint,4,opt,name=counts_from,json=countsFrom,proto3" json:"counts_from,omitempty"`
 }
 
@@ -913,15 +913,15 @@ type WatchRequest struct {
 	// "/prod/" watches what is under /prod/. Unlike in List, "/prod" is only that one path: changes
 	// under it are not delivered, and there is no error.
 	Prefix string `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
-	// Deliver activations after this revision. Absent: from now on. 0: all since the founding, but not
-	// the values of genesis. A future revision is accepted, and activations up to it are skipped.
+	// Deliver activations after this revision. Absent: from now on. 0: all since the cluster was created, but not the
+	// values of genesis. A future revision is accepted, and activations up to it are skipped.
 	AfterRevision *uint64 `protobuf:"varint,2,opt,name=after_revision,json=afterRevision,proto3,oneof" json:"after_revision,omitempty"`
-	// certified, witnessed: each batch comes with its receipt of that level, once there is one. Until
-	// then it waits, and what follows it behind it. Empty: without receipts.
+	// certified, witnessed: each batch includes its receipt of that level. A batch, and all later ones, wait until that
+	// receipt exists. Empty: no receipts.
 	Receipts string `protobuf:"bytes,3,opt,name=receipts,proto3" json:"receipts,omitempty"`
-	// Who reads it: the name of a service. Risk reports name those whom a change reaches. May be empty.
+	// The name of the watching service, which risk reports list for the changes that reach it. May be empty.
 	Consumer string `protobuf:"bytes,4,opt,name=consumer,proto3" json:"consumer,omitempty"`
-	// Without it `consumer` is the unit.
+	// If absent, `consumer` is used as the unit.
 	Reader *Reader `protobuf:"bytes,5,opt,name=reader,proto3" json:"reader,omitempty"`
 	// As in GetReceiptRequest, for the receipts of the batches.
 	Lineage bool `protobuf:"varint,6,opt,name=lineage,proto3" json:"lineage,omitempty"`
@@ -1198,16 +1198,16 @@ type WatchBatch struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// Where it reached the reader: later than the mod_revision of its paths if it came in a later stage.
+	// The revision at which the change reached this reader. For a later stage it is above the mod_revision of the paths.
 	Revision uint64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
 	// Log time, milliseconds since the Unix epoch.
 	At       uint64         `protobuf:"varint,2,opt,name=at,proto3" json:"at,omitempty"`
 	ChangeId string         `protobuf:"bytes,3,opt,name=change_id,json=changeId,proto3" json:"change_id,omitempty"`
 	Written  []*WrittenPath `protobuf:"bytes,4,rep,name=written,proto3" json:"written,omitempty"`
-	// Another activation of the same revision follows (one entry of the log may activate several
-	// changes). Resume after this revision only when the batch without it has arrived.
+	// True if another activation of the same revision follows; one log entry may activate several changes. Resume after
+	// this revision only once a batch without `more` has arrived.
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
-	// As of Audit.GetReceipt, if the request asks for it. With it a message can have up to 6 MiB.
+	// The receipt, as from Audit.GetReceipt, if requested. With it a message can have up to 6 MiB.
 	Receipt []byte `protobuf:"bytes,6,opt,name=receipt,proto3" json:"receipt,omitempty"`
 }
 
@@ -1506,7 +1506,7 @@ type HistoryItem struct {
 	Author              string        `protobuf:"bytes,7,opt,name=author,proto3" json:"author,omitempty"`
 	Approvers           []string      `protobuf:"bytes,8,rep,name=approvers,proto3" json:"approvers,omitempty"`
 	Content             *EntryContent `protobuf:"bytes,9,opt,name=content,proto3" json:"content,omitempty"`
-	// Not everybody has it yet.
+	// Set while this write has not reached all readers.
 	Rollout *EntryRollout `protobuf:"bytes,10,opt,name=rollout,proto3" json:"rollout,omitempty"`
 }
 

@@ -20,8 +20,8 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// A signed message: DSSE (v1.0.2) with exactly one signature. `body` are the exact signed
-// bytes, RFC 8785 canonical JSON; they are stored and hashed as they came, never encoded again.
+// A signed message: DSSE (v1.0.2) with exactly one signature. `body` holds the exact signed bytes, in RFC 8785
+// canonical JSON. They are stored and hashed as received, never encoded again.
 type Envelope struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -32,7 +32,7 @@ type Envelope struct {
 	Body        []byte `protobuf:"bytes,2,opt,name=body,proto3" json:"body,omitempty"`
 	// 64 bytes of Ed25519, or 104 to 1603 of a passkey or security key (docs/protocol.md).
 	Signature []byte `protobuf:"bytes,3,opt,name=signature,proto3" json:"signature,omitempty"`
-	// Of the signer's key, in lower-case hex; must equal the `keyId` inside the body.
+	// The id of the signer's key, in lower-case hex. It must equal the `keyId` in the body.
 	KeyId string `protobuf:"bytes,4,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
 }
 
@@ -153,8 +153,8 @@ func (x *SignedMessage) GetDetached() [][]byte {
 	return nil
 }
 
-// A stable code, one sentence for people, and facts for machines. Travels in the trailer
-// `countersign-refusal-bin` of a failed call, and inside messages as data.
+// An error: a stable code, a sentence for people, and details for programs. It is sent in the trailer
+// `countersign-refusal-bin` of a failed call, and as data inside messages.
 type Refusal struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -162,7 +162,7 @@ type Refusal struct {
 
 	Code    string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// JSON object; empty when there are no facts.
+	// A JSON object; empty if there are no details.
 	DetailsJson string `protobuf:"bytes,3,opt,name=details_json,json=detailsJson,proto3" json:"details_json,omitempty"`
 	Retryable   bool   `protobuf:"varint,4,opt,name=retryable,proto3" json:"retryable,omitempty"`
 }
