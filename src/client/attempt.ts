@@ -74,26 +74,26 @@ export type Failure =
 export function failureOf(error: ServiceError, address: string): Failure {
   const refused = refusalIn(error.metadata)
   if (refused !== undefined) return { kind: 'refused', error: refused }
-  const words = error.details === '' ? error.message : error.details
+  const detail = error.details === '' ? error.message : error.details
   switch (error.code) {
     case status.UNAVAILABLE:
     case status.CANCELLED:
     case status.DEADLINE_EXCEEDED:
-      return lost(address, words, !wasNeverSent(words))
+      return lost(address, detail, !wasNeverSent(detail))
     case status.RESOURCE_EXHAUSTED:
-      return refusedAs('TOO_LARGE', `${address}: ${words}`, error)
+      return refusedAs('TOO_LARGE', `${address}: ${detail}`, error)
     case status.UNIMPLEMENTED:
       return refusedAs(
         'MALFORMED_REQUEST',
-        `${address} does not support this call: ${words}`,
+        `${address} does not support this call: ${detail}`,
         error,
       )
     case status.INTERNAL:
     case status.UNKNOWN:
       // A connection that breaks in the middle of a frame also ends as INTERNAL.
-      return lost(address, words, true)
+      return lost(address, detail, true)
     default:
-      return refusedAs('INTERNAL', `${address}: ${words}`, error)
+      return refusedAs('INTERNAL', `${address}: ${detail}`, error)
   }
 }
 
@@ -108,39 +108,39 @@ export function refusalIn(metadata: Metadata | undefined): CountersignError | un
   }
 }
 
-function wasNeverSent(words: string): boolean {
+function wasNeverSent(detail: string): boolean {
   return /No connection established|Name resolution failed|Failed to connect|Waiting for LB pick/.test(
-    words,
+    detail,
   )
 }
 
-export function lost(address: string, words: string, wasSent: boolean): Failure {
-  if (!wasSent && hasEnded(words)) {
+export function lost(address: string, detail: string, wasSent: boolean): Failure {
+  if (!wasSent && hasExpired(detail)) {
     const error = new CountersignError(
       'CERTIFICATE_MISFIT',
       `The certificate of the node at ${address}, or of its CA, has expired. Run \`countersign certificate renew\` where the CA key is. The node can keep running.`,
-      { cause: words },
+      { cause: detail },
     )
     return { kind: 'lost', wasSent, error }
   }
-  const misfit = wasSent ? null : misfitIn(words)
+  const mismatch = wasSent ? null : mismatchIn(detail)
   const error =
-    misfit === null
-      ? new CountersignError('UNREACHABLE', `${address} did not answer: ${reasonIn(words)}`)
+    mismatch === null
+      ? new CountersignError('UNREACHABLE', `${address} did not answer: ${reasonIn(detail)}`)
       : new CountersignError(
           'CERTIFICATE_MISFIT',
-          `${address} cannot be verified as a node of this cluster: ${misfit}. Check that ca.pem belongs to this cluster (--dir), and that the address is a client address.`,
-          { cause: words },
+          `${address} cannot be verified as a node of this cluster: ${mismatch}. Check that ca.pem belongs to this cluster (--dir), and that the address is a client address.`,
+          { cause: detail },
         )
   return { kind: 'lost', wasSent, error }
 }
 
 /** Shortens an error message of grpc-js to the part that helps a user. */
-function reasonIn(words: string): string {
-  if (words.includes('ECONNREFUSED')) return 'nothing listens there'
-  if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(words))
+function reasonIn(detail: string): string {
+  if (detail.includes('ECONNREFUSED')) return 'nothing listens there'
+  if (/ENOTFOUND|EAI_AGAIN|Name resolution failed/.test(detail))
     return 'its host name does not resolve'
-  return words
+  return detail
     .replace(/^No connection established\. Last error: (Error: )?/, '')
     .replace(/\.? Resolution note: $/, '')
 }
@@ -164,15 +164,15 @@ const reasons: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
-function hasEnded(words: string): boolean {
-  return /certificate has expired|CERT_HAS_EXPIRED/.test(words)
+function hasExpired(detail: string): boolean {
+  return /certificate has expired|CERT_HAS_EXPIRED/.test(detail)
 }
 
 /**
  * Explains why the TLS handshake rules out a node of this cluster. Returns null for other, possibly transient, errors.
  */
-function misfitIn(words: string): string | null {
-  return reasons.find(([pattern]) => pattern.test(words))?.[1] ?? null
+function mismatchIn(detail: string): string | null {
+  return reasons.find(([pattern]) => pattern.test(detail))?.[1] ?? null
 }
 
 /**

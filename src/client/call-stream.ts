@@ -23,7 +23,7 @@ const quietMs = 100
 /** A stream is replaced at this age: it keeps the token and connection that it started with, and both expire. */
 const ageMsMax = 30_000
 /** Time without a stream after the node has refused one or has declined a call on it. */
-const restMs = 5_000
+const cooldownMs = 5_000
 /** The most unanswered calls on one stream. The node has the same limit. */
 const window = 256
 
@@ -34,7 +34,7 @@ export class Caller {
   #stream: CallStream | null = null
   #callsInRow = 0
   #lastCallMs = Number.NEGATIVE_INFINITY
-  #restsUntilMs = 0
+  #cooldownUntilMs = 0
   #isClosed = false
 
   constructor(client: Client) {
@@ -49,7 +49,7 @@ export class Caller {
     if (stream === null) return attempt(this.#client, path, bytes, options)
     const outcome = await stream.carry(path, bytes, options)
     if (outcome !== null) return outcome
-    this.#rest()
+    this.#coolDown()
     if (this.#isClosed) return failed(options, 'the connection was closed', false)
     const deadlineMs = Math.max(1, options.deadlineMs - (performance.now() - sinceMs))
     return attempt(this.#client, path, bytes, { ...options, deadlineMs })
@@ -68,16 +68,16 @@ export class Caller {
     const stream = this.#stream
     if (stream !== null && nowMs - stream.sinceMs > ageMsMax) stream.retire()
     if (stream?.isRetired === false) return stream.hasRoom ? stream : null
-    if (this.#callsInRow < busyCalls || nowMs < this.#restsUntilMs) return null
+    if (this.#callsInRow < busyCalls || nowMs < this.#cooldownUntilMs) return null
     this.#callsInRow = 0
     this.#stream = new CallStream(this.#client, () => {
-      this.#rest()
+      this.#coolDown()
     })
     return null
   }
 
-  #rest(): void {
-    this.#restsUntilMs = performance.now() + restMs
+  #coolDown(): void {
+    this.#cooldownUntilMs = performance.now() + cooldownMs
     this.#stream?.retire()
   }
 }
@@ -101,11 +101,11 @@ class CallStream {
   constructor(client: Client, refused: () => void) {
     this.#call = client.makeBidiStreamRequest(method.path, asIs, asIs)
     this.#call.on('data', (bytes: Buffer) => {
-      this.#take(bytes)
+      this.#receive(bytes)
     })
     this.#call.on('error', (error: ServiceError) => {
       if (this.#state === 'opening') refused()
-      this.#broke(error.details)
+      this.#fail(error.details)
     })
     this.#call.on('end', () => {
       // A stream that ends with OK guarantees that the node has not processed the unanswered calls.
@@ -172,12 +172,12 @@ class CallStream {
     }
   }
 
-  #take(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     let answers: readonly StreamedAnswer[]
     try {
       answers = method.response.decode(bytes).answers
     } catch (error) {
-      this.#broke(CountersignError.from(error).message)
+      this.#fail(CountersignError.from(error).message)
       return
     }
     if (this.#state === 'opening') this.#state = 'open'
@@ -190,7 +190,7 @@ class CallStream {
     }
   }
 
-  #broke(why: string): void {
+  #fail(why: string): void {
     this.retire()
     for (const [number, { options }] of this.#pending) {
       this.#settle(number, failed(options, why, true))

@@ -16,7 +16,7 @@ export interface Attempts {
   readonly connections: Connections
   readonly search: LeaderSearch
   readonly backoffMs: { readonly min: number; readonly max: number }
-  readonly secondOpinion: LeaderProbe
+  readonly leaderProbe: LeaderProbe
 }
 
 export interface CallPlan {
@@ -31,7 +31,7 @@ export interface CallPlan {
 }
 
 /** Errors after which another node may succeed. */
-export const elsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+export const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NOT_LEADER',
   'NODE_ISOLATED',
   'NO_QUORUM',
@@ -40,14 +40,14 @@ export const elsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'NODE_STARTING',
 ])
 /** Errors after which the same node may accept the same bytes a little later. */
-export const later: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['BUSY', 'RATE_LIMITED'])
+export const retryLater: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['BUSY', 'RATE_LIMITED'])
 
 const attemptMsMin = 50
 /** Time to connect to an address from a leader hint. Behind a load balancer that address may be unreachable. */
 export const hintMs = 1000
 
 export async function callUntilAnswered<Request, Response>(
-  { connections, search, backoffMs, secondOpinion }: Attempts,
+  { connections, search, backoffMs, leaderProbe }: Attempts,
   method: Method<Request, Response>,
   request: Request,
   plan: CallPlan,
@@ -55,26 +55,26 @@ export async function callUntilAnswered<Request, Response>(
   const bytes = toBuffer(method.request.encode(request))
   const endAtMs = performance.now() + plan.deadlineMs
   // Reserve time for further attempts only if other nodes may be tried.
-  let attemptMs = isOnly(plan)
+  let attemptMs = isPinned(plan)
     ? plan.deadlineMs
     : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
   const backoff = backoffOf({ backoffMs, search })
-  const tried = new Tried()
+  const failures = new FailureLog()
   /** Addresses that reject our read tokens because of clock skew, each with the error to report. */
-  const untimely = new Map<string, CountersignError>()
+  const clockSkew = new Map<string, CountersignError>()
   let isOutcomeOpen = false
   const outOfTime = (): CountersignError =>
-    tried.outOfTime({ isOutcomeOpen, deadlineMs: plan.deadlineMs })
+    failures.outOfTime({ isOutcomeOpen, deadlineMs: plan.deadlineMs })
 
   for (;;) {
     throwIfAborted(plan.signal)
     const leftMs = endAtMs - performance.now()
     // An attempt with almost no time left could only turn a known outcome into an unknown one.
-    if (leftMs <= (tried.isNowhere ? 0 : attemptMsMin)) throw outOfTime()
+    if (leftMs <= (failures.isEmpty ? 0 : attemptMsMin)) throw outOfTime()
     const address = addressFor(plan, search)
     const client = connections.to(address)
     const isReached =
-      isOnly(plan) ||
+      isPinned(plan) ||
       search.isGiven(address) ||
       (await connections.settled(client, Math.min(hintMs, leftMs)))
     const beganAtMs = performance.now()
@@ -86,7 +86,7 @@ export async function callUntilAnswered<Request, Response>(
       traceparent: plan.traceparent,
       ...(plan.readToken !== undefined && { readToken: plan.readToken }),
       ...(plan.target === 'leader' && {
-        whileSilent: (giveUp) => secondOpinion.whileSilent(address, giveUp),
+        whileSilent: (giveUp) => leaderProbe.whileSilent(address, giveUp),
       }),
     })
     if (outcome.kind === 'answered') {
@@ -96,17 +96,17 @@ export async function callUntilAnswered<Request, Response>(
     }
     throwIfAborted(plan.signal)
     const { error } = outcome
-    const isFirstFailure = tried.isNowhere
-    tried.failed(address, error)
+    const isFirstFailure = failures.isEmpty
+    failures.failed(address, error)
     const leftAfterMs = endAtMs - performance.now()
     if (error.kind === 'lost') {
       // The caller asked for this node only, so its silence is the result.
-      if (isOnly(plan)) {
+      if (isPinned(plan)) {
         connections.drop(address, client)
         throw outOfTime()
       }
       isOutcomeOpen ||= plan.isWrite && error.wasSent
-      if (!isOutcomeOpen && tried.fitsNowhere(search.addresses)) {
+      if (!isOutcomeOpen && failures.allMismatch(search.addresses)) {
         connections.drop(address, client)
         throw outOfTime()
       }
@@ -118,20 +118,20 @@ export async function callUntilAnswered<Request, Response>(
       if (search.isOneAddress && performance.now() - beganAtMs > attemptMs / 2) attemptMs *= 2
       // Do not back off after the first failure: the next node holds the call until it knows a leader.
       if (isFirstFailure && !search.isOneAddress) continue
-    } else if (later.has(error.error.code)) {
+    } else if (retryLater.has(error.error.code)) {
       await pause(Math.min(waitOf(error.error), leftAfterMs), plan.signal)
       continue
     } else if (isClockSkew(error.error)) {
       // Other nodes will show whose clock is wrong. The next token for this node may be adjusted to its clock.
-      const why = connections.untimely(address)
-      if (why !== null) untimely.set(address, why)
-      const isAll = search.addresses.every((each) => untimely.has(each))
-      if (why !== null && (isAll || isOnly(plan))) throw why
-      if (!isOnly(plan)) search.passOver(address)
-    } else if (!elsewhere.has(error.error.code) || isOnly(plan)) {
+      const why = connections.clockSkew(address)
+      if (why !== null) clockSkew.set(address, why)
+      const isAll = search.addresses.every((each) => clockSkew.has(each))
+      if (why !== null && (isAll || isPinned(plan))) throw why
+      if (!isPinned(plan)) search.skip(address)
+    } else if (!retryElsewhere.has(error.error.code) || isPinned(plan)) {
       throw error.error
     } else if (error.error.code === 'NOT_LEADER') {
-      const why = untimely.get(String(error.error.details['clientAddress']))
+      const why = clockSkew.get(String(error.error.details['clientAddress']))
       if (why !== undefined) throw why
       const next = search.notLeader(address, error.error)
       if (next === 'follow') continue
@@ -155,7 +155,7 @@ function addressFor(plan: CallPlan, search: LeaderSearch): string {
   return plan.target.address
 }
 
-function isOnly(plan: CallPlan): boolean {
+function isPinned(plan: CallPlan): boolean {
   return typeof plan.target === 'object'
 }
 
@@ -189,36 +189,36 @@ export function backoffOf({ backoffMs, search }: Pick<Attempts, 'backoffMs' | 's
 }
 
 /** Records the failures of a call by address, and picks the most informative one to report. */
-export class Tried {
+export class FailureLog {
   /** The latest failure of each address, as text. */
-  readonly #words = new Map<string, string>()
+  readonly #texts = new Map<string, string>()
   #answer: { readonly address: string; readonly error: CountersignError } | null = null
-  #misfit: CountersignError | null = null
+  #mismatch: CountersignError | null = null
   #lost: CountersignError | null = null
   /** Addresses whose latest failure is a certificate that does not match the cluster. */
-  readonly #misfits = new Set<string>()
+  readonly #mismatches = new Set<string>()
 
-  get isNowhere(): boolean {
-    return this.#words.size === 0
+  get isEmpty(): boolean {
+    return this.#texts.size === 0
   }
 
   /** Reports whether every address has a certificate that does not match the cluster, so that retrying is pointless. */
-  fitsNowhere(addresses: readonly string[]): boolean {
-    return this.#answer === null && addresses.every((address) => this.#misfits.has(address))
+  allMismatch(addresses: readonly string[]): boolean {
+    return this.#answer === null && addresses.every((address) => this.#mismatches.has(address))
   }
 
   failed(address: string, failure: Failure): void {
     const { kind, error } = failure
-    this.#misfits.delete(address)
+    this.#mismatches.delete(address)
     if (kind === 'refused') {
-      this.#words.set(address, error.code)
+      this.#texts.set(address, error.code)
       this.#answer = { address, error }
       return
     }
-    this.#words.set(address, error.message)
+    this.#texts.set(address, error.message)
     if (error.code === 'CERTIFICATE_MISFIT') {
-      this.#misfits.add(address)
-      this.#misfit = error
+      this.#mismatches.add(address)
+      this.#mismatch = error
     } else {
       this.#lost = error
     }
@@ -228,8 +228,8 @@ export class Tried {
   }
 
   silent(address: string): void {
-    this.#misfits.delete(address)
-    this.#words.set(address, 'silent')
+    this.#mismatches.delete(address)
+    this.#texts.set(address, 'silent')
   }
 
   /**
@@ -240,10 +240,10 @@ export class Tried {
     readonly isOutcomeOpen: boolean
     readonly deadlineMs: number
   }): CountersignError {
-    const cause = this.#answer?.error ?? this.#misfit ?? this.#lost ?? undefined
+    const cause = this.#answer?.error ?? this.#mismatch ?? this.#lost ?? undefined
     const { deadlineMs } = facts
-    const details = { ...cause?.details, tried: Object.fromEntries(this.#words), deadlineMs }
-    const names = [...this.#words.keys()].join(', ')
+    const details = { ...cause?.details, tried: Object.fromEntries(this.#texts), deadlineMs }
+    const names = [...this.#texts.keys()].join(', ')
     const options = { details, cause }
     if (facts.isOutcomeOpen) {
       return new CountersignError(
@@ -274,7 +274,7 @@ export class Tried {
  * Runs a call under a request id, in a span if tracing is on. Errors carry the id, so that the nodes' logs can be
  * searched for it. `run` receives the `traceparent` header to send.
  */
-export async function named<Result>(
+export async function traced<Result>(
   {
     name,
     requestId,

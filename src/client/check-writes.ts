@@ -21,7 +21,7 @@ export function createWriteCheck(trust: TrustOptions): WriteCheck {
     return writes.flatMap((write) => {
       const entry: EntryView = { ...write, createRevision: 0 }
       try {
-        if (proven === null) proofs.checkFounded(entry)
+        if (proven === null) proofs.checkGenesisEntry(entry)
         else proofs.checkEntry(entry, proven)
         return []
       } catch {

@@ -13,7 +13,7 @@ import {
   signalsMethods,
   type Method,
 } from '../wire/index.js'
-import { callUntilAnswered, named, type Attempts, type CallPlan } from './calls.js'
+import { callUntilAnswered, traced, type Attempts, type CallPlan } from './calls.js'
 import { Connections } from './connections.js'
 import { LeaderSearch, LeaderProbe } from './leader.js'
 import { Proofs } from './proofs.js'
@@ -32,7 +32,7 @@ import type {
 } from './types.js'
 import { watch } from './watch.js'
 
-const usual = {
+const defaults = {
   deadlineMs: 10_000,
   backoffMs: { min: 10, max: 1_000 },
   watchSilenceMs: 15_000,
@@ -46,7 +46,7 @@ export function connect(options: ConnectOptions): CountersignClient {
   }
   for (const address of addresses) splitAddress(address)
   const proofs = options.trust === undefined ? null : new Proofs(options.trust)
-  const { deadlineMs = usual.deadlineMs, tracing } = options
+  const { deadlineMs = defaults.deadlineMs, tracing } = options
   const closing = new AbortController()
   // Every watch and every wait listens to this signal, and Node.js warns above ten listeners.
   setMaxListeners(0, closing.signal)
@@ -55,8 +55,8 @@ export function connect(options: ConnectOptions): CountersignClient {
   const attempts: Attempts = {
     connections,
     search,
-    backoffMs: options.backoffMs ?? usual.backoffMs,
-    secondOpinion: new LeaderProbe({ connections, search, addresses, closed: closing.signal }),
+    backoffMs: options.backoffMs ?? defaults.backoffMs,
+    leaderProbe: new LeaderProbe({ connections, search, addresses, closed: closing.signal }),
   }
 
   function call<Request, Response>(
@@ -67,7 +67,7 @@ export function connect(options: ConnectOptions): CountersignClient {
     requestId = newRequestId(),
   ): Promise<Response> {
     const { signal, readToken } = callOptions
-    return named({ name: method.path.slice(1), requestId, tracing }, (traceparent) =>
+    return traced({ name: method.path.slice(1), requestId, tracing }, (traceparent) =>
       callUntilAnswered(attempts, method, request, {
         target: how.target,
         isWrite: how.isWrite,
@@ -212,7 +212,7 @@ export function connect(options: ConnectOptions): CountersignClient {
         attempts,
         addresses,
         proofs,
-        silenceMs: options.watchSilenceMs ?? usual.watchSilenceMs,
+        silenceMs: options.watchSilenceMs ?? defaults.watchSilenceMs,
         closed: closing.signal,
         snapshot: () => {
           const { prefix, signal } = watchOptions
@@ -265,20 +265,20 @@ interface Page<T> {
 
 /** Fetches and joins the pages of a list. The result has the revision of the first page; later pages may be newer. */
 async function allPages<T>(
-  wanted: number | undefined,
-  ask: (limit: number, before: number, after: string) => Promise<Page<T>>,
+  limit: number | undefined,
+  fetchPage: (limit: number, before: number, after: string) => Promise<Page<T>>,
 ): Promise<Read<readonly T[]>> {
   const items: T[] = []
   let revision: number | undefined
   let before = 0
   let after = ''
   for (;;) {
-    const left = (wanted ?? Number.POSITIVE_INFINITY) - items.length
-    const page = await ask(Math.max(1, Math.min(pageMax, left)), before, after)
+    const left = (limit ?? Number.POSITIVE_INFINITY) - items.length
+    const page = await fetchPage(Math.max(1, Math.min(pageMax, left)), before, after)
     revision ??= page.revision
     items.push(...page.items.slice(0, Math.max(0, left)))
     const isEnd = page.items.length === 0 || page.next === 0 || page.next === ''
-    if (isEnd || items.length >= (wanted ?? Number.POSITIVE_INFINITY)) {
+    if (isEnd || items.length >= (limit ?? Number.POSITIVE_INFINITY)) {
       return { value: items, revision }
     }
     if (typeof page.next === 'number') before = page.next

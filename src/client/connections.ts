@@ -87,7 +87,7 @@ export class Connections {
    * Call this after a server has refused a token for clock skew. Returns the error to report if no token can succeed
    * there, or null if the next one may.
    */
-  untimely(address: string): CountersignError | null {
+  clockSkew(address: string): CountersignError | null {
     return this.#tokenClocks.hopeless(address)
   }
 

@@ -25,7 +25,7 @@ export class LeaderSearch {
   readonly #silent = new Map<string, number>()
 
   /** The address and time of the latest answer from a leader. */
-  #heard = { address: '', atMs: 0 }
+  #lastAnswer = { address: '', atMs: 0 }
 
   constructor(addresses: readonly string[]) {
     this.#addresses = addresses
@@ -59,14 +59,14 @@ export class LeaderSearch {
 
   answeredAsLeader(address: string): void {
     this.answered(address)
-    this.#heard = { address, atMs: performance.now() }
+    this.#lastAnswer = { address, atMs: performance.now() }
     if (this.#leader?.address === address) return
     this.#leader = { address, term: this.#highestTerm }
   }
 
   /** Returns the time since the address last answered, or null if it is not the latest to have answered as leader. */
   silentForMs(address: string): number | null {
-    return this.#heard.address === address ? performance.now() - this.#heard.atMs : null
+    return this.#lastAnswer.address === address ? performance.now() - this.#lastAnswer.atMs : null
   }
 
   notLeader(address: string, refused: CountersignError): NextStep {
@@ -104,14 +104,14 @@ export class LeaderSearch {
   }
 
   /** Moves on to other addresses, without marking this one as silent. */
-  passOver(address: string): void {
+  skip(address: string): void {
     if (this.#leader?.address === address) this.#leader = null
     if (this.#addresses[this.#next % this.#addresses.length] === address) this.rotate()
   }
 
   failed(address: string): void {
     this.#silent.set(address, this.#highestTerm)
-    this.passOver(address)
+    this.skip(address)
   }
 
   get addresses(): readonly string[] {
@@ -133,10 +133,10 @@ const silentAfterMs = 100
 /** The same limit for the first call to a node, which also has to connect. */
 const firstSilentAfterMs = 500
 /** Interval between probes. A node holds a probe for this long; older builds answer at once. */
-const everyMs = 250
-const questionMsMax = 1000
+const probeIntervalMs = 250
+const probeDeadlineMs = 1000
 /** Probes to wait before following a hint to an unconfigured address, which may be an alias of the silent node. */
-const turnsForStrangers = 2
+const probesBeforeUnknownAddress = 2
 
 type Moved = () => void
 
@@ -173,14 +173,14 @@ export class LeaderProbe {
 
   /** Calls `moved` at most once, when another node has become leader. Returns a function that stops watching. */
   whileSilent(address: string, moved: Moved): () => void {
-    const look = (): void => {
+    const check = (): void => {
       // A leader that answers other calls in the meantime is only busy.
       const leftMs = silentAfterMs - (this.#search.silentForMs(address) ?? silentAfterMs)
-      if (leftMs > 0) timer = setTimeout(look, leftMs).unref()
+      if (leftMs > 0) timer = setTimeout(check, leftMs).unref()
       else this.#join(address, moved)
     }
     const isKnown = this.#search.silentForMs(address) !== null
-    let timer = setTimeout(look, isKnown ? silentAfterMs : firstSilentAfterMs).unref()
+    let timer = setTimeout(check, isKnown ? silentAfterMs : firstSilentAfterMs).unref()
     return () => {
       clearTimeout(timer)
       const waiting = this.#waiting.get(address)
@@ -198,16 +198,17 @@ export class LeaderProbe {
     this.#waiting.set(address, waiting)
     // Probe all nodes at once: an election needs a majority that has lost the leader.
     for (const other of this.#addresses) {
-      if (other !== address) void this.#ask(other, address, waiting)
+      if (other !== address) void this.#probe(other, address, waiting)
     }
   }
 
-  async #ask(other: string, silent: string, waiting: Set<Moved>): Promise<void> {
+  async #probe(other: string, silent: string, waiting: Set<Moved>): Promise<void> {
     for (let turn = 0; waiting.size > 0 && !this.#closed.aborted; turn++) {
-      const nextTurn = new Promise((resolve) => setTimeout(resolve, everyMs).unref())
+      const nextTurn = new Promise((resolve) => setTimeout(resolve, probeIntervalMs).unref())
       const named = await this.#otherLeader(other, silent)
-      const counts = named && (this.#search.isGiven(named.address) || turn >= turnsForStrangers)
-      if (counts && waiting.size > 0 && this.#isNews(named)) {
+      const counts =
+        named && (this.#search.isGiven(named.address) || turn >= probesBeforeUnknownAddress)
+      if (counts && waiting.size > 0 && this.#isNewLeader(named)) {
         const all = [...waiting]
         waiting.clear()
         this.#waiting.delete(silent)
@@ -219,7 +220,7 @@ export class LeaderProbe {
   }
 
   /** Another call of this client may have found the same leader already. */
-  #isNews({ address, term }: NamedLeader): boolean {
+  #isNewLeader({ address, term }: NamedLeader): boolean {
     return this.#search.hinted(address, term) || this.#search.leader === address
   }
 
@@ -229,7 +230,7 @@ export class LeaderProbe {
     const bytes = toBuffer(request.encode({ silentLeader: silent }))
     const outcome = await attempt(this.#connections.to(other), path, bytes, {
       address: other,
-      deadlineMs: questionMsMax,
+      deadlineMs: probeDeadlineMs,
       signal: this.#closed,
     })
     if (outcome.kind !== 'answered') return null

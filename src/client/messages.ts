@@ -26,6 +26,7 @@ import type {
   Seen,
   StageBody,
 } from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
 import { CountersignError } from '../base/errors.js'
 import type { ChangeView } from '../state-machine/index.js'
 import {
@@ -165,26 +166,30 @@ export function composePropose(input: ProposeInput): Composed<ProposeBody> {
     ...headOf(input),
     changeId: input.changeId ?? randomBytes(16).toString('hex'),
     revision: input.revision ?? 1,
-    ...given('previousDigest', input.previousDigest),
+    ...definedFields({ previousDigest: input.previousDigest }),
     kind: input.kind ?? kindOfPaths(ops.map((op) => op.path)),
-    ...given('target', input.target),
+    ...definedFields({ target: input.target }),
     title: input.title,
     ops,
     base,
-    ...given('asserts', asserts.length === 0 ? undefined : sortedByPath(asserts)),
-    ...given('deploy', input.deploy),
-    ...given('dependsOn', input.dependsOn?.toSorted(compareCodeUnits)),
+    ...definedFields({
+      asserts: asserts.length === 0 ? undefined : sortedByPath(asserts),
+      deploy: input.deploy,
+      dependsOn: input.dependsOn?.toSorted(compareCodeUnits),
+    }),
     ...(input.notBefore !== undefined && { schedule: { notBefore: input.notBefore } }),
-    ...given('stages', input.stages),
-    ...given('activate', input.activate),
-    ...given('open', input.open),
-    ...given('use', input.use),
-    ...given('rollback', input.rollback),
-    ...given('rationaleDigest', detach(input.rationale, detached)),
-    ...given('origin', originOf(input.origin, detached)),
-    ...given('sponsor', input.sponsor),
-    ...given('requestedBy', requesters.length === 0 ? undefined : requesters),
-    ...given('provenance', input.provenance),
+    ...definedFields({
+      stages: input.stages,
+      activate: input.activate,
+      open: input.open,
+      use: input.use,
+      rollback: input.rollback,
+      rationaleDigest: detach(input.rationale, detached),
+      origin: originOf(input.origin, detached),
+      sponsor: input.sponsor,
+      requestedBy: requesters.length === 0 ? undefined : requesters,
+      provenance: input.provenance,
+    }),
   }
   return composed('propose', body, detached)
 }
@@ -217,7 +222,7 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
     riskDigest: openRisk(change, opened)?.digest ?? 'none',
     seq: input.seq ?? change.nextSeq,
     seen: change.challenge ?? genesisHead,
-    ...given('commentDigest', detach(input.comment, detached)),
+    ...definedFields({ commentDigest: detach(input.comment, detached) }),
   }
   return composed(decision, body, detached)
 }
@@ -232,7 +237,7 @@ export function composeAction(input: ActionInput): Composed<ActionBody> {
     revision: opened.body.revision,
     contentDigest: opened.contentDigest,
     seq: input.seq ?? input.change.nextSeq,
-    ...given('commentDigest', detach(input.comment, detached)),
+    ...definedFields({ commentDigest: detach(input.comment, detached) }),
   }
   return composed(input.action, body, detached)
 }
@@ -248,7 +253,7 @@ export function composeStage(input: StageInput): Composed<StageBody> {
     contentDigest: opened.contentDigest,
     action,
     seq: seq ?? change.nextSeq,
-    ...given('commentDigest', detach(comment, detached)),
+    ...definedFields({ commentDigest: detach(comment, detached) }),
   }
   return composed('stage', body, detached)
 }
@@ -399,10 +404,6 @@ function sortedByPath<T extends { readonly path: Path }>(items: readonly T[]): r
   const twice = sorted.find((item, i) => i > 0 && item.path === sorted[i - 1]?.path)
   if (twice !== undefined) throw invalid(`${twice.path} appears twice in the change`)
   return sorted
-}
-
-function given<K extends string, V>(name: K, value: V | undefined): { readonly [k in K]?: V } {
-  return value === undefined ? {} : ({ [name]: value } as { readonly [k in K]: V })
 }
 
 function invalid(message: string): CountersignError {

@@ -38,10 +38,10 @@ export async function verifyOldValues(
   source: OldValueSource,
 ): Promise<readonly ShownDiff[]> {
   const signed = new Map(base.map(({ path, modRevision }) => [path, modRevision]))
-  const asking = new Asking()
+  const runner = new CheckRunner()
   const byWriter = new Map<string, ClaimedWrite[]>()
   const found = new Map<Path, ClaimedWrite>()
-  await asking.each(
+  await runner.each(
     diff.filter(({ path }) => signed.get(path) !== 0),
     ({ path }) => [path],
     async (item) => {
@@ -53,7 +53,7 @@ export async function verifyOldValues(
     },
     'the node does not send the value that this change is based on',
   )
-  await asking.each(
+  await runner.each(
     [...byWriter],
     ([, writes]) => writes.map(({ path }) => path),
     ([changeId, writes]) => source.unconfirmed(changeId, writes),
@@ -61,7 +61,7 @@ export async function verifyOldValues(
   )
   return diff.map((item) => {
     const { before: _claimed, unverified: _earlier, ...rest } = item
-    const unverified = asking.faults.get(item.path)
+    const unverified = runner.faults.get(item.path)
     if (unverified !== undefined) return { ...item, unverified }
     const write = found.get(item.path)
     return write === undefined
@@ -86,7 +86,7 @@ async function writeAt(
 }
 
 /** Runs checks with limited concurrency, and records why each failed path is unverified. */
-class Asking {
+class CheckRunner {
   readonly faults = new Map<Path, string>()
   readonly #endAtMs = performance.now() + verifyingMsMax
   /** Set once every worker has met an outage. Further calls would only time out again. */

@@ -39,7 +39,7 @@ export interface ProvenWrites {
   /** The start of each later stage of a staged rollout. */
   readonly laterStages: readonly { readonly index: number; readonly at: number }[]
   /** True if the change may overwrite a rollout that has not reached every reader. */
-  readonly mayCutIn: boolean
+  readonly mayOverwriteRollout: boolean
   /** The writes of the change's rollback, if there was one. */
   readonly takenBack?: ProvenWrites
 }
@@ -50,7 +50,7 @@ interface ProvenWrite extends Pick<WrittenPath, 'content' | 'previousModRevision
 }
 
 /** Further facts that the receipt of a watch batch proves. */
-export interface ProvenBatch extends Pick<ProvenWrites, 'mayCutIn'> {
+export interface ProvenBatch extends Pick<ProvenWrites, 'mayOverwriteRollout'> {
   /** Paths of the change that the batch omitted. An emergency change must have overwritten them since. */
   readonly left: readonly Path[]
 }
@@ -61,7 +61,7 @@ export class Proofs {
   readonly level: ProvenLevel
   readonly #trust: Trust
   /** The values that genesis wrote, or null if only a trust policy was given. */
-  readonly #founded: ReadonlyMap<Path, Json> | null
+  readonly #genesisValues: ReadonlyMap<Path, Json> | null
 
   /** Throws INPUT_INVALID, GENESIS_INVALID, TRUST_POLICY_INVALID, VERSION_UNKNOWN. */
   constructor({ genesis, policy, level = 'certified', ...restores }: TrustOptions & RestoreTrust) {
@@ -71,9 +71,11 @@ export class Proofs {
       const message = `\`trust.restores\` must be a list of names, each of ${restoreNameForm}.`
       throw new CountersignError('INPUT_INVALID', message)
     }
-    const founding = genesis === undefined ? null : decodeGenesis(jsonBytes(bytesOf(genesis)))
-    if (founding?.kind === 'refused') throw CountersignError.fromRefusal(founding.refusal)
-    this.#founded = founding === null ? null : new Map(genesisDocuments(founding.genesis))
+    const decodedGenesis = genesis === undefined ? null : decodeGenesis(jsonBytes(bytesOf(genesis)))
+    if (decodedGenesis?.kind === 'refused')
+      throw CountersignError.fromRefusal(decodedGenesis.refusal)
+    this.#genesisValues =
+      decodedGenesis === null ? null : new Map(genesisDocuments(decodedGenesis.genesis))
     if (policy !== undefined) {
       const parsed = parseTrustPolicy(bytesOf(policy))
       if (parsed.kind === 'refused') {
@@ -83,8 +85,8 @@ export class Proofs {
         )
       }
       this.#trust = { ...restores, kind: 'policy', policy: parsed.value }
-    } else if (founding !== null) {
-      this.#trust = { ...restores, kind: 'genesis', clusterId: founding.clusterId }
+    } else if (decodedGenesis !== null) {
+      this.#trust = { ...restores, kind: 'genesis', clusterId: decodedGenesis.clusterId }
     } else {
       throw new CountersignError('INPUT_INVALID', '`trust` needs a genesis, a policy, or both.')
     }
@@ -118,7 +120,11 @@ export class Proofs {
       throw unproven(`${fault?.step ?? ''}: ${fault?.found ?? ''}`)
     }
     const { changeId, index, at, takenBack, laterStages = [] } = change
-    const back = { changeId, laterStages: [], mayCutIn: change.laterStages !== undefined }
+    const back = {
+      changeId,
+      laterStages: [],
+      mayOverwriteRollout: change.laterStages !== undefined,
+    }
     return {
       changeId,
       index,
@@ -148,7 +154,7 @@ export class Proofs {
       index,
       at: null,
       laterStages: [],
-      mayCutIn: false,
+      mayOverwriteRollout: false,
       written: new Map(written),
     }
   }
@@ -168,13 +174,13 @@ export class Proofs {
   }
 
   /** Checks an entry against genesis. Throws UNPROVEN. */
-  checkFounded({ path, modRevision, content }: EntryView): void {
-    if (this.#founded === null) {
+  checkGenesisEntry({ path, modRevision, content }: EntryView): void {
+    if (this.#genesisValues === null) {
       throw unproven(
         `${path} comes from genesis, and this client was not given the genesis to trust`,
       )
     }
-    const value = this.#founded.get(path)
+    const value = this.#genesisValues.get(path)
     const isThis =
       value !== undefined &&
       same({ modRevision, content }, { modRevision: genesisRevision, content: valueOf(value) })
@@ -211,7 +217,7 @@ export class Proofs {
     if (!isThis)
       throw unproven(`the receipt of change ${changeId} does not match what the node sent`)
     const left = all.filter((one) => !due.includes(one)).map(({ path }) => path)
-    return { left, mayCutIn: proven.mayCutIn }
+    return { left, mayOverwriteRollout: proven.mayOverwriteRollout }
   }
 }
 
@@ -226,12 +232,15 @@ export function isBelow(path: Path, prefix: string): boolean {
 }
 
 /** Extracts the writes of a receipt that has been verified. */
-function writesIn({ revision, parts }: Receipt): Pick<ProvenWrites, 'written' | 'mayCutIn'> {
+function writesIn({
+  revision,
+  parts,
+}: Receipt): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout'> {
   const { body, values } = openContent(revision, parts)
   const before = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
   const after = diffOps({ ops: body.ops, values }, { entries: new Map() })
   return {
-    mayCutIn: body.kind === 'emergency' || body.kind === 'rollback',
+    mayOverwriteRollout: body.kind === 'emergency' || body.kind === 'rollback',
     written: new Map(
       after.map(({ path, after: content = { kind: 'deleted' } }) => [
         path,

@@ -22,7 +22,7 @@ export interface PlainReads {
 }
 
 /** Errors after which another node may be able to prove the value. */
-const elsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const retryElsewhere: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNPROVEN',
   'NOT_CERTIFIED',
   'UNWITNESSED',
@@ -116,7 +116,7 @@ export class ProvenReads {
     from: ReadFrom,
   ): Promise<ReadonlyMap<string, Uint8Array>> {
     if (changeId === '') {
-      for (const entry of entries) this.#proofs.checkFounded(entry)
+      for (const entry of entries) this.#proofs.checkGenesisEntry(entry)
       return new Map()
     }
     const receipt = await this.#receipt(changeId, from)
@@ -151,7 +151,7 @@ export class ProvenReads {
       return await read(options)
     } catch (thrown) {
       first = CountersignError.from(thrown)
-      if (!elsewhere.has(first.code)) throw thrown
+      if (!retryElsewhere.has(first.code)) throw thrown
     }
     for (const address of this.#addresses) {
       const deadlineMs = endAtMs - performance.now()

@@ -79,17 +79,17 @@ export function openRevision(
     })
   }
   const contentDigest = messageDigest(view.envelope.type, view.envelope.body)
-  agree('contentDigest', view.contentDigest, contentDigest)
-  agree('changeId', change.changeId, body.changeId)
-  agree('revision', number, body.revision)
-  agree('author', view.author, body.person)
+  assertMatches('contentDigest', view.contentDigest, contentDigest)
+  assertMatches('changeId', change.changeId, body.changeId)
+  assertMatches('revision', number, body.revision)
+  assertMatches('author', view.author, body.person)
   if (number === change.revision) {
-    agree('contentDigest', change.contentDigest, contentDigest)
-    agree('title', change.title, body.title)
-    agree('kind', change.kind, body.kind)
-    agree('paths', change.paths.join(' '), body.ops.map((op) => op.path).join(' '))
+    assertMatches('contentDigest', change.contentDigest, contentDigest)
+    assertMatches('title', change.title, body.title)
+    assertMatches('kind', change.kind, body.kind)
+    assertMatches('paths', change.paths.join(' '), body.ops.map((op) => op.path).join(' '))
   } else {
-    agree('previousDigest', contentDigest, signedDigestOf(change, number))
+    assertMatches('previousDigest', contentDigest, signedDigestOf(change, number))
   }
   return { ...opened, contentDigest }
 }
@@ -189,8 +189,8 @@ export function openEvidence(detection: DetectionView): Json | undefined {
   if (word !== 'detect' || 'node' in body) {
     throw mismatch('The server sent something else in place of a detector report.', {})
   }
-  agree('person', detection.person, body.person)
-  agree('trigger', detection.trigger, body.trigger)
+  assertMatches('person', detection.person, body.person)
+  assertMatches('trigger', detection.trigger, body.trigger)
   return openParts(detection.detached).get(body.evidenceDigest)
 }
 
@@ -198,16 +198,16 @@ export function openEvidence(detection: DetectionView): Json | undefined {
  * Returns the comment of a decision or action, if it is still stored. Throws CONTENT_MISMATCH if the signed message is
  * another kind of decision or action than the view claims.
  */
-export function openComment(said: DecisionView | ActionView): string | undefined {
-  const { word, body } = signedIn(said.envelope)
-  agree(
+export function openComment(view: DecisionView | ActionView): string | undefined {
+  const { word, body } = signedIn(view.envelope)
+  assertMatches(
     'word',
-    'decision' in said ? said.decision : said.action,
+    'decision' in view ? view.decision : view.action,
     word === 'stage' ? body.action : word,
   )
   const digest = 'commentDigest' in body ? body.commentDigest : undefined
   if (digest === undefined) return undefined
-  const value = openParts(said.detached).get(digest)
+  const value = openParts(view.detached).get(digest)
   return typeof value === 'string' ? value : undefined
 }
 
@@ -349,7 +349,7 @@ function openParts(detached: readonly Uint8Array[]): ReadonlyMap<Hex32, Json> {
   return parts
 }
 
-function agree(field: string, claimed: unknown, signed: unknown): void {
+function assertMatches(field: string, claimed: unknown, signed: unknown): void {
   if (claimed === signed) return
   throw mismatch(`The server's ${field} does not match the signed message. Nothing was signed.`, {
     field,

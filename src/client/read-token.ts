@@ -120,17 +120,17 @@ const sameTimeMs = 60_000
  * wrong.
  */
 export class TokenClocks {
-  readonly #say: (problem: string) => void
+  readonly #report: (problem: string) => void
   /** How far each server that refused a token is ahead of this machine. */
   readonly #aheadMs = new Map<string, number>()
   /** Servers that accept tokens dated by this machine's clock. */
   readonly #agreeing = new Set<string>()
   readonly #hopeless = new Map<string, CountersignError>()
-  #isSaid = false
+  #isReported = false
 
   /** The callback is called once, with a message that says which clock is wrong. */
-  constructor(say: (problem: string) => void) {
-    this.#say = say
+  constructor(report: (problem: string) => void) {
+    this.#report = report
   }
 
   /** Returns the offset to apply to tokens for this server. It may be negative. */
@@ -151,9 +151,9 @@ export class TokenClocks {
       this.#aheadMs.delete(address)
     }
     const [wrong] = this.#aheadMs
-    if (this.#isSaid || wrong === undefined) return
-    this.#isSaid = true
-    this.#say(this.#problemWith(...wrong))
+    if (this.#isReported || wrong === undefined) return
+    this.#isReported = true
+    this.#report(this.#problemWith(...wrong))
   }
 
   refused(address: string, byMs: number, error: CountersignError): void {

@@ -14,15 +14,15 @@ export const clocksDifferMs: Ms = 5 * 60 * 1000
  * How far ahead of the local clock a single node's time is trusted. This bounds how long a lying node can keep a
  * signature usable.
  */
-export const believedAheadMs: Ms = 400 * 24 * 60 * 60 * 1000
+export const trustedAheadMs: Ms = 400 * 24 * 60 * 60 * 1000
 
 /** Returns `notAfter` for a caller that gets the cluster's time from a single node, as the page does. */
 export function notAfterBy(ownMs: Ms, logTime: Ms): Ms {
-  return Math.max(ownMs, Math.min(logTime, ownMs + believedAheadMs)) + messageLifeMs
+  return Math.max(ownMs, Math.min(logTime, ownMs + trustedAheadMs)) + messageLifeMs
 }
 
 /** The deadline for each node that is asked to confirm a time far ahead. */
-const askEachMs = 5_000
+const confirmDeadlineMs = 5_000
 const knownForMs = 5_000
 
 export interface SigningTimeOptions {
@@ -69,7 +69,7 @@ export class SigningTime {
    */
   async #confirmed(logTime: Ms, ownMs: Ms): Promise<Ms> {
     const { addresses } = this.#options
-    if (addresses.length === 1) return Math.min(logTime, ownMs + believedAheadMs)
+    if (addresses.length === 1) return Math.min(logTime, ownMs + trustedAheadMs)
     const all = await Promise.all(addresses.map((address) => this.#logTimeOf(address)))
     const falling = all.flatMap((ms) => ms ?? []).sort((a, b) => b - a)
     return falling[Math.floor(addresses.length / 2)] ?? ownMs
@@ -77,7 +77,7 @@ export class SigningTime {
 
   async #logTimeOf(
     address: string | undefined,
-    how: CallOptions = { deadlineMs: askEachMs },
+    how: CallOptions = { deadlineMs: confirmDeadlineMs },
   ): Promise<Ms | undefined> {
     const status = await this.#options.status(address, how).catch(() => undefined)
     return status?.logTime

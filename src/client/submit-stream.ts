@@ -11,11 +11,11 @@ import { asIs, failureOf, onAbort } from './attempt.js'
 import {
   backoffOf,
   cancelled,
-  elsewhere,
+  retryElsewhere,
   hintMs,
-  later,
+  retryLater,
   leavesOutcomeOpen,
-  Tried,
+  FailureLog,
   waitOf,
   withRequestId,
   type Attempts,
@@ -35,7 +35,7 @@ interface Pending {
   readonly settle: (result: SubmitResult | CountersignError) => void
 }
 
-interface Open {
+interface OpenStream {
   readonly address: string
   readonly client: Client
   readonly call: ClientDuplexStream<Buffer, Buffer>
@@ -47,13 +47,13 @@ export class ReroutingSubmitStream implements SubmitStream {
   readonly #deadlineMs: number
   readonly #backoff: Backoff
   readonly #pending = new Map<number, Pending>()
-  readonly #tried = new Tried()
+  readonly #failures = new FailureLog()
   readonly #waiting: (() => void)[] = []
   #number = 0
-  #open: Open | null = null
+  #open: OpenStream | null = null
   #isOpening = false
   #isEnding = false
-  #endOfSilence: (() => void) | null = null
+  #stopSilenceTimer: (() => void) | null = null
 
   constructor(attempts: Attempts, options: { deadlineMs: number; closed: AbortSignal }) {
     this.#attempts = attempts
@@ -126,10 +126,10 @@ export class ReroutingSubmitStream implements SubmitStream {
       const open = { address, client, call }
       this.#open = open
       call.on('data', (bytes: Buffer) => {
-        if (this.#open === open) this.#take(bytes, open)
+        if (this.#open === open) this.#receive(bytes, open)
       })
       call.on('error', (error) => {
-        if (this.#open === open) this.#broke(error as ServiceError, open)
+        if (this.#open === open) this.#fail(error as ServiceError, open)
       })
       call.on('end', () => {
         if (this.#open === open) this.#leave(open, true)
@@ -156,14 +156,14 @@ export class ReroutingSubmitStream implements SubmitStream {
     this.#open.call.write(pending.bytes)
   }
 
-  #take(bytes: Buffer, open: Open): void {
+  #receive(bytes: Buffer, open: OpenStream): void {
     this.#listen(open)
     let answer: NumberedAnswer
     try {
       answer = method.response.decode(bytes)
     } catch (error) {
       open.call.cancel()
-      this.#tried.failed(open.address, { kind: 'refused', error: CountersignError.from(error) })
+      this.#failures.failed(open.address, { kind: 'refused', error: CountersignError.from(error) })
       this.#leave(open, true)
       return
     }
@@ -177,15 +177,15 @@ export class ReroutingSubmitStream implements SubmitStream {
     }
   }
 
-  #refused(number: number, error: CountersignError, open: Open): void {
+  #refused(number: number, error: CountersignError, open: OpenStream): void {
     const pending = this.#pending.get(number)
     if (pending === undefined) return
-    this.#tried.failed(open.address, { kind: 'refused', error })
-    if (later.has(error.code)) {
+    this.#failures.failed(open.address, { kind: 'refused', error })
+    if (retryLater.has(error.code)) {
       void pause(waitOf(error), this.#closed).then(() => {
         this.#write(number)
       })
-    } else if (elsewhere.has(error.code)) {
+    } else if (retryElsewhere.has(error.code)) {
       pending.isOutcomeOpen ||= leavesOutcomeOpen(error.code)
       const { connections, search } = this.#attempts
       if (error.code !== 'NOT_LEADER') search.failed(open.address)
@@ -200,15 +200,15 @@ export class ReroutingSubmitStream implements SubmitStream {
     }
   }
 
-  #broke(thrown: ServiceError, open: Open): void {
+  #fail(thrown: ServiceError, open: OpenStream): void {
     const failure = failureOf(thrown, open.address)
     const { connections, search } = this.#attempts
-    this.#tried.failed(open.address, failure)
+    this.#failures.failed(open.address, failure)
     if (failure.kind === 'refused' && isClockSkew(failure.error)) {
-      this.#untimely(open)
+      this.#clockSkew(open)
       return
     }
-    if (failure.kind === 'refused' && !elsewhere.has(failure.error.code)) {
+    if (failure.kind === 'refused' && !retryElsewhere.has(failure.error.code)) {
       this.#open = null
       for (const number of [...this.#pending.keys()]) this.#settle(number, failure.error)
       return
@@ -220,14 +220,14 @@ export class ReroutingSubmitStream implements SubmitStream {
     }
     search.failed(open.address)
     this.#leave(open, true)
-    if (this.#tried.fitsNowhere(search.addresses)) this.#settleUnsent()
+    if (this.#failures.allMismatch(search.addresses)) this.#settleUnsent()
   }
 
   /** Handles a token that was refused for clock skew, before any message was processed. */
-  #untimely(open: Open): void {
+  #clockSkew(open: OpenStream): void {
     const { connections, search } = this.#attempts
-    const why = search.addresses.map((address) => connections.untimely(address))
-    search.passOver(open.address)
+    const why = search.addresses.map((address) => connections.clockSkew(address))
+    search.skip(open.address)
     this.#leave(open, true)
     const [first] = why
     if (!first || why.includes(null)) return
@@ -243,7 +243,7 @@ export class ReroutingSubmitStream implements SubmitStream {
     }
   }
 
-  #leave(open: Open, isBackingOff: boolean): void {
+  #leave(open: OpenStream, isBackingOff: boolean): void {
     if (this.#open !== open) return
     this.#open = null
     this.#stopListening()
@@ -251,33 +251,33 @@ export class ReroutingSubmitStream implements SubmitStream {
   }
 
   /** Restarts the silence timer. A node that answers nothing while messages are pending is treated as down. */
-  #listen(open: Open): void {
+  #listen(open: OpenStream): void {
     this.#stopListening()
     const giveUp = () => {
       if (this.#open !== open || this.#pending.size === 0) return
       for (const one of this.#pending.values()) one.isOutcomeOpen = true
       this.#attempts.search.failed(open.address)
-      this.#tried.silent(open.address)
+      this.#failures.silent(open.address)
       open.call.cancel()
       this.#leave(open, true)
     }
     const silenceMs = Math.min(Math.max(this.#deadlineMs / 3, 500), 5_000)
     const timer = setTimeout(giveUp, silenceMs).unref()
-    const stopAsking = this.#attempts.secondOpinion.whileSilent(open.address, giveUp)
-    this.#endOfSilence = () => {
+    const stopAsking = this.#attempts.leaderProbe.whileSilent(open.address, giveUp)
+    this.#stopSilenceTimer = () => {
       clearTimeout(timer)
       stopAsking()
     }
   }
 
   #stopListening(): void {
-    this.#endOfSilence?.()
-    this.#endOfSilence = null
+    this.#stopSilenceTimer?.()
+    this.#stopSilenceTimer = null
   }
 
   #outOfTime(number: number): CountersignError {
     const pending = this.#pending.get(number)
-    return this.#tried.outOfTime({
+    return this.#failures.outOfTime({
       isOutcomeOpen: pending?.isOutcomeOpen === true || this.#open !== null,
       deadlineMs: pending?.deadlineMs ?? this.#deadlineMs,
     })

@@ -11,7 +11,7 @@ import { CountersignError, errorTable } from '../base/errors.js'
 import type { WrittenPath } from '../state-machine/index.js'
 import { configMethods, type WatchResponse } from '../wire/index.js'
 import { asIs, failureOf } from './attempt.js'
-import { backoffOf, cancelled, elsewhere, later, type Attempts } from './calls.js'
+import { backoffOf, cancelled, retryElsewhere, retryLater, type Attempts } from './calls.js'
 import { unproven, type Proofs, type ProvenBatch } from './proofs.js'
 import { isClockSkew } from './read-token.js'
 import type { Snapshot, WatchEvent, WatchOptions } from './types.js'
@@ -44,13 +44,13 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
    * Addresses with a wrong certificate or hopeless clock skew. Without this set, a watch that no node can serve would
    * retry for ever.
    */
-  const misfits = new Set<string>()
+  const mismatches = new Set<string>()
   /** Addresses whose data failed verification since the last verified batch. */
-  const doubted = new Set<string>()
+  const unverified = new Set<string>()
 
   if (proofs !== null && !(yield* begin(plan, cursor, backoff, signal))) return
   for (;;) {
-    while (doubted.has(addresses[turn % addresses.length] ?? '')) turn += 1
+    while (unverified.has(addresses[turn % addresses.length] ?? '')) turn += 1
     const address = addresses[turn % addresses.length] ?? ''
     turn += 1
     let failure: CountersignError | null = null
@@ -61,25 +61,25 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
       }
       if (message.kind === 'started') {
         backoff.reset()
-        misfits.clear()
+        mismatches.clear()
       }
-      const isNews = cursor.takes(message)
-      if (isNews instanceof CountersignError) {
-        failure = isNews
+      const isNew = cursor.takes(message)
+      if (isNew instanceof CountersignError) {
+        failure = isNew
         break
       }
-      if (message.kind === 'batch') doubted.clear()
-      if (isNews) yield eventOf(message, address)
+      if (message.kind === 'batch') unverified.clear()
+      if (isNew) yield eventOf(message, address)
     }
     if (plan.closed.aborted) throw cancelled()
     if (signal.aborted) return
     const ended = failure ?? new CountersignError('UNREACHABLE', `${address} ended the watch.`)
-    const untimely = isClockSkew(ended) ? attempts.connections.untimely(address) : null
-    const error = untimely ?? ended
-    const isMisfit = error.code === 'CERTIFICATE_MISFIT' || untimely !== null
-    const useless = error.code === 'UNPROVEN' ? doubted : isMisfit ? misfits : null
+    const clockSkew = isClockSkew(ended) ? attempts.connections.clockSkew(address) : null
+    const error = clockSkew ?? ended
+    const isMismatch = error.code === 'CERTIFICATE_MISFIT' || clockSkew !== null
+    const useless = error.code === 'UNPROVEN' ? unverified : isMismatch ? mismatches : null
     useless?.add(address)
-    const isOneLeft = addresses.some((one) => !misfits.has(one) && !doubted.has(one))
+    const isOneLeft = addresses.some((one) => !mismatches.has(one) && !unverified.has(one))
     if (error.code === 'COMPACTED') {
       const { value, ...shown } = await plan.snapshot()
       if (beginningOf(shown.revision) < beginningOf(cursor.complete ?? 0)) {
@@ -92,7 +92,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
       await pause(backoff.nextMs(), signal)
     } else if (
       mayResume(error) ||
-      (isClockSkew(error) && untimely === null) ||
+      (isClockSkew(error) && clockSkew === null) ||
       (useless !== null && isOneLeft)
     ) {
       yield { kind: 'resuming', error }
@@ -130,7 +130,12 @@ async function* begin(
 
 function mayResume(error: CountersignError): boolean {
   const { code } = error
-  return code === 'UNREACHABLE' || code === 'SLOW_WATCHER' || elsewhere.has(code) || later.has(code)
+  return (
+    code === 'UNREACHABLE' ||
+    code === 'SLOW_WATCHER' ||
+    retryElsewhere.has(code) ||
+    retryLater.has(code)
+  )
 }
 
 function eventOf(message: WatchResponse, address: string): WatchEvent {
@@ -258,7 +263,7 @@ export class ProvenCursor implements Cursor {
   /** The revision after which the watch began, or 0 until that is known. */
   #start: number
   /** The latest delivered revision of each path. */
-  readonly #handedOut = new Map<Path, number>()
+  readonly #delivered = new Map<Path, number>()
 
   constructor(
     afterRevision: number | undefined,
@@ -284,7 +289,7 @@ export class ProvenCursor implements Cursor {
     if (!more) this.complete = revision
     if (written.every((one) => this.#knows(one, revision))) return false
     // Even a verified batch would undo later writes if it were replayed out of order.
-    const undoes = written.some((one) => (this.#handedOut.get(one.path) ?? 0) > one.modRevision)
+    const undoes = written.some((one) => (this.#delivered.get(one.path) ?? 0) > one.modRevision)
     if (revision <= before || undoes) {
       this.complete = before
       return unproven(`it sent revision ${revision} after ${before}`)
@@ -294,36 +299,36 @@ export class ProvenCursor implements Cursor {
       this.complete = this.#latest(gap.path)
       return unproven(`it left out revision ${gap.revision} of ${gap.path}`)
     }
-    for (const { path, modRevision } of written) this.#handedOut.set(path, modRevision)
+    for (const { path, modRevision } of written) this.#delivered.set(path, modRevision)
     return true
   }
 
   completeAt(revision: number): void {
     this.complete = revision
     this.#start = revision
-    this.#handedOut.clear()
+    this.#delivered.clear()
   }
 
   #knows({ path, modRevision }: WrittenPath, revision: number): boolean {
-    const latest = this.#handedOut.get(path)
+    const latest = this.#delivered.get(path)
     return latest === undefined ? revision <= this.#start : latest >= modRevision
   }
 
   /** Returns a write that the reader should have received before or with this batch. */
   #gapBefore(
     { written }: Batch,
-    { left, mayCutIn }: ProvenBatch,
+    { left, mayOverwriteRollout }: ProvenBatch,
   ): { readonly path: Path; readonly revision: number } | undefined {
     const revision = written[0]?.modRevision ?? 0
     const cut = left.find((path) => this.#latest(path) <= revision)
     if (cut !== undefined) return { path: cut, revision }
     // An emergency or a rollback may replace a write that never reached this reader.
-    if (mayCutIn) return undefined
+    if (mayOverwriteRollout) return undefined
     const late = written.find((one) => one.previousModRevision > this.#latest(one.path))
     return late && { path: late.path, revision: late.previousModRevision }
   }
 
   #latest(path: Path): number {
-    return this.#handedOut.get(path) ?? this.#start
+    return this.#delivered.get(path) ?? this.#start
   }
 }

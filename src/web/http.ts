@@ -30,11 +30,11 @@ export function readWith(token: typeof readToken): void {
   readToken = token
 }
 
-export function ask<T>(path: string, init: RequestInit = {}): Promise<Settled<T>> {
+export function fetchJson<T>(path: string, init: RequestInit = {}): Promise<Settled<T>> {
   return request(path, init, (response) => response.json() as Promise<T>)
 }
 
-export function askBytes(path: string): Promise<Settled<ArrayBuffer>> {
+export function fetchBytes(path: string): Promise<Settled<ArrayBuffer>> {
   return request(path, {}, (response) => response.arrayBuffer())
 }
 
@@ -91,7 +91,7 @@ export function useAnswer<T>(path: string | null, version: number | string = 0):
     const load = async (): Promise<void> => {
       clearTimeout(again)
       Object.assign(loading, { isUnderWay: true, isOutdated: false })
-      const answer = await ask<T>(path, { signal: gone.signal })
+      const answer = await fetchJson<T>(path, { signal: gone.signal })
       loading.isUnderWay = false
       if (gone.signal.aborted) return
       const isSilent = answer.kind === 'failed' && answer.failure === unreachable

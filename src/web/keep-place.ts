@@ -5,30 +5,30 @@
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 
-interface Place {
+interface ScrollPosition {
   readonly top: number
   /** The target of the focused link. */
   readonly href: string | null
 }
 
-const placesMax = 100
+const positionsMax = 100
 /** The last position at each URL. */
-const places = new Map<string, Place>()
+const positions = new Map<string, ScrollPosition>()
 const inputs = ['wheel', 'touchstart', 'pointerdown', 'keydown']
-let wanted: Place | undefined
+let wanted: ScrollPosition | undefined
 
-export function rememberPlaces(): void {
+export function trackScrollPositions(): void {
   history.scrollRestoration = 'manual'
   markVisited()
   addEventListener('hashchange', ({ oldURL, newURL }) => {
     // An unmarked history entry is a new one.
-    wanted = history.state === null ? undefined : places.get(newURL)
+    wanted = history.state === null ? undefined : positions.get(newURL)
     markVisited()
-    places.delete(oldURL)
+    positions.delete(oldURL)
     const href = document.activeElement?.closest('main a')?.getAttribute('href') ?? null
-    places.set(oldURL, { top: scrollY, href })
-    const [oldest] = places.keys()
-    if (places.size > placesMax && oldest !== undefined) places.delete(oldest)
+    positions.set(oldURL, { top: scrollY, href })
+    const [oldest] = positions.keys()
+    if (positions.size > positionsMax && oldest !== undefined) positions.delete(oldest)
   })
 }
 
@@ -37,7 +37,7 @@ function markVisited(): void {
 }
 
 /** `view` stays the same while only a filter or the page of a list changes. */
-export function useKeptPlace(main: RefObject<HTMLElement | null>, view: string): void {
+export function useScrollPosition(main: RefObject<HTMLElement | null>, view: string): void {
   const before = useRef<string | null>(null)
   useLayoutEffect(() => {
     const [isFirst, isSameView] = [before.current === null, before.current === view]
@@ -54,7 +54,7 @@ export function useKeptPlace(main: RefObject<HTMLElement | null>, view: string):
 }
 
 /** Retries as the view fills, until the position is reached or the user acts. Returns a function that stops it. */
-function returnTo({ top, href }: Place, main: HTMLElement): () => void {
+function returnTo({ top, href }: ScrollPosition, main: HTMLElement): () => void {
   const filling = new MutationObserver(go)
   const stop = (): void => {
     filling.disconnect()

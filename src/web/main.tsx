@@ -5,7 +5,7 @@
 import { render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
 import { readWith } from './http.js'
-import { rememberPlaces } from './keep-place.js'
+import { trackScrollPositions } from './keep-place.js'
 import { readToken } from './keys/read-token.js'
 import { recallSigner } from './keys/signer.js'
 import { Empty } from './parts/answered.js'
@@ -81,7 +81,7 @@ function View({ route }: { readonly route: Route }) {
 if (location.pathname.endsWith('/verify')) history.replaceState(null, '', './#/verify')
 void recallSigner().catch(() => undefined)
 readWith(readToken)
-rememberPlaces()
+trackScrollPositions()
 listen()
 watchLog()
 document.body.replaceChildren()

@@ -4,14 +4,14 @@ import { useEffect, useRef } from 'preact/hooks'
 import { addressOf } from './addresses.js'
 import { forgetLog, useLog, type Alarm } from './audit-log/watched-log.js'
 import { Find } from './find/find.js'
-import { useKeptPlace } from './keep-place.js'
+import { useScrollPosition } from './keep-place.js'
 import { useSigner } from './keys/signer.js'
-import { HealthLine, Silence } from './nodes/connection.js'
+import { HealthLine, StaleWarning } from './nodes/connection.js'
 import { Time } from './parts/time.js'
 import type { Route } from './routes.js'
 import { useLive } from './store.js'
 
-const places = [
+const tabs = [
   { href: '#/', name: 'Overview', views: ['overview', 'nodes', 'node'] },
   { href: '#/changes', name: 'Changes', views: ['changes', 'change', 'rollback'] },
   { href: '#/values', name: 'Values', views: ['values', 'value', 'propose'] },
@@ -27,12 +27,12 @@ export function Shell({
   readonly route: Route
   readonly children: ComponentChildren
 }) {
-  const cluster = useLive(({ heard }) => heard?.status.cluster.name)
-  const node = useLive(({ heard }) => heard?.status.node.id)
+  const cluster = useLive(({ nodeState }) => nodeState?.status.cluster.name)
+  const node = useLive(({ nodeState }) => nodeState?.status.node.id)
   const signer = useSigner()
   const main = useRef<HTMLElement>(null)
   const isOld = useLive(({ lostSince, trouble }) => lostSince !== null || trouble !== null)
-  useKeptPlace(main, 'id' in route ? `${route.view} ${route.id}` : route.view)
+  useScrollPosition(main, 'id' in route ? `${route.view} ${route.id}` : route.view)
   useTitle(main, [cluster, node])
   return (
     <>
@@ -42,7 +42,7 @@ export function Shell({
           {cluster ?? 'Countersign'}
         </a>
         <nav aria-label="Views">
-          {places.map(({ href, name, views }) => (
+          {tabs.map(({ href, name, views }) => (
             <a
               key={href}
               href={href}
@@ -63,7 +63,7 @@ export function Shell({
         </a>
       </header>
       <LogAlarm />
-      <Silence />
+      <StaleWarning />
       <main ref={main} tabIndex={-1} class={isOld && route.view !== 'verify' ? 'old' : undefined}>
         {children}
       </main>
@@ -93,7 +93,7 @@ function useTitle(
 }
 
 function Footer() {
-  const version = useLive(({ heard }) => heard?.status.node.version)
+  const version = useLive(({ nodeState }) => nodeState?.status.node.version)
   return (
     <footer>
       <span>Countersign {version}</span>

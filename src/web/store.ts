@@ -11,7 +11,7 @@ import { createState } from './state.js'
 
 export type { ChangeRow, IncidentSummary, OtherNode, StatusView }
 
-export interface Heard {
+export interface NodeState {
   readonly status: StatusView
   /** The latest changes, newest first. */
   readonly changes: readonly ChangeRow[]
@@ -34,11 +34,11 @@ export interface Live {
   /** Set if the node answers but cannot report its state. */
   readonly trouble: string | null
   /** Null until the first snapshot has arrived. */
-  readonly heard: Heard | null
+  readonly nodeState: NodeState | null
 }
 
-interface News {
-  readonly parts: Partial<StatusView & Pick<Heard, 'incidents' | 'others'>>
+interface Update {
+  readonly parts: Partial<StatusView & Pick<NodeState, 'incidents' | 'others'>>
   readonly changes: readonly ChangeRow[]
   readonly revision: number
   /** Set if some paths are restricted. Their changes are never included in `changes`. */
@@ -55,11 +55,11 @@ const live = createState<Live>({
   connection: 'waiting',
   lostSince: null,
   trouble: null,
-  heard: null,
+  nodeState: null,
 })
 /** The latest row of each change, to update lists that were fetched earlier. */
 const rows = new Map<string, ChangeRow>()
-let lastHeardMs = performance.now()
+let lastEventMs = performance.now()
 
 /** Selects from the live state, and rerenders when the selected value or object changes. */
 export const useLive = live.use
@@ -78,47 +78,50 @@ export function updatedIndexOf(changeId: string): number {
 export function listen(): void {
   const source = new EventSource(addressOf('/events'))
   source.addEventListener('snapshot', ({ data }: MessageEvent<string>) => {
-    const heard = JSON.parse(data) as Omit<Heard, 'version' | 'snapshotVersion'>
+    const nodeState = JSON.parse(data) as Omit<NodeState, 'version' | 'snapshotVersion'>
     rows.clear()
-    remember(heard.changes)
+    remember(nodeState.changes)
     const version = versionAfter()
-    show({ ...heard, version, snapshotVersion: version })
+    show({ ...nodeState, version, snapshotVersion: version })
   })
   source.addEventListener('news', ({ data }: MessageEvent<string>) => {
-    const { heard } = live.get()
-    if (heard !== null) show(afterNews(heard, JSON.parse(data) as News))
+    const { nodeState } = live.get()
+    if (nodeState !== null) show(afterUpdate(nodeState, JSON.parse(data) as Update))
   })
   source.addEventListener('trouble', ({ data }: MessageEvent<string>) => {
     const { code, message } = JSON.parse(data) as { code: string; message: string }
-    speak({ ...live.get(), trouble: `${message} (${code})` })
+    markLive({ ...live.get(), trouble: `${message} (${code})` })
   })
   source.addEventListener('error', () => {
-    lose()
+    markLost()
     // The browser reconnects by itself after a broken connection, but not after an HTTP error.
     if (source.readyState === EventSource.CLOSED) setTimeout(listen, reconnectAfterMs)
   })
 }
 
 setInterval(() => {
-  if (performance.now() - lastHeardMs > silentAfterMs) lose()
+  if (performance.now() - lastEventMs > silentAfterMs) markLost()
 }, 1000)
 
-function afterNews(heard: Heard, { parts, changes, revision, mayOmit }: News): Heard {
-  const { incidents = heard.incidents, others = heard.others, ...status } = parts
+function afterUpdate(
+  nodeState: NodeState,
+  { parts, changes, revision, mayOmit }: Update,
+): NodeState {
+  const { incidents = nodeState.incidents, others = nodeState.others, ...status } = parts
   const isSame = Object.keys(status).length === 0
   // The open key may have access to the omitted changes, so views must fetch again.
-  const isPartial = mayOmit === true && revision !== heard.revision
-  const version = changes.length > 0 || isPartial ? versionAfter() : heard.version
+  const isPartial = mayOmit === true && revision !== nodeState.revision
+  const version = changes.length > 0 || isPartial ? versionAfter() : nodeState.version
   remember(changes)
   return {
-    ...heard,
-    status: isSame ? heard.status : { ...heard.status, ...status },
+    ...nodeState,
+    status: isSame ? nodeState.status : { ...nodeState.status, ...status },
     incidents,
     others,
-    changes: changes.length === 0 ? heard.changes : merged(heard.changes, changes),
+    changes: changes.length === 0 ? nodeState.changes : merged(nodeState.changes, changes),
     revision,
     version,
-    snapshotVersion: isPartial ? version : heard.snapshotVersion,
+    snapshotVersion: isPartial ? version : nodeState.snapshotVersion,
   }
 }
 
@@ -139,25 +142,25 @@ function remember(changes: readonly ChangeRow[]): void {
 }
 
 function versionAfter(): number {
-  return (live.get().heard?.version ?? 0) + 1
+  return (live.get().nodeState?.version ?? 0) + 1
 }
 
-function show(heard: Heard): void {
-  speak({ ...live.get(), trouble: null, heard })
+function show(nodeState: NodeState): void {
+  markLive({ ...live.get(), trouble: null, nodeState })
 }
 
-function speak(next: Live): void {
-  lastHeardMs = performance.now()
+function markLive(next: Live): void {
+  lastEventMs = performance.now()
   live.set({ ...next, connection: 'live', lostSince: null })
 }
 
-function lose(): void {
+function markLost(): void {
   if (live.get().connection === 'lost') return
   live.set({ ...live.get(), connection: 'lost', lostSince: Date.now() })
 }
 
 /** Returns the audience that the node expects in read tokens. */
 export function currentAudience(): string {
-  const { audience } = membersOf(live.get().heard?.status.configuration['access'])
+  const { audience } = membersOf(live.get().nodeState?.status.configuration['access'])
   return typeof audience === 'string' ? audience : 'countersign'
 }

@@ -31,7 +31,7 @@ async function attemptMs(target: CallPlan['target']): Promise<number> {
       ...{ answeredAsLeader: () => undefined, forLeader: () => 'a:1', isGiven: () => true },
     },
     backoffMs: { first: 1, most: 1 },
-    secondOpinion: { whileSilent: () => () => undefined },
+    leaderProbe: { whileSilent: () => () => undefined },
   } as unknown as Attempts
   const { signal } = new AbortController()
   const plan = { isWrite: false, deadlineMs: 3_600_000, signal, traceparent: '' }

@@ -16,7 +16,7 @@ function batch(revision: number, written: Readonly<Record<string, number>>): Bat
   } as unknown as Batch
 }
 
-const whole: ProvenBatch = { left: [], mayCutIn: false }
+const whole: ProvenBatch = { left: [], mayOverwriteRollout: false }
 
 /** A cursor that finds every batch proven, and this in it. */
 function cursorAfter(revision: number): {
@@ -65,7 +65,11 @@ await t.test('a late stage lacks only what an emergency has written over', (t) =
   const { takes } = cursorAfter(10)
   const rest = later(15, 30, { '/prod/a': 0 })
   t.equal(takes(rest, { left: ['/prod/b'] }), 'UNPROVEN', 'there was none')
-  t.equal(takes(batch(20, { '/prod/b': 15 }), { mayCutIn: true }), true, 'which did not wait')
+  t.equal(
+    takes(batch(20, { '/prod/b': 15 }), { mayOverwriteRollout: true }),
+    true,
+    'which did not wait',
+  )
   t.equal(takes(rest, { left: ['/prod/b'] }), true)
   const all = later(15, 40, { '/prod/b': 0, '/prod/c': 0 })
   t.equal(takes(all), 'UNPROVEN', 'it would undo the emergency')

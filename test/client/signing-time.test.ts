@@ -1,5 +1,5 @@
 import t from 'tap'
-import { believedAheadMs, messageLifeMs, SigningTime } from '../../src/client/signing-time.js'
+import { trustedAheadMs, messageLifeMs, SigningTime } from '../../src/client/signing-time.js'
 import type { CountersignClient } from '../../src/client/index.js'
 
 const own = Date.UTC(2026, 0, 1)
@@ -28,7 +28,7 @@ const cases: readonly {
   { name: 'one node lies and one is down', nodes: [9 * year, null, 0], now: 0, told: [] },
   { name: 'one of three is down', nodes: [3 * day, null, 3 * day], now: 3 * day, told: [3 * day] },
   { name: 'a cluster of one', nodes: [year], now: year, told: [year] },
-  { name: 'one node alone', nodes: [9 * year], now: believedAheadMs, told: [believedAheadMs] },
+  { name: 'one node alone', nodes: [9 * year], now: trustedAheadMs, told: [trustedAheadMs] },
   { name: 'nobody answers', nodes: [null, null, null], now: 0, told: [] },
 ]
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Tried } from '../../src/client/calls.js'
+import { FailureLog } from '../../src/client/calls.js'
 import type { Failure } from '../../src/client/attempt.js'
 import { CountersignError } from '../../src/base/errors.js'
 
@@ -21,7 +21,7 @@ const facts = { isOutcomeOpen: false, deadlineMs: 300 }
 
 await t.test('what a node said counts more than who could not be reached, in any order', (t) => {
   for (const order of ['answer first', 'answer last']) {
-    const tried = new Tried()
+    const tried = new FailureLog()
     if (order === 'answer first') tried.failed('a:1', noQuorum)
     tried.failed('b:1', lost(false))
     tried.failed('c:1', lost(true))
@@ -40,7 +40,7 @@ await t.test('what a node said counts more than who could not be reached, in any
 })
 
 await t.test('a node that answered stands for it while silent, not when it is gone', (t) => {
-  const tried = new Tried()
+  const tried = new FailureLog()
   tried.failed('a:1', noQuorum)
   tried.failed('a:1', lost(true))
   t.equal(tried.outOfTime(facts).code, 'NO_QUORUM')
@@ -50,32 +50,32 @@ await t.test('a node that answered stands for it while silent, not when it is go
 })
 
 await t.test('an open outcome stays open, and nowhere is nowhere', (t) => {
-  const tried = new Tried()
-  t.equal(tried.isNowhere, true)
+  const tried = new FailureLog()
+  t.equal(tried.isEmpty, true)
   t.match(tried.outOfTime(facts), {
     code: 'UNREACHABLE',
     message: 'No node answered at any address.',
   })
   tried.failed('a:1', noQuorum)
-  t.equal(tried.isNowhere, false)
+  t.equal(tried.isEmpty, false)
   t.equal(tried.outOfTime({ ...facts, isOutcomeOpen: true }).code, 'UNKNOWN_OUTCOME')
   t.end()
 })
 
 await t.test('another cluster says more than silence, and less than an answer', (t) => {
-  const tried = new Tried()
+  const tried = new FailureLog()
   tried.failed('a:1', misfit)
-  t.equal(tried.fitsNowhere(['a:1', 'b:1']), false, 'the other may fit')
+  t.equal(tried.allMismatch(['a:1', 'b:1']), false, 'the other may fit')
   tried.failed('b:1', lost(false))
   t.match(tried.outOfTime(facts), { code: 'CERTIFICATE_MISFIT', message: /Tried a:1, b:1/ })
-  t.equal(tried.fitsNowhere(['a:1', 'b:1']), false, 'who is not there may come back')
+  t.equal(tried.allMismatch(['a:1', 'b:1']), false, 'who is not there may come back')
   tried.failed('b:1', misfit)
-  t.equal(tried.fitsNowhere(['a:1', 'b:1']), true)
+  t.equal(tried.allMismatch(['a:1', 'b:1']), true)
   tried.silent('b:1')
-  t.equal(tried.fitsNowhere(['a:1', 'b:1']), false, 'it took the connection by now')
+  t.equal(tried.allMismatch(['a:1', 'b:1']), false, 'it took the connection by now')
   tried.failed('c:1', noQuorum)
   t.equal(tried.outOfTime(facts).code, 'NO_QUORUM')
   tried.failed('b:1', misfit)
-  t.equal(tried.fitsNowhere(['a:1', 'b:1']), false, 'a node of this cluster has answered')
+  t.equal(tried.allMismatch(['a:1', 'b:1']), false, 'a node of this cluster has answered')
   t.end()
 })

@@ -1,6 +1,6 @@
 /** The function that signs in the page, without a browser: what was shown goes to the node, or nothing does. */
 import t from 'tap'
-import type { Consequence, Word } from '../../src/client/review/index.js'
+import type { Consequence, ChangeAction } from '../../src/client/review/index.js'
 import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer.js'
 import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'
@@ -44,7 +44,7 @@ interface Tried {
 
 /** Somebody is shown the change, then something happens in the cluster, then he signs. */
 async function tried(
-  word: Word,
+  action: ChangeAction,
   harness: StateMachineHarness,
   changeId: string,
   happens: () => unknown,
@@ -59,7 +59,7 @@ async function tried(
   const sent: object[] = []
   const signed = await signShown(
     {
-      ...{ word, shown: opened.value, comment: 'because', logTimeMs: harness.machine.logTime },
+      ...{ action, shown: opened.value, comment: 'because', logTimeMs: harness.machine.logTime },
       ...told,
       // The port below signs nothing.
       signer: { person: 'carol', keyId, publicKeySpki, clusterId, privateKey: {} as CryptoKey },
@@ -90,7 +90,7 @@ function approvedHarness() {
 }
 
 const setups: Readonly<
-  Record<Word, () => { readonly harness: StateMachineHarness; readonly changeId: string }>
+  Record<ChangeAction, () => { readonly harness: StateMachineHarness; readonly changeId: string }>
 > = {
   approve: openHarness,
   reject: openHarness,
@@ -118,19 +118,19 @@ const setups: Readonly<
 }
 
 for (const [name, setup] of Object.entries(setups)) {
-  const word = name as Word
-  await t.test(`${word}: signs the content that was shown`, async (t) => {
+  const action = name as ChangeAction
+  await t.test(`${action}: signs the content that was shown`, async (t) => {
     const { harness, changeId } = setup()
-    const { shown, signed, sent } = await tried(word, harness, changeId, () => undefined)
+    const { shown, signed, sent } = await tried(action, harness, changeId, () => undefined)
     t.equal(signed.kind, 'signed', JSON.stringify(signed).slice(0, 300))
     t.match(sent, [{ changeId, contentDigest: shown.opened.contentDigest }])
   })
 }
 
-for (const word of ['approve', 'reject', 'revoke', 'withdraw', 'activate'] as const) {
-  await t.test(`${word}: signs nothing when the change was revised`, async (t) => {
-    const { harness, changeId } = setups[word]()
-    const { signed, sent } = await tried(word, harness, changeId, () =>
+for (const action of ['approve', 'reject', 'revoke', 'withdraw', 'activate'] as const) {
+  await t.test(`${action}: signs nothing when the change was revised`, async (t) => {
+    const { harness, changeId } = setups[action]()
+    const { signed, sent } = await tried(action, harness, changeId, () =>
       harness.revise(changeId, { by: 'alice', set: { '/prod/limit': 525600 } }),
     )
     t.match(signed, { kind: 'moved', now: { change: { revision: 2 } } })
@@ -138,10 +138,10 @@ for (const word of ['approve', 'reject', 'revoke', 'withdraw', 'activate'] as co
   })
 }
 
-for (const word of ['rollback', 'pause', 'resume'] as const) {
-  await t.test(`${word}: signs nothing when others have rolled it back`, async (t) => {
-    const { harness, changeId } = setups[word]()
-    const { signed, sent } = await tried(word, harness, changeId, () =>
+for (const action of ['rollback', 'pause', 'resume'] as const) {
+  await t.test(`${action}: signs nothing when others have rolled it back`, async (t) => {
+    const { harness, changeId } = setups[action]()
+    const { signed, sent } = await tried(action, harness, changeId, () =>
       harness.askBack('dave', changeId),
     )
     t.match(signed, { kind: 'moved', now: { change: { state: 'ROLLED_BACK' } } })

@@ -1,6 +1,6 @@
 /** What the search field makes of a text, without a browser. */
 import t from 'tap'
-import { readTyped } from '../../src/web/find/typed.js'
+import { parseSearch } from '../../src/web/find/typed.js'
 
 process.env['TZ'] = 'Europe/Berlin'
 const at = (text: string): number => new Date(`${text}T00:00`).getTime()
@@ -23,7 +23,7 @@ await t.test('days are read as people write them and as the page shows them', (t
   ]
   for (const [text, from, to] of rows) {
     const days = { from: at(from), to: at(to), text }
-    t.strictSame(readTyped(`pool ${text} bob`, now), { words: ['pool', 'bob'], days }, text)
+    t.strictSame(parseSearch(`pool ${text} bob`, now), { words: ['pool', 'bob'], days }, text)
   }
   t.end()
 })
@@ -38,17 +38,17 @@ await t.test('what only looks like a day stays words', (t) => {
     '/a/2026-03-09',
     '..',
   ]) {
-    t.strictSame(readTyped(text, now), { words: text.split(' ') }, text)
+    t.strictSame(parseSearch(text, now), { words: text.split(' ') }, text)
   }
   t.end()
 })
 
 await t.test('ids and authors', (t) => {
   for (const text of [' B634a1f0 ', '#b634a1f0', 'https://ops.example/x/#/changes/b634a1f0']) {
-    t.strictSame(readTyped(text, now), { words: ['b634a1f0'], id: 'b634a1f0' }, text)
+    t.strictSame(parseSearch(text, now), { words: ['b634a1f0'], id: 'b634a1f0' }, text)
   }
-  t.strictSame(readTyped('b63', now), { words: ['b63'] })
-  t.strictSame(readTyped('pool author:Bob', now), { words: ['pool'], author: 'bob' })
-  t.strictSame(readTyped('author:', now), { words: [] })
+  t.strictSame(parseSearch('b63', now), { words: ['b63'] })
+  t.strictSame(parseSearch('pool author:Bob', now), { words: ['pool'], author: 'bob' })
+  t.strictSame(parseSearch('author:', now), { words: [] })
   t.end()
 })

@@ -5,7 +5,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   deploymentPath,
-  judgeReceipt,
+  checkDeploymentReceipt,
   type DeploymentApproval,
   type DeploymentKey,
 } from '../../client/deployments/index.js'
@@ -43,7 +43,7 @@ export function approvalIn(
 ): VerifiedApproval {
   const { report, failure } = checkNamedFile(receipt, trust, level)
   if (failure !== null) throw failure
-  const judged = judgeReceipt(report, wanted)
+  const judged = checkDeploymentReceipt(report, wanted)
   if (judged.kind === 'approved') return { ...judged, keysFrom: report.keysFrom }
   const details = { target: wanted.target, digest: wanted.digest }
   if (judged.kind === 'revoked') {

@@ -6,7 +6,7 @@ import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   deploymentPath,
-  judgeEntry,
+  checkDeployment,
   type DeploymentApproval,
 } from '../../client/deployments/index.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -102,7 +102,7 @@ async function askOnce(
       const [nodeId = null, ...others] = names
       if (nodeId === null || others.length > 0) return null
       const write = value.find(({ modRevision }) => modRevision >= approvedAt)
-      if (write !== undefined && judgeEntry(write, deployment).kind !== 'approved') {
+      if (write !== undefined && checkDeployment(write, deployment).kind !== 'approved') {
         return { nodeId, write }
       }
       // A node without a leader may have missed a revocation, and one may be in its log and not yet applied.

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import {
   deploymentAt,
   deploymentsPrefix,
-  judgeEntry,
+  checkDeployment,
   shortDigest,
   type Deployment,
 } from '../../client/deployments/index.js'
@@ -73,7 +73,7 @@ async function findApproval(
   const [found, ...others] = entries.flatMap((entry) => {
     const key = deploymentAt(entry.path)
     if (key?.target !== target || !key.digest.startsWith(digest)) return []
-    const judged = judgeEntry(entry, key)
+    const judged = checkDeployment(entry, key)
     return judged.kind === 'approved' ? { entry, deployment: judged.deployment } : []
   })
   if (others.length > 0) throw usage(`Several digests begin with ${digest}.`, 'Give more digits.')

@@ -5,7 +5,7 @@
 import type { Hex16, Hex32, Id, Revision } from '../../approval/index.js'
 import {
   deploymentPath,
-  judgeEntry,
+  checkDeployment,
   type Deployment,
   type DeploymentKey,
 } from '../../client/deployments/index.js'
@@ -52,7 +52,7 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
   const { value: listed } = await client.listChanges({ prefix: path })
   const [write] = (await client.history(path, { limit: 1 })).value
   const summaries = listed.filter(({ paths }) => paths.includes(path))
-  const isApproved = write !== undefined && judgeEntry(write, deployment).kind === 'approved'
+  const isApproved = write !== undefined && checkDeployment(write, deployment).kind === 'approved'
   const overruled = isApproved ? await vetoAgainst(write, summaries, asker, deployment) : undefined
   if (isApproved && overruled === undefined) return { kind: 'approved', changeId: write.changeId }
 
@@ -144,6 +144,6 @@ function approvalIn({ body, values }: OpenedRevision, key: DeploymentKey): Deplo
   if (op?.action !== 'put' || 'sealed' in op) return null
   const value = 'value' in op ? op.value : values.get(op.detached.digest)
   if (value === undefined) return null
-  const judged = judgeEntry({ path: op.path, content: { kind: 'value', value } }, key)
+  const judged = checkDeployment({ path: op.path, content: { kind: 'value', value } }, key)
   return judged.kind === 'approved' ? judged.deployment : null
 }

@@ -13,7 +13,7 @@ import {
   type DiffLine,
   type RevisionDifference,
   type ShownDiff,
-  type Written,
+  type WrittenContent,
 } from '../../client/review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, contentLines, type Content } from './content.js'
@@ -206,12 +206,12 @@ function writeLines({ path, before, after }: WriteDifference, style: Style): str
 /** Of both values in one line. */
 const shortColumns = 60
 
-type StoredContent = Exclude<Written, { readonly kind: 'deleted' | 'missing' }>
+type StoredContent = Exclude<WrittenContent, { readonly kind: 'deleted' | 'missing' }>
 
-function isContent(written: Written | undefined): written is StoredContent {
+function isContent(written: WrittenContent | undefined): written is StoredContent {
   return written !== undefined && written.kind !== 'deleted' && written.kind !== 'missing'
 }
 
-function writtenLine(written: Written): string {
+function writtenLine(written: WrittenContent): string {
   return written.kind === 'missing' ? '(value not available)' : exactLine(written)
 }

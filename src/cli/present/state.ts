@@ -1,7 +1,12 @@
 import { asksForDeviceBound, type ChangeState } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { groupSeats, lacksApprovals, plainWords, rejectersOf } from '../../client/review/index.js'
+import {
+  groupApprovals,
+  lacksApprovals,
+  plainWords,
+  rejectersOf,
+} from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -201,7 +206,7 @@ function approvalLines(
 ): string[] {
   const candidateText = (person: string): string =>
     `${escapeLine(person)}${rejecters.includes(person) ? ' (has rejected it)' : ''}`
-  const lines = groupSeats(seats).map(({ first, filledBy, empty, candidates }) => {
+  const lines = groupApprovals(seats).map(({ first, filledBy, empty, candidates }) => {
     const count = `${filledBy.length} of ${filledBy.length + empty}`
     const place = `${escapeLine(first.policy)}/${escapeLine(first.rule)}`
     const who =

@@ -10,8 +10,8 @@ import {
   type SealedContent,
   type TrustOptions,
 } from '../index.js'
-import { CacheFile, Values, type ConfigChange, type HeldValue } from './values.js'
-import { Follower, type News } from './follower.js'
+import { CacheFile, Values, type ConfigChange, type VersionedValue } from './values.js'
+import { Follower, type FollowerEvents } from './follower.js'
 import { usualStartMs } from './limits.js'
 
 /** Where the configuration is served: nodes, edges, or both. */
@@ -87,7 +87,7 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
       prefix,
       values,
       cache,
-      news: config,
+      listener: config,
       ...(service !== undefined && { service }),
       ...(reader && { reader }),
       confirmedAt: kept?.confirmedAt ?? Date.now(),
@@ -170,7 +170,7 @@ export interface Config {
 
 type Listeners = { readonly [E in keyof ConfigEvents]: Set<(payload: ConfigEvents[E]) => void> }
 
-export class HeldConfig implements Config, News {
+export class HeldConfig implements Config, FollowerEvents {
   readonly #prefix: string
   readonly #values: Values
   readonly #identity: string
@@ -181,7 +181,7 @@ export class HeldConfig implements Config, News {
     problem: new Set(),
   }
   /** Values whose wrong type has been reported, so that each is reported once. */
-  readonly #reported = new WeakSet<HeldValue>()
+  readonly #reported = new WeakSet<VersionedValue>()
   #follower: Follower | null = null
   #closed: () => void = () => undefined
 

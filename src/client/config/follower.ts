@@ -9,7 +9,7 @@ import { pause } from '../../base/backoff.js'
 import type { CacheFile, ConfigChange, Values } from './values.js'
 import { followAgainMs, keepConfirmedEveryMs } from './limits.js'
 
-export interface News {
+export interface FollowerEvents {
   change(change: ConfigChange): void
   /** No node or edge is serving updates. This lasts until `fresh` is called. */
   stale(error: CountersignError): void
@@ -27,14 +27,14 @@ export interface FollowerOptions {
   readonly cache: CacheFile | null
   /** When the values were last confirmed to be up to date, or 0 if never. */
   readonly confirmedAt: number
-  readonly news: News
+  readonly listener: FollowerEvents
 }
 
 export class Follower {
   readonly #options: FollowerOptions
   readonly #stop = new AbortController()
   #confirmedAt: number
-  #keptAt = 0
+  #cachedAt = 0
   #isFresh = false
   /** Failed watches since the last one that started. */
   #broken = 0
@@ -57,19 +57,19 @@ export class Follower {
 
   /** Resolves when the values are up to date, when no node answers, or after `withinMs`. */
   async start(withinMs: number): Promise<void> {
-    const heard = new Promise<void>((resolve) => {
+    const answered = new Promise<void>((resolve) => {
       this.#firstAnswer = resolve
     })
     this.#runs = this.#run()
     const enough = new AbortController()
-    await Promise.race([heard, pause(withinMs, enough.signal)])
+    await Promise.race([answered, pause(withinMs, enough.signal)])
     enough.abort()
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
     await this.#runs
-    await this.#keep()
+    await this.#writeCache()
   }
 
   async #run(): Promise<void> {
@@ -78,7 +78,7 @@ export class Follower {
       try {
         await this.#watch(signal)
       } catch (thrown) {
-        this.#lose(CountersignError.from(thrown))
+        this.#markStale(CountersignError.from(thrown))
       }
       await pause(followAgainMs, signal)
     }
@@ -115,42 +115,42 @@ export class Follower {
         case 'resuming':
           written = []
           this.#broken += 1
-          if (event.error.code === 'UNPROVEN') this.#options.news.problem(event.error)
+          if (event.error.code === 'UNPROVEN') this.#options.listener.problem(event.error)
           // The restart of one node among several is not an outage.
-          if (this.#broken >= client.addresses.length) this.#lose(event.error)
+          if (this.#broken >= client.addresses.length) this.#markStale(event.error)
       }
     }
   }
 
   #changed(change: ConfigChange): void {
     this.#confirmedAt = Date.now()
-    if (change.paths.length > 0) this.#options.news.change(change)
-    void this.#keep()
+    if (change.paths.length > 0) this.#options.listener.change(change)
+    void this.#writeCache()
   }
 
   #confirm(): void {
     this.#confirmedAt = Date.now()
-    if (this.#confirmedAt - this.#keptAt >= keepConfirmedEveryMs) void this.#keep()
+    if (this.#confirmedAt - this.#cachedAt >= keepConfirmedEveryMs) void this.#writeCache()
     if (!this.#isFresh) {
       this.#isFresh = true
-      this.#options.news.fresh()
+      this.#options.listener.fresh()
     }
     this.#firstAnswer()
   }
 
-  #lose(error: CountersignError): void {
+  #markStale(error: CountersignError): void {
     if (this.#stop.signal.aborted) return
-    if (this.#isFresh) this.#options.news.stale(error)
+    if (this.#isFresh) this.#options.listener.stale(error)
     this.#isFresh = false
     this.#firstAnswer()
   }
 
-  async #keep(): Promise<void> {
-    const { cache, values, news } = this.#options
-    this.#keptAt = this.#confirmedAt
+  async #writeCache(): Promise<void> {
+    const { cache, values, listener } = this.#options
+    this.#cachedAt = this.#confirmedAt
     const kept = { revision: values.revision, confirmedAt: this.#confirmedAt, values: [...values] }
     await cache?.write(kept).catch((thrown: unknown) => {
-      news.problem(CountersignError.from(thrown))
+      listener.problem(CountersignError.from(thrown))
     })
   }
 }

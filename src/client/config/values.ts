@@ -8,9 +8,9 @@ import { valueOf, type WatchEvent } from '../index.js'
 import { cacheCharactersMax } from './limits.js'
 
 type Snapshot = Pick<Extract<WatchEvent, { readonly kind: 'snapshot' }>, 'revision' | 'entries'>
-type Written = Extract<WatchEvent, { readonly kind: 'batch' }>['written']
+type Writes = Extract<WatchEvent, { readonly kind: 'batch' }>['written']
 
-export interface HeldValue {
+export interface VersionedValue {
   readonly value: Json
   /** The revision that wrote the value. */
   readonly revision: number
@@ -23,10 +23,10 @@ export interface ConfigChange {
 }
 
 export class Values {
-  readonly #held: Map<string, HeldValue>
+  readonly #held: Map<string, VersionedValue>
   #revision: number
 
-  constructor(revision = 0, held: Iterable<readonly [string, HeldValue]> = []) {
+  constructor(revision = 0, held: Iterable<readonly [string, VersionedValue]> = []) {
     this.#held = new Map(held)
     this.#revision = revision
   }
@@ -36,16 +36,16 @@ export class Values {
     return this.#revision
   }
 
-  get(path: string): HeldValue | undefined {
+  get(path: string): VersionedValue | undefined {
     return this.#held.get(path)
   }
 
-  [Symbol.iterator](): MapIterator<[string, HeldValue]> {
+  [Symbol.iterator](): MapIterator<[string, VersionedValue]> {
     return this.#held.entries()
   }
 
   /** Applies all writes of one revision. */
-  take(revision: number, written: Written): ConfigChange {
+  take(revision: number, written: Writes): ConfigChange {
     const paths = written
       .filter(({ path, modRevision }) => modRevision > (this.#held.get(path)?.revision ?? 0))
       .filter(({ path, modRevision, content }) => this.#put(path, modRevision, valueOf(content)))
@@ -84,14 +84,14 @@ export class Values {
   }
 }
 
-interface Kept {
+interface CachedValues {
   readonly revision: number
   /** When the values were last confirmed to be up to date (wall clock, in ms). */
   readonly confirmedAt: number
-  readonly values: readonly (readonly [string, HeldValue])[]
+  readonly values: readonly (readonly [string, VersionedValue])[]
 }
 
-interface Stored extends Kept {
+interface Stored extends CachedValues {
   readonly format: number
   /** A hash of the cluster, prefix and reader that the cache belongs to. */
   readonly of: string
@@ -112,7 +112,7 @@ export class CacheFile {
   }
 
   /** Returns null if the file is missing, damaged or belongs to another configuration. Throws CACHE_FAILED. */
-  async read(): Promise<Kept | null> {
+  async read(): Promise<CachedValues | null> {
     const text = await readFile(this.#file, 'utf8').catch((thrown: unknown) => {
       if (thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT') return ''
       throw this.#failed('read', thrown)
@@ -125,13 +125,13 @@ export class CacheFile {
   }
 
   /** Resolves when the file is durable. Keeps a newer revision written by another process. Throws CACHE_FAILED. */
-  write(kept: Kept): Promise<void> {
+  write(kept: CachedValues): Promise<void> {
     const turn = this.#last.then(() => this.#write(kept))
     this.#last = turn.catch(() => undefined)
     return turn
   }
 
-  async #write(kept: Kept): Promise<void> {
+  async #write(kept: CachedValues): Promise<void> {
     if (((await this.read())?.revision ?? 0) > kept.revision) return
     const stored: Stored = { format: 1, of: this.#of, ...kept }
     const content = JSON.stringify(stored)

@@ -22,12 +22,12 @@ export {
   type DeploymentSource,
 } from './document.js'
 export {
-  judgeEntry,
-  judgeReceipt,
+  checkDeployment,
+  checkDeploymentReceipt,
   type DeploymentApproval,
-  type EntryJudgement,
+  type EntryVerdict,
   type NotApproved,
-  type ReceiptJudgement,
+  type ReceiptVerdict,
 } from './judge.js'
 export { deploymentLimits } from './limits.js'
 export { deploymentsIn, type DeploymentEffect } from './proposal.js'

@@ -15,7 +15,7 @@ export interface NotApproved {
   readonly why: string
 }
 
-export type EntryJudgement =
+export type EntryVerdict =
   { readonly kind: 'approved'; readonly deployment: Deployment } | NotApproved
 
 interface Entry {
@@ -27,7 +27,10 @@ interface Entry {
  * Checks an entry, a write from a watch or a history row. Pass null if the path is not set. The verdict is only as
  * trustworthy as the entry: read it with `trust`, or from an edge's verified copy.
  */
-export function judgeEntry(entry: Entry | null | undefined, wanted: DeploymentKey): EntryJudgement {
+export function checkDeployment(
+  entry: Entry | null | undefined,
+  wanted: DeploymentKey,
+): EntryVerdict {
   const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
   const key = entry == null ? null : deploymentAt(entry.path)
   if (entry == null || key === null || !isSame(key, wanted)) {
@@ -68,16 +71,16 @@ export interface DeploymentApproval {
   } | null
 }
 
-export type ReceiptJudgement = DeploymentApproval | NotApproved
+export type ReceiptVerdict = DeploymentApproval | NotApproved
 
 /**
  * Checks a `report` from `checkReceiptFile`. A receipt covers a rollback that happened before it was issued. It covers
  * nothing later, and no other change that deleted the value.
  */
-export function judgeReceipt(
+export function checkDeploymentReceipt(
   report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
   wanted: DeploymentKey,
-): ReceiptJudgement {
+): ReceiptVerdict {
   const { verdict, change, stood = [] } = report
   if (verdict !== 'valid' || (change === null && stood.length === 0)) {
     return { kind: 'unverified', why: 'The receipt is not verified.' }
@@ -87,15 +90,15 @@ export function judgeReceipt(
     entries.find((entry) => entry.path === path)
   if (change === null) {
     const entry = at(stood)
-    const judged = judgeEntry(entry, wanted)
-    if (judged.kind !== 'approved') return judged
+    const checked = checkDeployment(entry, wanted)
+    if (checked.kind !== 'approved') return checked
     const { changeId, modRevision: revision } = entry as (typeof stood)[number]
-    return { ...judged, changeId, revision, signed: null }
+    return { ...checked, changeId, revision, signed: null }
   }
   const { changeId, author, approvers, emergency, takenBack, undoneBy } = change
   const restored = at(takenBack?.written)
-  const judged = judgeEntry(restored ?? at(change.written), wanted)
-  if (judged.kind !== 'approved') return judged
+  const checked = checkDeployment(restored ?? at(change.written), wanted)
+  if (checked.kind !== 'approved') return checked
   if (undoneBy !== undefined) {
     const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
     return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
@@ -103,7 +106,7 @@ export function judgeReceipt(
   // A rollback restored the approval, so this change's signers and time are not those of the approval.
   if (restored !== undefined && takenBack != null) {
     return {
-      ...judged,
+      ...checked,
       changeId,
       revision: takenBack.index,
       restoredAt: takenBack.at,
@@ -111,7 +114,7 @@ export function judgeReceipt(
     }
   }
   const signed = { author, approvers, at: change.at, ...(emergency && { emergency }) }
-  return { ...judged, changeId, revision: change.index, signed }
+  return { ...checked, changeId, revision: change.index, signed }
 }
 
 function isSame(one: DeploymentKey, other: DeploymentKey): boolean {

@@ -1,7 +1,7 @@
 /** What a change would do to deployments, for its reviewers. */
 import type { ProposeBody } from '../../approval/index.js'
 import type { Deployment } from './document.js'
-import { judgeEntry } from './judge.js'
+import { checkDeployment } from './judge.js'
 import { deploymentAt, type DeploymentKey } from './names.js'
 
 export type DeploymentEffect =
@@ -15,7 +15,10 @@ export function deploymentsIn({ ops }: Pick<ProposeBody, 'ops'>): readonly Deplo
     if (key === null) return []
     if (op.action === 'delete') return [{ kind: 'revokes', deployment: key }]
     if (!('value' in op)) return []
-    const judged = judgeEntry({ path: op.path, content: { kind: 'value', value: op.value } }, key)
-    return judged.kind === 'approved' ? [{ kind: 'approves', deployment: judged.deployment }] : []
+    const checked = checkDeployment(
+      { path: op.path, content: { kind: 'value', value: op.value } },
+      key,
+    )
+    return checked.kind === 'approved' ? [{ kind: 'approves', deployment: checked.deployment }] : []
   })
 }

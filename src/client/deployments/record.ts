@@ -2,7 +2,7 @@
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import type { Deployment } from './document.js'
-import { judgeEntry } from './judge.js'
+import { checkDeployment } from './judge.js'
 import { deploymentAt } from './names.js'
 
 export interface RecordedDeployment extends Required<Deployment> {
@@ -45,8 +45,8 @@ export function recordOf(
 /** Returns the deployment that an entry approves, if its value matches its path. */
 export function approvedBy(entry: Pick<HistoryView, 'path' | 'content'>): Deployment | null {
   const key = deploymentAt(entry.path)
-  const judged = key && judgeEntry(entry, key)
-  return judged?.kind === 'approved' ? judged.deployment : null
+  const checked = key && checkDeployment(entry, key)
+  return checked?.kind === 'approved' ? checked.deployment : null
 }
 
 function endOf({ changeId, at, author, approvers }: HistoryView): RecordedDeployment['ended'] {

@@ -25,7 +25,7 @@ export type Evaluated =
 interface Rule {
   readonly variant: string
   /** Conditions that must all hold: an attribute and its accepted values. */
-  readonly match: readonly (readonly [attribute: string, taken: readonly unknown[]])[]
+  readonly match: readonly (readonly [attribute: string, accepted: readonly unknown[]])[]
   /** The share of matching users that get the variant. Undefined means all. */
   readonly percent: number | undefined
 }
@@ -54,11 +54,11 @@ export function evaluateFlag(
     variant,
     reason,
   })
-  const fitting = rules.filter(({ match }) =>
-    match.every(([attribute, taken]) => taken.includes(context[attribute])),
+  const matching = rules.filter(({ match }) =>
+    match.every(([attribute, accepted]) => accepted.includes(context[attribute])),
   )
-  let place: Place | undefined
-  for (const { percent = 100, variant } of fitting) {
+  let assignment: Assignment | undefined
+  for (const { percent = 100, variant } of matching) {
     if (percent === 100) return of(variant, 'TARGETING_MATCH')
     if (percent === 0) continue
     const { targetingKey } = context
@@ -66,8 +66,9 @@ export function evaluateFlag(
       const why = 'This flag has a percentage rule, so the context needs a targetingKey.'
       return { kind: 'error', code: 'TARGETING_KEY_MISSING', why }
     }
-    place ??= placeOf(`${key}\0${targetingKey}`, sharesOf(rules, fitting))
-    if (place.variant === variant && place.depth < percent * wholeHash) return of(variant, 'SPLIT')
+    assignment ??= assign(`${key}\0${targetingKey}`, sharesOf(rules, matching))
+    if (assignment.variant === variant && assignment.depth < percent * wholeHash)
+      return of(variant, 'SPLIT')
   }
   return of(otherwise, 'DEFAULT')
 }
@@ -75,7 +76,7 @@ export function evaluateFlag(
 /**
  * The variant whose share contains a user, and the user's depth in that share. A smaller share keeps the lowest depths.
  */
-interface Place {
+interface Assignment {
   readonly variant: string | null
   /** In percent, multiplied by {@link wholeHash}. */
   readonly depth: number
@@ -89,12 +90,12 @@ const wholeHash = 2 ** 32
  * Returns each variant's share: the largest that a matching rule gives it. The order comes from all rules, so that a
  * variant keeps its users whichever other rules match.
  */
-function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
+function sharesOf(rules: readonly Rule[], matching: readonly Rule[]): Share[] {
   const variants = new Set(
     rules.flatMap((rule) => (rule.percent === undefined ? [] : rule.variant)),
   )
   return [...variants].map((variant) => {
-    const given = fitting.filter((rule) => rule.variant === variant)
+    const given = matching.filter((rule) => rule.variant === variant)
     return [variant, Math.max(0, ...given.map(({ percent = 0 }) => percent))]
   })
 }
@@ -104,7 +105,7 @@ function sharesOf(rules: readonly Rule[], fitting: readonly Rule[]): Share[] {
  * the algorithm). Two shares grow from opposite ends of the hash range, so that neither takes users from the other
  * while there is room. Each further pair of variants divides the remaining users by a hash of its own.
  */
-function placeOf(reader: string, shares: readonly Share[]): Place {
+function assign(reader: string, shares: readonly Share[]): Assignment {
   let left = 100
   for (let pair = 0; 2 * pair < shares.length && left > 0; pair++) {
     const text = pair === 0 ? reader : `${reader}\0${pair}`
@@ -138,18 +139,18 @@ function readTargeted({
   for (const [n, rule] of (rules as readonly Json[]).entries()) {
     if (!isObject(rule)) return `rules[${n}] must be an object.`
     const { variant, match = {}, percent, ...more } = rule
-    const [strange] = Object.keys(more)
-    if (strange !== undefined) return `Unknown field "${strange}" in rules[${n}].`
+    const [unknownField] = Object.keys(more)
+    if (unknownField !== undefined) return `Unknown field "${unknownField}" in rules[${n}].`
     if (!isVariant(variant)) return `"variant" of rules[${n}] must name one of the variants.`
     if (!isObject(match))
       return `"match" of rules[${n}] must be an object that maps attributes to values.`
     if (percent !== undefined && !isPercent(percent)) {
       return `"percent" of rules[${n}] must be a number from 0 to 100.`
     }
-    const taken = Object.entries(match).map(
+    const accepted = Object.entries(match).map(
       ([attribute, value]) => [attribute, Array.isArray(value) ? value : [value]] as const,
     )
-    read.push({ variant, percent, match: taken })
+    read.push({ variant, percent, match: accepted })
   }
   return { variants, otherwise, rules: read }
 }

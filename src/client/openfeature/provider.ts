@@ -24,7 +24,7 @@ export class CountersignProvider implements Provider {
   readonly events = new OpenFeatureEventEmitter()
   readonly #config: Config
   readonly #prefix: string
-  #ends: readonly (() => void)[] = []
+  #unsubscribes: readonly (() => void)[] = []
 
   /** `prefix` is resolved like a name in {@link Config.get}. */
   constructor(config: Config, prefix = 'flags/') {
@@ -35,7 +35,7 @@ export class CountersignProvider implements Provider {
   initialize(): Promise<void> {
     const { events } = this
     const config = this.#config
-    this.#ends = [
+    this.#unsubscribes = [
       config.on('change', ({ paths }) => {
         const flagsChanged = this.#keysOf(paths)
         if (flagsChanged.length === 0) return
@@ -59,52 +59,52 @@ export class CountersignProvider implements Provider {
   }
 
   onClose(): Promise<void> {
-    for (const end of this.#ends) end()
+    for (const end of this.#unsubscribes) end()
     return Promise.resolve()
   }
 
   resolveBooleanEvaluation(
     key: string,
-    usual: boolean,
+    defaultValue: boolean,
     context: EvaluationContext,
   ): Promise<ResolutionDetails<boolean>> {
-    return this.#resolve(key, usual, context, (value) => typeof value === 'boolean')
+    return this.#resolve(key, defaultValue, context, (value) => typeof value === 'boolean')
   }
 
   resolveStringEvaluation(
     key: string,
-    usual: string,
+    defaultValue: string,
     context: EvaluationContext,
   ): Promise<ResolutionDetails<string>> {
-    return this.#resolve(key, usual, context, (value) => typeof value === 'string')
+    return this.#resolve(key, defaultValue, context, (value) => typeof value === 'string')
   }
 
   resolveNumberEvaluation(
     key: string,
-    usual: number,
+    defaultValue: number,
     context: EvaluationContext,
   ): Promise<ResolutionDetails<number>> {
-    return this.#resolve(key, usual, context, (value) => typeof value === 'number')
+    return this.#resolve(key, defaultValue, context, (value) => typeof value === 'number')
   }
 
   /** Also resolves lists, if the default is a list. */
   resolveObjectEvaluation<T extends JsonValue>(
     key: string,
-    usual: T,
+    defaultValue: T,
     context: EvaluationContext,
   ): Promise<ResolutionDetails<T>> {
-    return this.#resolve(key, usual, context, (value) => isLike(value, usual))
+    return this.#resolve(key, defaultValue, context, (value) => isLike(value, defaultValue))
   }
 
   #resolve<T extends JsonValue>(
     key: string,
-    usual: T,
+    defaultValue: T,
     context: EvaluationContext,
     isOfType: (value: unknown) => boolean,
   ): Promise<ResolutionDetails<T>> {
     const failed = (errorCode: ErrorCode, errorMessage: string) =>
       Promise.resolve({
-        value: usual,
+        value: defaultValue,
         reason: StandardResolutionReasons.ERROR,
         errorCode,
         errorMessage,
@@ -140,8 +140,10 @@ export class CountersignProvider implements Provider {
 }
 
 /** Requires an object for an object default and a list for a list default. */
-function isLike(value: unknown, usual: JsonValue): boolean {
+function isLike(value: unknown, defaultValue: JsonValue): boolean {
   return (
-    typeof value === 'object' && value !== null && Array.isArray(value) === Array.isArray(usual)
+    typeof value === 'object' &&
+    value !== null &&
+    Array.isArray(value) === Array.isArray(defaultValue)
   )
 }

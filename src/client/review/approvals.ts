@@ -3,14 +3,14 @@ import { linesAt, type Line, type Quorum, type Rule, type Tier } from '../../app
 import type { SeatView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
-export interface SeatGroup {
+export interface ApprovalGroup {
   readonly first: SeatView
   readonly filledBy: readonly string[]
   readonly empty: number
   readonly candidates: readonly string[]
 }
 
-export function groupSeats(seats: readonly SeatView[]): SeatGroup[] {
+export function groupApprovals(seats: readonly SeatView[]): ApprovalGroup[] {
   const groups = new Map<string, SeatView[]>()
   for (const seat of seats) {
     const key = JSON.stringify([seat.policy, seat.rule, seat.line, seat.group])
@@ -83,7 +83,9 @@ function countOf(lines: readonly Line[], group: string): number {
 export function lackingText({ seats, floor }: Omit<Quorum, 'reached'>, noun = 'approval'): string {
   // One approval counts for every rule that requires its group.
   const byGroup = new Map<string, number>()
-  for (const { first, empty } of groupSeats(seats.map((seat) => ({ ...seat, candidates: [] })))) {
+  for (const { first, empty } of groupApprovals(
+    seats.map((seat) => ({ ...seat, candidates: [] })),
+  )) {
     if (empty > (byGroup.get(first.group) ?? 0)) byGroup.set(first.group, empty)
   }
   const parts = [...byGroup].map(([group, count]) => [count, escapeLine(group)] as const)

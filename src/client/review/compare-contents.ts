@@ -1,7 +1,13 @@
 /** Compares the old and new value of a path for display. Different values always differ in at least one line. */
 import type { Json } from '../../signing/index.js'
 import { compareLines, type LineDifference } from './compare-lines.js'
-import { comparableLines, exactLine, lineColumns, valueLines, type Written } from './content.js'
+import {
+  comparableLines,
+  exactLine,
+  lineColumns,
+  valueLines,
+  type WrittenContent,
+} from './content.js'
 import { escapeJson, escapeMore } from './escape.js'
 import { isJsonText, linesOfJsonTexts } from './json-text.js'
 
@@ -14,8 +20,8 @@ export interface ContentDifference extends LineDifference {
 
 /** Compares two values, where undefined means that the path has none. Every line is safe to print. */
 export function compareContents(
-  before: Written | undefined,
-  after: Written | undefined,
+  before: WrittenContent | undefined,
+  after: WrittenContent | undefined,
 ): ContentDifference {
   const [was, is] = [valueIn(before), valueIn(after)]
   if (was === undefined || is === undefined) {
@@ -28,7 +34,7 @@ export function compareContents(
 }
 
 /** Shows a whole value as added lines, for use when the old value is not verified. */
-export function wholeContent(after: Written | undefined): ContentDifference {
+export function wholeContent(after: WrittenContent | undefined): ContentDifference {
   const is = valueIn(after)
   if (typeof is !== 'string' || !is.includes('\n')) return compareContents(undefined, after)
   return { form: 'text', remarks: [], ...compareLines([], is.split('\n'), escapeMore) }
@@ -70,11 +76,11 @@ function typeOf(value: Json): string {
   return typeof value === 'string' ? 'a text' : `a ${typeof value}`
 }
 
-function valueIn(content: Written | undefined): Json | undefined {
+function valueIn(content: WrittenContent | undefined): Json | undefined {
   return content?.kind === 'value' || content?.kind === 'detached' ? content.value : undefined
 }
 
-function linesOf(content: Written | undefined): readonly string[] {
+function linesOf(content: WrittenContent | undefined): readonly string[] {
   if (content === undefined || content.kind === 'deleted') return []
   if (content.kind === 'value' || content.kind === 'detached') return valueLines(content.value)
   return [exactLine(content)]

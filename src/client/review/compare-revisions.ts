@@ -7,7 +7,7 @@ import {
   isSameWritten,
   writtenAt,
   type SignedRevision,
-  type Written,
+  type WrittenContent,
 } from './content.js'
 import { escapeLine } from './escape.js'
 import type { ShownDiff } from '../shown-diff.js'
@@ -24,9 +24,9 @@ export interface RevisionDifference {
 export interface WriteDifference {
   readonly path: Path
   /** Absent if the earlier revision does not write the path. */
-  readonly before?: Written
+  readonly before?: WrittenContent
   /** Absent if the later revision does not write the path. */
-  readonly after?: Written
+  readonly after?: WrittenContent
 }
 
 export interface TermDifference {

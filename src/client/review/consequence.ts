@@ -22,7 +22,12 @@ import type { TimeText } from './compare-revisions.js'
 import { lackingText } from './approvals.js'
 import { escapeLine } from './escape.js'
 import { obstacleText } from './obstacle-text.js'
-import { lacksApprovals, rejectersOf, type Standing, type Word } from './possible-words.js'
+import {
+  lacksApprovals,
+  rejectersOf,
+  type ChangeContext,
+  type ChangeAction,
+} from './possible-words.js'
 import { stageText } from './rollout-texts.js'
 
 export interface Consequence {
@@ -48,20 +53,20 @@ export interface Consequence {
   readonly waitsFor?: string
 }
 
-interface Asked extends Standing {
+interface Signing extends ChangeContext {
   readonly person: Id
   readonly timeText: TimeText
 }
 
 /** Predicts the effect of an action that `possibleActions` offers to this person. */
 export function consequenceOf(
-  word: Word,
-  standing: Standing,
+  action: ChangeAction,
+  context: ChangeContext,
   person: Id,
   timeText: TimeText,
 ): Consequence {
-  const asked = { ...standing, person, timeText }
-  switch (word) {
+  const asked = { ...context, person, timeText }
+  switch (action) {
     case 'approve':
       return ofApproval(asked)
     case 'reject':
@@ -71,22 +76,25 @@ export function consequenceOf(
     case 'withdraw':
       return ofWithdrawal(asked)
     case 'activate':
-      return said('activates', ...activation(asked))
+      return consequence('activates', ...activation(asked))
     case 'ratify':
       return ofRatification(asked)
     case 'rollback':
       return ofRollback(asked)
     case 'pause':
     case 'resume':
-      return ofSteering(asked, word)
+      return ofSteering(asked, action)
   }
 }
 
-function ofApproval(asked: Asked): Consequence {
+function ofApproval(asked: Signing): Consequence {
   const { change, opened, person } = asked
   const { floor, blocked } = change.explanation
   if (change.state === 'APPROVED') {
-    return said('recorded', 'The change has all its approvals already. Yours is only recorded.')
+    return consequence(
+      'recorded',
+      'The change has all its approvals already. Yours is only recorded.',
+    )
   }
   const quorum = quorumOf(asked, change.rules, [...floor.by, person], floor.need)
   const lacksReport = change.tier !== 'none' && change.riskDigest === 'none'
@@ -95,7 +103,7 @@ function ofApproval(asked: Asked): Consequence {
       ? ['If a risk report arrives, you have to approve again.']
       : []
   if (!quorum.reached) {
-    return said(
+    return consequence(
       'recorded',
       `Nothing takes effect yet. After yours, the change ${needs(quorum)}.`,
       ...again,
@@ -109,13 +117,13 @@ function ofApproval(asked: Asked): Consequence {
     const when = isManual
       ? 'only when somebody activates it'
       : 'by itself as soon as nothing blocks it'
-    const told = said('approves', last, `The change takes effect ${when}.`)
-    return why.length === 0 ? told : { ...told, waitsFor: why.join(' ') }
+    const result = consequence('approves', last, `The change takes effect ${when}.`)
+    return why.length === 0 ? result : { ...result, waitsFor: why.join(' ') }
   }
   const delayMs = weakeningDelayMs(asked)
-  if (delayMs === 0) return said('activates', last, ...activation(asked))
+  if (delayMs === 0) return consequence('activates', last, ...activation(asked))
   const delayed = `If it weakens a rule, it takes effect by itself after ${lengthInWords(delayMs)}.`
-  return said(
+  return consequence(
     'may-activate',
     last,
     'The change takes effect at once, unless it is delayed.',
@@ -126,18 +134,18 @@ function ofApproval(asked: Asked): Consequence {
 /**
  * Returns the delay that applies if the change weakens a rule. Only a node, with all documents, can tell if it does.
  */
-function weakeningDelayMs({ change: { rules, paths } }: Asked): number {
+function weakeningDelayMs({ change: { rules, paths } }: Signing): number {
   if (!paths.some(isSystemPath) || paths.includes(clockPath)) return 0
   return Math.max(0, ...rules.map(({ rule }) => durationMs(rule.weakeningDelay ?? '0s')))
 }
 
-function waitText(obstacle: Refusal, { timeText }: Asked): string {
+function waitText(obstacle: Refusal, { timeText }: Signing): string {
   const until = obstacle.details?.['next']
   const text = obstacleText(obstacle)
   return typeof until === 'number' ? `${text.replace(/\.$/, '')} (until ${timeText(until)}).` : text
 }
 
-function activation({ change, opened: { body } }: Asked): readonly string[] {
+function activation({ change, opened: { body } }: Signing): readonly string[] {
   const [first] = body.stages ?? []
   const whom = first === undefined ? '' : `, first for ${stageText(first)}`
   const now = `The change takes effect at once${whom}.`
@@ -146,11 +154,11 @@ function activation({ change, opened: { body } }: Asked): readonly string[] {
   return [now, `It is rolled back unless it is ratified within ${within}.`]
 }
 
-function ofRejection(asked: Asked): Consequence {
+function ofRejection(asked: Signing): Consequence {
   const { change, person } = asked
   const { rules, explanation } = change
   if (explanation.hasNoVeto === person) {
-    return said(
+    return consequence(
       'recorded',
       'This does not stop the change.',
       'It takes away your own rights, so you have no veto.',
@@ -158,7 +166,7 @@ function ofRejection(asked: Asked): Consequence {
   }
   const rejecters = [...rejectersOf(change), person]
   if (isVetoed(rules, governedOf(asked), rejecters)) {
-    return said('closes', 'Your rejection is a veto. It closes the change for everybody.')
+    return consequence('closes', 'Your rejection is a veto. It closes the change for everybody.')
   }
   const vetoes = rules.flatMap(({ rule }) => rule.veto ?? [])
   const why =
@@ -169,33 +177,37 @@ function ofRejection(asked: Asked): Consequence {
   const stays = 'This does not stop the change.'
   if (explanation.floor.by.includes(person)) {
     const { effect, text } = withoutApproval(asked, 'It replaces your approval.')
-    return said(effect, stays, why, text, ...instead)
+    return consequence(effect, stays, why, text, ...instead)
   }
   const goesOn =
     change.state === 'APPROVED'
       ? 'It has all its approvals and can still take effect.'
       : 'Others can still approve it.'
-  return said('recorded', stays, why, goesOn, ...instead)
+  return consequence('recorded', stays, why, goesOn, ...instead)
 }
 
-function withoutApproval(asked: Asked, first: string): Consequence {
+function withoutApproval(asked: Signing, first: string): Consequence {
   const { rules, state, explanation } = asked.change
   const others = explanation.floor.by.filter((other) => other !== asked.person)
   const quorum = quorumOf(asked, rules, others, explanation.floor.need)
   if (quorum.reached) {
-    return said('recorded', first, 'The change still has enough approvals and can take effect.')
+    return consequence(
+      'recorded',
+      first,
+      'The change still has enough approvals and can take effect.',
+    )
   }
-  return said(
+  return consequence(
     state === 'APPROVED' ? 'reopens' : 'recorded',
     first,
     `The change then ${needs(quorum)}.`,
   )
 }
 
-function ofWithdrawal({ change, person }: Asked): Consequence {
+function ofWithdrawal({ change, person }: Signing): Consequence {
   const { author, explanation } = change
   const { have } = explanation.floor
-  return said(
+  return consequence(
     'closes',
     author === person
       ? 'This closes your change.'
@@ -207,43 +219,50 @@ function ofWithdrawal({ change, person }: Asked): Consequence {
   )
 }
 
-function ofRatification(asked: Asked): Consequence {
+function ofRatification(asked: Signing): Consequence {
   const { change, person, timeText } = asked
   const { floor = { by: [], need: 0 }, state, until } = change.review ?? {}
   const quorum = quorumOf(asked, ratifyingRules(change.rules), [...floor.by, person], floor.need)
   if (quorum.reached) {
-    return said('ratifies', 'Yours is the last ratification needed. The change stays in effect.')
+    return consequence(
+      'ratifies',
+      'Yours is the last ratification needed. The change stays in effect.',
+    )
   }
   const deadline =
     state === 'open' && until !== undefined
       ? [`Otherwise it is rolled back at ${timeText(until)}.`]
       : []
-  return said('recorded', `After yours, the change ${needs(quorum, 'ratification')}.`, ...deadline)
+  return consequence(
+    'recorded',
+    `After yours, the change ${needs(quorum, 'ratification')}.`,
+    ...deadline,
+  )
 }
 
-function ofRollback(asked: Asked): Consequence {
+function ofRollback(asked: Signing): Consequence {
   const { steps = [], stays = [], asked: others = [] } = asked.change.wayBack ?? {}
   const missing = lackingForGrant(asked, others)
   if (missing !== null)
-    return said('recorded', `Nothing changes yet. The rollback needs ${missing}.`)
-  return said(
+    return consequence('recorded', `Nothing changes yet. The rollback needs ${missing}.`)
+  return consequence(
     'rolls-back',
     `This rolls back ${counted(steps.length, 'value')} at once, without further approvals.`,
     ...(stays.length === 0 ? [] : [`It does not restore ${stays.map(escapeLine).join(', ')}.`]),
   )
 }
 
-function ofSteering(asked: Asked, word: 'pause' | 'resume'): Consequence {
+function ofSteering(asked: Signing, action: 'pause' | 'resume'): Consequence {
   const missing = lackingForGrant(asked, asked.change.rollout?.asked ?? [])
   if (missing !== null)
-    return said('recorded', `Nothing changes yet. To ${word} it takes ${missing}.`)
-  return word === 'pause'
-    ? said('pauses', 'No further stage begins. Units that have the change keep it.')
-    : said('resumes', 'The rollout goes on by itself, stage by stage.')
+    return consequence('recorded', `Nothing changes yet. To ${action} it takes ${missing}.`)
+  return action === 'pause'
+    ? consequence('pauses', 'No further stage begins. Units that have the change keep it.')
+    : consequence('resumes', 'The rollout goes on by itself, stage by stage.')
 }
 
 /** Describes the requests still needed to satisfy one line of each rule. Returns null if this person's is the last. */
-function lackingForGrant(asked: Asked, others: readonly Id[]): string | null {
+function lackingForGrant(asked: Signing, others: readonly Id[]): string | null {
   const askers = [...others, asked.person]
   const open = (asked.change.wayBack?.by ?? []).filter(({ lines }) =>
     lines.every((line) => shortOf(asked, line, askers) > 0),
@@ -254,7 +273,7 @@ function lackingForGrant(asked: Asked, others: readonly Id[]): string | null {
 
 /** Describes alternative lines, any one of which is enough: `1 more request from oncall or 2 from leads`. */
 function lacking(
-  asked: Asked,
+  asked: Signing,
   lines: readonly Line[],
   people: readonly Id[],
   noun: string,
@@ -266,13 +285,13 @@ function lacking(
   return [...new Set(texts)].join(' or ')
 }
 
-function shortOf(asked: Asked, { count, group }: Line, people: readonly Id[]): number {
+function shortOf(asked: Signing, { count, group }: Line, people: readonly Id[]): number {
   const { members } = governedOf(asked).group(group)
   return count - members.filter((member) => people.includes(member)).length
 }
 
 function quorumOf(
-  asked: Asked,
+  asked: Signing,
   rules: readonly EffectiveRule[],
   approvers: readonly Id[],
   floorNeed: number,
@@ -281,7 +300,7 @@ function quorumOf(
   return evaluateQuorum({ rules, tier, governed: governedOf(asked), approvers, floorNeed })
 }
 
-function governedOf({ groups }: Standing): { group(name: Id): Group } {
+function governedOf({ groups }: ChangeContext): { group(name: Id): Group } {
   const members = new Map(Object.entries(groups))
   return { group: (name) => ({ name, purpose: '', members: members.get(name) ?? [] }) }
 }
@@ -294,6 +313,6 @@ function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
 
-function said(effect: Consequence['effect'], ...sentences: readonly string[]): Consequence {
+function consequence(effect: Consequence['effect'], ...sentences: readonly string[]): Consequence {
   return { effect, text: sentences.join(' ') }
 }

@@ -21,23 +21,26 @@ export interface SignedRevision {
 }
 
 /** What an op writes. `missing` is a detached value that the node did not send. */
-export type Written =
+export type WrittenContent =
   EntryContent | { readonly kind: 'deleted' } | { readonly kind: 'missing'; readonly digest: Hex32 }
 
 export function writtenAt(
   ops: readonly Op[],
   values: SignedRevision['values'],
-): ReadonlyMap<Path, Written> {
+): ReadonlyMap<Path, WrittenContent> {
   return new Map(ops.map((op) => [op.path, writtenBy(op, values)]))
 }
 
 /** Compares by meaning: it makes no difference whether a value is inline or detached. */
-export function isSameWritten(one: Written | undefined, other: Written | undefined): boolean {
+export function isSameWritten(
+  one: WrittenContent | undefined,
+  other: WrittenContent | undefined,
+): boolean {
   if (one === undefined || other === undefined) return one === other
   return meaningOf(one) === meaningOf(other)
 }
 
-function writtenBy(op: Op, values: SignedRevision['values']): Written {
+function writtenBy(op: Op, values: SignedRevision['values']): WrittenContent {
   if (op.action === 'delete') return { kind: 'deleted' }
   if ('value' in op) return { kind: 'value', value: op.value }
   if ('sealed' in op) return { kind: 'sealed', ...op.sealed }
@@ -48,7 +51,7 @@ function writtenBy(op: Op, values: SignedRevision['values']): Written {
     : { kind: 'detached', ...op.detached, value }
 }
 
-function meaningOf(written: Written): string {
+function meaningOf(written: WrittenContent): string {
   switch (written.kind) {
     case 'value':
     case 'detached':
@@ -63,7 +66,7 @@ function meaningOf(written: Written): string {
 }
 
 /** Formats a value as one exact line that is safe to print. */
-export function contentLine(content: Written): string {
+export function contentLine(content: WrittenContent): string {
   switch (content.kind) {
     case 'value':
     case 'detached':
@@ -78,7 +81,7 @@ export function contentLine(content: Written): string {
 }
 
 /** Like `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */
-export function exactLine(content: Written): string {
+export function exactLine(content: WrittenContent): string {
   if (content.kind !== 'sealed') return contentLine(content)
   const fingerprint = sha256Hex(new TextEncoder().encode(meaningOf(content)))
   return `${contentLine(content)} #${fingerprint.slice(0, 16)}`

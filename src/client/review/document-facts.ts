@@ -11,8 +11,8 @@ import {
   type Json,
   type KeyDescription,
 } from '../../signing/index.js'
-import { deploymentAt, judgeEntry } from '../deployments/index.js'
-import type { Written } from './content.js'
+import { deploymentAt, checkDeployment } from '../deployments/index.js'
+import type { WrittenContent } from './content.js'
 import { escapeLine } from './escape.js'
 
 export interface Fact {
@@ -32,7 +32,7 @@ interface ShownKey {
   readonly others: Readonly<Record<string, Json>>
 }
 
-function keyIn(path: string, content: Written | undefined): ShownKey | undefined {
+function keyIn(path: string, content: WrittenContent | undefined): ShownKey | undefined {
   if (!path.startsWith(keysPrefix) || content === undefined || !('value' in content))
     return undefined
   const document = membersOf(content.value) as Readonly<Record<string, Json>>
@@ -81,7 +81,10 @@ function isTexts(value: Json | undefined): value is readonly string[] {
 }
 
 /** Lists the facts of a key document, including fields that this build does not know: they are signed too. */
-export function keyFacts(path: string, content: Written | undefined): readonly Fact[] | undefined {
+export function keyFacts(
+  path: string,
+  content: WrittenContent | undefined,
+): readonly Fact[] | undefined {
   const key = keyIn(path, content)
   if (key === undefined) return undefined
   return [
@@ -98,7 +101,7 @@ export function keyFacts(path: string, content: Written | undefined): readonly F
 /** Returns what an approver must check about a key that a change registers. */
 export function newKeyCheck(
   path: string,
-  content: Written | undefined,
+  content: WrittenContent | undefined,
 ): (Pick<ShownKey, 'owner' | 'code'> & { readonly check: string }) | undefined {
   const key = keyIn(path, content)
   if (key === undefined) return undefined
@@ -119,13 +122,13 @@ export function newKeyCheck(
 /** Lists the facts of a value that a gate would accept as a deployment approval. */
 export function deploymentFacts(
   path: string,
-  content: Written | undefined,
+  content: WrittenContent | undefined,
 ): readonly Fact[] | undefined {
   const key = deploymentAt(path)
   if (key === null || content === undefined || content.kind === 'missing') return undefined
-  const judged = judgeEntry({ path, content }, key)
-  if (judged.kind !== 'approved') return undefined
-  const { artifact, target, digest, source: { repository, commit } = {} } = judged.deployment
+  const checked = checkDeployment({ path, content }, key)
+  if (checked.kind !== 'approved') return undefined
+  const { artifact, target, digest, source: { repository, commit } = {} } = checked.deployment
   return [
     fact('artifact', artifact),
     fact('target', target),

@@ -8,7 +8,7 @@ export {
   writtenAt,
   isSameWritten,
   type SignedRevision,
-  type Written,
+  type WrittenContent,
 } from './content.js'
 export { compareContents, wholeContent, type ContentDifference } from './compare-contents.js'
 export { compareLines, type DiffLine, type DiffPart, type LeftOut } from './compare-lines.js'
@@ -31,16 +31,22 @@ export { stageText, whyNoRollback } from './rollout-texts.js'
 export {
   lacksApprovals,
   rejectersOf,
-  wordsFor,
-  type Standing,
-  type Word,
+  possibleActions,
+  type ChangeContext,
+  type ChangeAction,
 } from './possible-words.js'
 export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
 export { placeFindings, type AnnotatedLine, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText } from './obstacle-text.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
-export { groupSeats, missingApprovals, needText, lackingText, type SeatGroup } from './approvals.js'
+export {
+  groupApprovals,
+  missingApprovals,
+  needText,
+  lackingText,
+  type ApprovalGroup,
+} from './approvals.js'
 export { whyNotCounted } from './why-not-counted.js'
 export {
   compareRevisions,

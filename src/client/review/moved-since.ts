@@ -26,26 +26,26 @@ export interface Move {
   readonly text: string
 }
 
-type Question = keyof typeof questions
+type Action = keyof typeof questions
 
 /** Returns the differences that prevent signing, the most serious first. Empty if `now` is what was shown. */
 export function movedSince(
   shown: ShownChange,
   now: ShownChange,
-  question: Question,
+  action: Action,
   timeText: TimeText,
 ): readonly Move[] {
   const content = contentMove(shown, now, timeText)
-  const state = isPossible(question, now.change) ? null : move('state', stateText(now.change))
+  const state = isPossible(action, now.change) ? null : move('state', stateText(now.change))
   // Policies, risk and rollback depend on the content, so new content makes their differences irrelevant.
   if (content !== null) return state === null ? [content] : [content, state]
-  const isApproval = question === 'approve' || question === 'ratify'
+  const isApproval = action === 'approve' || action === 'ratify'
   return [
     state,
     // Only an approval is tied to the rules and the risk report.
     isApproval ? policiesMove(shown.change, now.change) : null,
     isApproval ? riskMove(shown.change, now.change) : null,
-    question === 'rollback' ? rollbackMove(shown.change, now.change) : null,
+    action === 'rollback' ? rollbackMove(shown.change, now.change) : null,
   ].filter((found) => found !== null)
 }
 
@@ -81,8 +81,8 @@ function rollbackMove({ wayBack: shown }: ChangeView, { wayBack: now }: ChangeVi
   return move('rollback', 'What the rollback would do has changed while you were reading.')
 }
 
-function isPossible(question: Question, { state, review, rollout }: ChangeView): boolean {
-  switch (question) {
+function isPossible(action: Action, { state, review, rollout }: ChangeView): boolean {
+  switch (action) {
     case 'approve':
     case 'reject':
     case 'revoke':

@@ -2,7 +2,7 @@
 import type { GenesisNode } from '../../approval/index.js'
 import { membersOf, textOf } from '../../base/unknown-json.js'
 import { encodeCanonical, sha256Hex, shortCode } from '../../signing/index.js'
-import type { Written } from './content.js'
+import type { WrittenContent } from './content.js'
 import { escapeLine } from './escape.js'
 
 const fields = ['id', 'incarnation', 'nodeKey', 'logKey', 'cosignerKey'] as const
@@ -16,7 +16,10 @@ export function nodeCode(node: Readonly<Partial<Record<keyof GenesisNode, unknow
 }
 
 /** Returns what an approver must check about a node that a change adds. */
-export function newNodeCheck(path: string, content: Written | undefined): string | undefined {
+export function newNodeCheck(
+  path: string,
+  content: WrittenContent | undefined,
+): string | undefined {
   if (!path.startsWith('/sys/nodes/') || content === undefined || !('value' in content))
     return undefined
   const node = membersOf(content.value)

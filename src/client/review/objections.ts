@@ -52,13 +52,13 @@ export function isClosedAsTwin({ closed }: ChangeView): boolean {
 const peopleMax = 5
 const commentCharactersMax = 300
 
-function withComment(said: DecisionView | ActionView): string {
-  const comment = commentLine(said)
-  return comment === undefined ? said.person : `${said.person} ("${comment}")`
+function withComment(view: DecisionView | ActionView): string {
+  const comment = commentLine(view)
+  return comment === undefined ? view.person : `${view.person} ("${comment}")`
 }
 
-export function commentLine(said: DecisionView | ActionView): string | undefined {
-  const line = openComment(said)?.replace(/\s+/g, ' ').trim()
+export function commentLine(view: DecisionView | ActionView): string | undefined {
+  const line = openComment(view)?.replace(/\s+/g, ' ').trim()
   if (line === undefined || line.length <= commentCharactersMax) return line
   // Do not split a surrogate pair: the text could not be signed.
   return `${line.slice(0, commentCharactersMax).replace(/\p{Cs}$/u, '')}…`

@@ -6,10 +6,10 @@ import type { ChangeView } from '../../state-machine/index.js'
 import type { questions } from './moved-since.js'
 import { isOpen } from './open-change.js'
 
-export type Word = keyof typeof questions
+export type ChangeAction = keyof typeof questions
 
 /** A change with its signed content and the members of the groups. */
-export interface Standing {
+export interface ChangeContext {
   readonly change: ChangeView
   readonly opened: { readonly body: ProposeBody }
   /** Members by group. They must include the person who is about to sign, and everyone who has signed. */
@@ -17,9 +17,13 @@ export interface Standing {
 }
 
 /** Lists the person's possible actions. The one that advances the change comes first. */
-export function wordsFor({ change, opened }: Standing, person: Id): readonly Word[] {
+export function possibleActions(
+  { change, opened }: ChangeContext,
+  person: Id,
+): readonly ChangeAction[] {
   const { state, explanation, author, review, wayBack } = change
-  const offered = (word: Word, isPossible: boolean): readonly Word[] => (isPossible ? [word] : [])
+  const offered = (action: ChangeAction, isPossible: boolean): readonly ChangeAction[] =>
+    isPossible ? [action] : []
   if (isOpen(change)) {
     const isReady = state === 'APPROVED' && explanation.blocked.length === 0
     return [

@@ -2,7 +2,7 @@
 import type { Id, Path } from '../../approval/index.js'
 import {
   deploymentPath,
-  judgeEntry,
+  checkDeployment,
   type DeploymentKey,
   type NotApproved,
 } from '../../client/deployments/index.js'
@@ -102,7 +102,7 @@ export class CopyReader {
     if (!this.#mayRead(path)) return { kind: 'restricted' }
     const entry = view.get(path)
     const deleted = view.isDeleted(path) ? ({ path, content: { kind: 'deleted' } } as const) : null
-    const found = judgeEntry(entry ?? deleted, key)
+    const found = checkDeployment(entry ?? deleted, key)
     return found.kind === 'approved' ? { kind: 'approved', changeId: entry?.changeId ?? '' } : found
   }
 

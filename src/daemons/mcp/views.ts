@@ -8,7 +8,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { openComment, openReport } from '../../client/index.js'
 import {
-  groupSeats,
+  groupApprovals,
   plainWords,
   shownReport,
   unverifiedText,
@@ -73,7 +73,7 @@ function withoutBefore({ before: _now, ...written }: DiffView): DiffView {
 /** Lists the missing approvals and who can give them. */
 export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>): JsonObject {
   return {
-    seats: groupSeats(seats).map(({ first, filledBy, empty, candidates }) => ({
+    seats: groupApprovals(seats).map(({ first, filledBy, empty, candidates }) => ({
       rule: `${first.policy}/${first.rule}`,
       group: first.group,
       filledBy,

@@ -1,8 +1,8 @@
 /** Calls `worker.ts`, which is started on first use. */
 import type { Failure } from '../http.js'
 import { startWorker } from '../workers.js'
-import type { FoundLeaves, Wanted } from './find-leaves.js'
-import type { Look, SeenCheckpoint } from './look.js'
+import type { FoundLeaves, LeafQuery } from './find-leaves.js'
+import type { LogCheck, SeenCheckpoint } from './look.js'
 
 type Settled<T> =
   | { readonly kind: 'ready'; readonly value: T }
@@ -12,13 +12,13 @@ let worker: Worker | null = null
 let asked = 0
 const waiting = new Map<number, (reply: Reply) => void>()
 
-export async function askWorker<Name extends keyof Calls>(
+export async function callWorker<Name extends keyof Calls>(
   call: Name,
   argument: Parameters<Calls[Name]>[0],
 ): Promise<Settled<Awaited<ReturnType<Calls[Name]>>>> {
   worker ??= start()
   asked += 1
-  const question: Question = { number: asked, call, argument }
+  const question: WorkerRequest = { number: asked, call, argument }
   const reply = await new Promise<Reply>((resolve) => {
     waiting.set(question.number, resolve)
     worker?.postMessage(question)
@@ -42,16 +42,16 @@ function start(): Worker {
 /** The calls that the worker offers. Arguments and results are plain data. */
 export interface Calls {
   /** `trust` is the text of a genesis or a policy file, or null if none is pinned. */
-  look(asked: {
+  check(asked: {
     readonly trust: string | null
     readonly before: SeenCheckpoint | null
-  }): Promise<Look>
-  leaves(wanted: Wanted): Promise<FoundLeaves>
+  }): Promise<LogCheck>
+  leaves(wanted: LeafQuery): Promise<FoundLeaves>
   /** Returns what is wrong with a trust file, or null if it is usable. */
   checkTrust(text: string): Promise<string | null>
 }
 
-export interface Question {
+export interface WorkerRequest {
   readonly number: number
   readonly call: keyof Calls
   readonly argument: unknown

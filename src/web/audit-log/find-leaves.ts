@@ -21,7 +21,7 @@ import { CountersignError } from '../../base/errors.js'
 import { decodeCanonical, fromBase64, fromHex, type Json } from '../../signing/index.js'
 import type { ServedLog } from './served-log.js'
 
-export interface Wanted {
+export interface LeafQuery {
   readonly size: number
   /** The root hash in hex. */
   readonly root: string
@@ -63,7 +63,7 @@ export interface FoundLeaves {
 /** Limits one request to a few thousand leaves, or a few megabytes. */
 const bundlesMax = 16
 
-export async function findLeaves(log: ServedLog, wanted: Wanted): Promise<FoundLeaves> {
+export async function findLeaves(log: ServedLog, wanted: LeafQuery): Promise<FoundLeaves> {
   const { limit, filter } = wanted
   const size = BigInt(wanted.size)
   const leaves: FoundLeaf[] = []
@@ -102,7 +102,7 @@ interface ProvenBundle {
 /** One proof verifies a whole bundle: the path from its first leaf to the root includes the hashes of all others. */
 async function provenBundle(
   log: ServedLog,
-  { size, root }: Pick<Wanted, 'size' | 'root'>,
+  { size, root }: Pick<LeafQuery, 'size' | 'root'>,
   tile: Tile,
   isSecond = false,
 ): Promise<ProvenBundle> {

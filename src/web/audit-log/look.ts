@@ -22,7 +22,7 @@ export interface SeenCheckpoint {
   readonly atMs: number
 }
 
-export interface Look {
+export interface LogCheck {
   readonly origin: string
   readonly size: number
   readonly root: string
@@ -45,11 +45,11 @@ export interface Look {
   readonly sizeBefore: number
 }
 
-export async function look(
+export async function checkLog(
   log: ServedLog,
   policy: TrustPolicy | null,
   before: SeenCheckpoint | null,
-): Promise<Look> {
+): Promise<LogCheck> {
   const seen = await log.checkpoint()
   const { origin, size, root } = seen.checkpoint
   const report = policy && checkCheckpoint(seen, policy)
@@ -87,7 +87,7 @@ async function growthSince(
   log: ServedLog,
   before: CheckedCheckpoint,
   now: CheckedCheckpoint,
-): Promise<Look['growth']> {
+): Promise<LogCheck['growth']> {
   if (before.checkpoint.origin !== now.checkpoint.origin) return 'other-log'
   const check = (): Promise<Growth> =>
     log.withHashes(now.checkpoint.size, (read) =>
@@ -112,7 +112,7 @@ function signedLater(before: CheckpointReport | null, now: CheckpointReport | nu
   )
 }
 
-function signedBy({ verdict, findings, cosignatures }: CheckpointReport): Look['signed'] {
+function signedBy({ verdict, findings, cosignatures }: CheckpointReport): LogCheck['signed'] {
   const times = cosignatures.map(({ seconds }) => Number(seconds) * 1000)
   return {
     verdict,

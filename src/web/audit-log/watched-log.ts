@@ -5,8 +5,8 @@
  */
 import type { Answer } from '../http.js'
 import { createState } from '../state.js'
-import { askWorker } from './ask-worker.js'
-import type { Look, SeenCheckpoint } from './look.js'
+import { callWorker } from './ask-worker.js'
+import type { LogCheck, SeenCheckpoint } from './look.js'
 
 /** The genesis or policy file that the user has pinned. */
 export interface Pinned {
@@ -25,27 +25,30 @@ export interface Alarm {
 }
 
 /** What the browser keeps in local storage about this node's log. */
-interface Kept {
+interface StoredLog {
   readonly pinned: Pinned | null
   readonly seen: SeenCheckpoint | null
   readonly alarm: Alarm | null
 }
 
-const place = 'countersign.audit-log'
-const nothing: Kept = { pinned: null, seen: null, alarm: null }
+const storageKey = 'countersign.audit-log'
+const nothing: StoredLog = { pinned: null, seen: null, alarm: null }
 
 /** Without storage, as in some private windows, every visit counts as the first. */
-function readKept(): Kept {
+function readStored(): StoredLog {
   try {
-    return { ...nothing, ...(JSON.parse(localStorage.getItem(place) ?? '{}') as Partial<Kept>) }
+    return {
+      ...nothing,
+      ...(JSON.parse(localStorage.getItem(storageKey) ?? '{}') as Partial<StoredLog>),
+    }
   } catch {
     return nothing
   }
 }
 
-function writeKept(kept: Kept): void {
+function writeStored(stored: StoredLog): void {
   try {
-    localStorage.setItem(place, JSON.stringify(kept))
+    localStorage.setItem(storageKey, JSON.stringify(stored))
   } catch {
     // Without storage, the page says on each visit that it sees the log for the first time.
   }
@@ -53,43 +56,45 @@ function writeKept(kept: Kept): void {
 
 /** What to store after a check. An alarm stays until the user dismisses it. A log with another name is never stored
  * without asking: an attacker could rename the log to make browsers forget. */
-function keptAfter(kept: Kept, look: Look, atMs: number): Kept {
-  const { growth, note, size, origin, sizeBefore, signed } = look
+function storedAfter(stored: StoredLog, check: LogCheck, atMs: number): StoredLog {
+  const { growth, note, size, origin, sizeBefore, signed } = check
   const isAlarm = growth === 'other-root' || growth === 'other-history' || growth === 'set-back'
-  if (isAlarm && kept.seen !== null && kept.alarm === null) {
-    const before = { ...kept.seen, size: sizeBefore }
-    return { ...kept, alarm: { kind: growth, origin, atMs, before, seen: { note, size } } }
+  if (isAlarm && stored.seen !== null && stored.alarm === null) {
+    const before = { ...stored.seen, size: sizeBefore }
+    return { ...stored, alarm: { kind: growth, origin, atMs, before, seen: { note, size } } }
   }
-  const isNews = growth === 'first' || growth === 'same' || growth === 'grown'
+  const isConsistent = growth === 'first' || growth === 'same' || growth === 'grown'
   const isAccepted = signed === null || signed.verdict === 'valid'
-  return isNews && isAccepted && kept.alarm === null ? { ...kept, seen: { note, atMs } } : kept
+  return isConsistent && isAccepted && stored.alarm === null
+    ? { ...stored, seen: { note, atMs } }
+    : stored
 }
 
-export interface WatchedLog extends Kept {
-  readonly look: Answer<Look>
+export interface WatchedLog extends StoredLog {
+  readonly check: Answer<LogCheck>
   /** When the previous checkpoint was seen, or null if the latest check was the first. */
   readonly seenBeforeMs: number | null
 }
 
 const everyMs = 60_000
-const restMs = 500
+const pauseMs = 500
 
 const log = createState<WatchedLog>({
-  ...readKept(),
-  look: { kind: 'waiting' },
+  ...readStored(),
+  check: { kind: 'waiting' },
   seenBeforeMs: null,
 })
-let looking: Promise<void> | null = null
+let checking: Promise<void> | null = null
 let isWantedAgain = false
 
 export function watchLog(): void {
-  void lookAgain()
+  void recheckLog()
   setInterval(() => {
-    if (!document.hidden) void lookAgain()
+    if (!document.hidden) void recheckLog()
   }, everyMs)
   // Another tab may have stored a trust file, a checkpoint or an alarm.
   addEventListener('storage', () => {
-    log.set({ ...log.get(), ...readKept() })
+    log.set({ ...log.get(), ...readStored() })
   })
 }
 
@@ -97,50 +102,50 @@ export function watchLog(): void {
 export const useLog = (): WatchedLog => log.use((watched) => watched)
 
 /** Checks the log, at most twice a second. A call during a check queues one more. */
-export function lookAgain(): Promise<void> {
-  if (looking !== null) {
+export function recheckLog(): Promise<void> {
+  if (checking !== null) {
     isWantedAgain = true
-    return looking
+    return checking
   }
-  looking = lookOnce()
-    .then(() => new Promise<void>((resolve) => setTimeout(resolve, restMs)))
+  checking = checkOnce()
+    .then(() => new Promise<void>((resolve) => setTimeout(resolve, pauseMs)))
     .finally(() => {
-      looking = null
-      if (isWantedAgain) void lookAgain()
+      checking = null
+      if (isWantedAgain) void recheckLog()
       isWantedAgain = false
     })
-  return looking
+  return checking
 }
 
-async function lookOnce(): Promise<void> {
-  const before = readKept()
-  const answer = await askWorker('look', {
+async function checkOnce(): Promise<void> {
+  const before = readStored()
+  const answer = await callWorker('check', {
     trust: before.pinned?.text ?? null,
     before: before.seen,
   })
   if (answer.kind === 'failed') {
-    log.set({ ...log.get(), look: answer })
+    log.set({ ...log.get(), check: answer })
     return
   }
-  const kept = keptAfter(readKept(), answer.value, Date.now())
-  writeKept(kept)
+  const stored = storedAfter(readStored(), answer.value, Date.now())
+  writeStored(stored)
   const isFirst = answer.value.growth === 'first'
-  log.set({ ...kept, look: answer, seenBeforeMs: isFirst ? null : (before.seen?.atMs ?? null) })
+  log.set({ ...stored, check: answer, seenBeforeMs: isFirst ? null : (before.seen?.atMs ?? null) })
 }
 
 /** Null removes the trust policy. */
 export function pin(pinned: Pinned | null): Promise<void> {
-  return change({ ...readKept(), pinned })
+  return change({ ...readStored(), pinned })
 }
 
 /** Forgets the last checkpoint and the alarm: the next check counts as the first. */
 export function forgetLog(): Promise<void> {
-  return change({ ...readKept(), seen: null, alarm: null })
+  return change({ ...readStored(), seen: null, alarm: null })
 }
 
-async function change(kept: Kept): Promise<void> {
-  writeKept(kept)
-  log.set({ ...log.get(), ...kept })
-  await looking
-  await lookAgain()
+async function change(stored: StoredLog): Promise<void> {
+  writeStored(stored)
+  log.set({ ...log.get(), ...stored })
+  await checking
+  await recheckLog()
 }

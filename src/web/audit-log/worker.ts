@@ -5,15 +5,15 @@ import { parseTrustPolicy, type TrustPolicy } from '../../audit/index.js'
 import { policyOfNodes } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { malformed, parsed, type Parsed } from '../../signing/index.js'
-import type { Calls, Question, Reply } from './ask-worker.js'
+import type { Calls, WorkerRequest, Reply } from './ask-worker.js'
 import { findLeaves } from './find-leaves.js'
-import { look } from './look.js'
+import { checkLog } from './look.js'
 import { ServedLog } from './served-log.js'
 
 const log = new ServedLog()
 
 const calls: Calls = {
-  look: ({ trust, before }) => look(log, trust === null ? null : policyIn(trust), before),
+  check: ({ trust, before }) => checkLog(log, trust === null ? null : policyIn(trust), before),
   leaves: (wanted) => findLeaves(log, wanted),
   checkTrust: (text) => {
     const read = readTrust(text)
@@ -21,7 +21,7 @@ const calls: Calls = {
   },
 }
 
-addEventListener('message', ({ data }: MessageEvent<Question>) => {
+addEventListener('message', ({ data }: MessageEvent<WorkerRequest>) => {
   const { number, call, argument } = data
   const answer = (reply: Reply): void => {
     postMessage(reply)

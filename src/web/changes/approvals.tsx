@@ -5,7 +5,7 @@ import type { Refusal } from '../../base/errors.js'
 import {
   awaitedChanges,
   escapeLine,
-  groupSeats,
+  groupApprovals,
   isOpen,
   lackingText,
   lacksApprovals,
@@ -27,7 +27,7 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
     return (
       <section class="seats">
         <h2>{isLacking ? `Needs ${lackingText(explanation)}` : 'It has all its approvals'}</h2>
-        <Seats {...explanation} verb="approve" />
+        <RequiredApprovals {...explanation} verb="approve" />
         {change.rules.some(asksForDeviceBound) && (
           <p>Only approvals with a device-bound key count.</p>
         )}
@@ -52,7 +52,7 @@ export function Approvals({ change }: { readonly change: ChangeView }) {
       {review !== undefined && review.state !== 'ratified' && (
         <section class="seats">
           <h2>Needs {lackingText(review, 'ratification')}</h2>
-          <Seats {...review} verb="ratify" />
+          <RequiredApprovals {...review} verb="ratify" />
           {review.why !== '' && <Notice tone="warn">{escapeLine(plainWords(review.why))}</Notice>}
         </section>
       )}
@@ -85,13 +85,13 @@ function namesText(people: readonly string[]): string {
   return people.slice(0, namesMax).map(escapeLine).join(', ') + more
 }
 
-function Seats({
+function RequiredApprovals({
   seats,
   floor,
   verb,
 }: Pick<Explanation, 'seats' | 'floor'> & { readonly verb: string }) {
   const person = useSigner()?.person ?? ''
-  const groups = groupSeats(seats)
+  const groups = groupApprovals(seats)
   return (
     <>
       {groups.map(({ first: { policy, rule, line, group }, filledBy, empty, candidates }) => (

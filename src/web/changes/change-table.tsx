@@ -30,7 +30,7 @@ export function ChangeTable<Row extends ChangeRow>({
   /** The last column: the time that the list is sorted by. */
   readonly time: Column<Row>
 }) {
-  useLive(({ heard }) => heard?.version)
+  useLive(({ nodeState }) => nodeState?.version)
   return (
     <div class="changes" onKeyDown={walk}>
       <Table<Row>

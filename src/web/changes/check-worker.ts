@@ -3,53 +3,53 @@ import { checkForPage, clusterIn, type PageReport } from '../../audit/receipt/in
 import { createWriteCheck, type ClaimedWrite } from '../../client/in-browser.js'
 import { encodeCanonical, type JsonObject } from '../../signing/index.js'
 
-export interface ReceiptQuestion {
+export interface ReceiptRequest {
   readonly receipt: Uint8Array
   /** The id of the cluster, or the bytes of its genesis.json. */
   readonly trusted: string | Uint8Array
 }
 
-export interface WritesQuestion {
+export interface WritesRequest {
   readonly clusterId: string
   /** The receipt of the change that made the writes, or genesis. */
   readonly proof: Uint8Array
-  readonly isFounded: boolean
+  readonly isGenesis: boolean
   readonly writes: readonly ClaimedWrite[]
 }
 
-interface Asked {
+interface RequestHead {
   readonly number: number
   /** The names of the restores that this browser trusts. */
   readonly restores: readonly string[]
 }
 
-export type Question = Asked & (ReceiptQuestion | WritesQuestion)
+export type CheckRequest = RequestHead & (ReceiptRequest | WritesRequest)
 
-export interface Verdict {
+export interface CheckReply {
   readonly number: number
   readonly report: PageReport | readonly string[] | null
 }
 
-addEventListener('message', ({ data }: MessageEvent<Question>) => {
+addEventListener('message', ({ data }: MessageEvent<CheckRequest>) => {
   const report = 'writes' in data ? unconfirmedIn(data) : reportOn(data)
-  const answer: Verdict = { number: data.number, report }
+  const answer: CheckReply = { number: data.number, report }
   postMessage(answer)
 })
 
-function unconfirmedIn(question: Asked & WritesQuestion): readonly string[] | null {
-  const { clusterId, proof, isFounded, writes, restores } = question
+function unconfirmedIn(request: RequestHead & WritesRequest): readonly string[] | null {
+  const { clusterId, proof, isGenesis, writes, restores } = request
   try {
     const file = JSON.parse(new TextDecoder().decode(proof)) as JsonObject
     // Every receipt carries genesis.
-    const genesis = encodeCanonical(isFounded ? file : (file['genesis'] ?? null))
+    const genesis = encodeCanonical(isGenesis ? file : (file['genesis'] ?? null))
     if (clusterIn(genesis)?.clusterId !== clusterId) return null
-    return createWriteCheck({ genesis, restores })(isFounded ? null : proof, writes)
+    return createWriteCheck({ genesis, restores })(isGenesis ? null : proof, writes)
   } catch {
     return null
   }
 }
 
-function reportOn({ receipt, trusted, restores }: Asked & ReceiptQuestion): PageReport {
+function reportOn({ receipt, trusted, restores }: RequestHead & ReceiptRequest): PageReport {
   try {
     const clusterId = typeof trusted === 'string' ? trusted : clusterIn(trusted)?.clusterId
     if (clusterId === undefined)

@@ -15,7 +15,7 @@ import type { RollbackView } from '../../state-machine/index.js'
 import { Id } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
 import { Facts } from '../parts/table.js'
-import { momentText } from '../parts/text.js'
+import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
@@ -162,7 +162,7 @@ export function RollbackPlan({ shown: { change, opened } }: { readonly shown: Op
   if (!isKnown && written.length === 0) return null
   return (
     <Panel title="Rollback" class="change-rollback">
-      {isKnown && <WayBack wayBack={wayBack} isStaged={change.rollout !== undefined} />}
+      {isKnown && <RollbackTerms wayBack={wayBack} isStaged={change.rollout !== undefined} />}
       {written.length > 0 && (
         <p>{state === 'ROLLED_BACK' ? 'Its rollback plan:' : 'A rollback would write:'}</p>
       )}
@@ -177,7 +177,7 @@ export function RollbackPlan({ shown: { change, opened } }: { readonly shown: Op
   )
 }
 
-function WayBack({
+function RollbackTerms({
   wayBack,
   isStaged,
 }: {

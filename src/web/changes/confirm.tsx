@@ -10,28 +10,28 @@ import {
   questions,
   rulesText,
   type Move,
-  type Word,
+  type ChangeAction,
 } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { Failure } from '../http.js'
 import type { Signer, Submitted } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
 import { Field, Notice } from '../parts/layout.js'
-import { momentText } from '../parts/text.js'
+import { momentText } from '../parts/moments.js'
 import { UserText } from '../parts/user-text.js'
 import { useLive } from '../store.js'
 import { clockSetBy, WholeId } from './conditions.js'
 import { Differences } from './differences.js'
 import { Objections } from './objections.js'
 import { rollbackWritesOf, type OpenedChange } from './open-answer.js'
-import { namesOf, signShown } from './sign-shown.js'
+import { actionLabels, signShown } from './sign-shown.js'
 import { useSignatory, useSignatoryText } from './signatory.js'
 
 /** The page behind the dialog lists all paths. */
 const pathsMax = 5
 
 interface ConfirmProps {
-  readonly word: Word
+  readonly action: ChangeAction
   /** The change as it was when the dialog opened. It stays fixed while the dialog is open. */
   readonly shown: OpenedChange
   /** The latest state from the node. */
@@ -42,10 +42,10 @@ interface ConfirmProps {
   /** `result` is null if nothing was signed. `kept` is the typed comment, unless it was discarded. */
   readonly close: (result: Submitted | null, kept: string) => void
   /** Closes the dialog to review the current state of the change, keeping the comment. */
-  readonly look: (now: OpenedChange, comment: string) => void
+  readonly onReview: (now: OpenedChange, comment: string) => void
 }
 
-export function Confirm({ word, shown, latest, signer, comment, close, look }: ConfirmProps) {
+export function Confirm({ action, shown, latest, signer, comment, close, onReview }: ConfirmProps) {
   const dialog = useRef<HTMLDialogElement>(null)
   const textarea = useRef<HTMLTextAreaElement>(null)
   const [failure, setFailure] = useState<Failure | null>(null)
@@ -56,24 +56,24 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
   const now =
     read !== null && read.change.updatedIndex >= latest.change.updatedIndex ? read : latest
   // The user's own signature updates the change too.
-  const moves = isSending ? [] : movedSince(shown, now, word, momentText)
-  const told = useRef(consequenceOf(word, shown, signer.person, momentText))
-  const first = useRef(told.current.effect)
+  const moves = isSending ? [] : movedSince(shown, now, action, momentText)
+  const predicted = useRef(consequenceOf(action, shown, signer.person, momentText))
+  const first = useRef(predicted.current.effect)
   if (!isSending && moves.length === 0) {
-    told.current = consequenceOf(word, now, signer.person, momentText)
+    predicted.current = consequenceOf(action, now, signer.person, momentText)
   }
   const written = (): string => textarea.current?.value.trim() ?? ''
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const signatory = useSignatory(signer, failure)
   const signsAs = useSignatoryText({ ...signatory, asserts: shown.opened.body.asserts ?? [] })
   const canSign = !isSending && moves.length === 0
   const submit = async (): Promise<void> => {
     setSending(true)
     setFailure(null)
-    const { effect } = told.current
+    const { effect } = predicted.current
     const { notAfter } = signatory
     const signed = await signShown({
-      word,
+      action,
       shown,
       signer,
       comment: written(),
@@ -102,7 +102,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
     else if (written() === '') discard()
     else setLeaving(true)
   }
-  const noun = word === 'reject' ? 'reason' : 'comment'
+  const noun = action === 'reject' ? 'reason' : 'comment'
   return (
     <dialog
       ref={dialog}
@@ -120,19 +120,19 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
           if (canSign) void submit()
         }}
       >
-        <h2 id="question">{questions[word]}</h2>
-        <Subject {...{ word, shown }} />
+        <h2 id="question">{questions[action]}</h2>
+        <Subject {...{ action, shown }} />
         <div id="consequence" class="notice" aria-live="polite" hidden={moves.length > 0}>
-          {told.current.effect !== first.current && (
+          {predicted.current.effect !== first.current && (
             <p>The change has moved on while you were reading. You have not signed yet.</p>
           )}
-          <p class="change-consequence">{told.current.text}</p>
-          {told.current.waitsFor !== undefined && <p>{told.current.waitsFor}</p>}
+          <p class="change-consequence">{predicted.current.text}</p>
+          {predicted.current.waitsFor !== undefined && <p>{predicted.current.waitsFor}</p>}
         </div>
-        {(word === 'approve' || word === 'ratify') && <Objections shown={shown} />}
-        <Warnings {...{ word, shown, logTimeMs }} />
+        {(action === 'approve' || action === 'ratify') && <Objections shown={shown} />}
+        <Warnings {...{ action, shown, logTimeMs }} />
         <Field
-          label={word === 'reject' ? 'Reason' : 'Comment (optional)'}
+          label={action === 'reject' ? 'Reason' : 'Comment (optional)'}
           hint={`The ${noun} is signed too, and cannot be edited later.`}
         >
           <textarea
@@ -141,7 +141,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
             rows={3}
             dir="auto"
             autofocus
-            required={word === 'reject'}
+            required={action === 'reject'}
             defaultValue={comment}
             onInput={() => setLeaving(false)}
             onKeyDown={({ key, ctrlKey, metaKey, currentTarget }) => {
@@ -151,16 +151,20 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
         </Field>
         <p class="quiet small">
           {signsAs}
-          {(word === 'approve' || word === 'ratify') && ` Rules: ${rulesText(shown.change)}.`}
+          {(action === 'approve' || action === 'ratify') && ` Rules: ${rulesText(shown.change)}.`}
         </p>
         {failure !== null && moves.length === 0 && <FailureNote failure={failure} />}
-        <Moved moves={moves} revision={now.change.revision} look={() => look(now, written())} />
+        <Moved
+          moves={moves}
+          revision={now.change.revision}
+          onReview={() => onReview(now, written())}
+        />
         {isLeaving ? (
           <AskToDiscard {...{ noun, stay, discard }} />
         ) : (
           <p class="buttons">
             <button type="submit" class="first" disabled={!canSign}>
-              {isSending ? 'Signing …' : `Sign: ${namesOf[word].toLowerCase()}`}
+              {isSending ? 'Signing …' : `Sign: ${actionLabels[action].toLowerCase()}`}
             </button>
             <button type="button" onClick={leave}>
               Cancel
@@ -172,7 +176,7 @@ export function Confirm({ word, shown, latest, signer, comment, close, look }: C
   )
 }
 
-function Subject({ word, shown }: Pick<ConfirmProps, 'word' | 'shown'>) {
+function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
   const { opened, diff } = shown
   return (
     <div class="change-subject">
@@ -184,7 +188,7 @@ function Subject({ word, shown }: Pick<ConfirmProps, 'word' | 'shown'>) {
           Rolls back change <WholeId id={opened.body.target.changeId} />
         </p>
       )}
-      {word === 'rollback' ? <Restored shown={shown} /> : <Paths diff={diff} />}
+      {action === 'rollback' ? <Restored shown={shown} /> : <Paths diff={diff} />}
       <p class="signed-code">
         <code>{shortCode(opened.contentDigest)}</code>
       </p>
@@ -220,12 +224,12 @@ function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
 }
 
 function Warnings({
-  word,
+  action,
   shown,
   logTimeMs,
-}: Pick<ConfirmProps, 'word' | 'shown'> & { readonly logTimeMs: number }) {
+}: Pick<ConfirmProps, 'action' | 'shown'> & { readonly logTimeMs: number }) {
   // Findings are sorted by severity.
-  const worst = word === 'approve' || word === 'ratify' ? shown.report?.findings[0] : undefined
+  const worst = action === 'approve' || action === 'ratify' ? shown.report?.findings[0] : undefined
   const where = worst?.path === undefined ? '' : `${escapeLine(worst.path)}: `
   return [
     clockSetBy(shown.opened.body),
@@ -273,12 +277,12 @@ function AskToDiscard({
 export function Moved({
   moves,
   revision,
-  look,
+  onReview,
 }: {
   readonly moves: readonly Move[]
   /** The latest revision. */
   readonly revision: number
-  readonly look: () => void
+  readonly onReview: () => void
 }) {
   if (moves.length === 0) return null
   const isOther = moves.some(({ what }) => what === 'content')
@@ -287,7 +291,7 @@ export function Moved({
       {moves.map(({ what, text }) => (
         <p key={what}>{text}</p>
       ))}
-      <button type="button" onClick={look}>
+      <button type="button" onClick={onReview}>
         {isOther ? `Review revision ${revision}` : 'Review it again'}
       </button>
     </div>

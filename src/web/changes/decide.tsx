@@ -1,13 +1,18 @@
 /** The buttons for the actions that the user can sign, and the result of signing. */
 import { useEffect, useState } from 'preact/hooks'
-import { consequenceOf, isOpen, wordsFor, type Word } from '../../client/review/index.js'
+import {
+  consequenceOf,
+  isOpen,
+  possibleActions,
+  type ChangeAction,
+} from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
-import { momentText } from '../parts/text.js'
+import { momentText } from '../parts/moments.js'
 import { linkTo } from '../routes.js'
 import { Confirm } from './confirm.js'
 import type { OpenedChange } from './open-answer.js'
-import { namesOf } from './sign-shown.js'
+import { actionLabels } from './sign-shown.js'
 
 export interface DecideProps {
   /** The change as the user sees it. */
@@ -15,20 +20,20 @@ export interface DecideProps {
   /** The latest state from the node. */
   readonly latest: OpenedChange
   /** Switches the page to this state of the change. */
-  readonly look: (latest: OpenedChange) => void
+  readonly onReview: (latest: OpenedChange) => void
 }
 
 /** An action awaiting confirmation, with the change as it was shown then. Only that state is signed. */
-interface Question {
-  readonly word: Word
+interface PendingAction {
+  readonly action: ChangeAction
   readonly shown: OpenedChange
 }
 
-const leading: ReadonlySet<Word> = new Set(['approve', 'ratify', 'activate'] as const)
+const leading: ReadonlySet<ChangeAction> = new Set(['approve', 'ratify', 'activate'] as const)
 
-export function Decide({ shown, latest, look }: DecideProps) {
+export function Decide({ shown, latest, onReview }: DecideProps) {
   const signer = useSigner()
-  const [question, setQuestion] = useState<Question | null>(null)
+  const [pending, setPending] = useState<PendingAction | null>(null)
   const [comment, setComment] = useState('')
   const [done, setDone] = useState<Submitted | null>(null)
   const { change, opened } = shown
@@ -50,8 +55,8 @@ export function Decide({ shown, latest, look }: DecideProps) {
     )
   }
   const isLatest = opened.contentDigest === latest.opened.contentDigest
-  const words = isLatest ? wordsFor(shown, signer.person) : []
-  const lead = words.find((word) => leading.has(word))
+  const actions = isLatest ? possibleActions(shown, signer.person) : []
+  const lead = actions.find((action) => leading.has(action))
   const hint = isLatest
     ? whyNoApproval(shown, signer.person)
     : 'Only the latest revision can be signed.'
@@ -64,33 +69,33 @@ export function Decide({ shown, latest, look }: DecideProps) {
           If you {lead}: {lowerFirst(consequenceOf(lead, shown, signer.person, momentText).text)}
         </p>
       )}
-      {words.map((word) => (
+      {actions.map((action) => (
         <button
-          key={word}
+          key={action}
           type="button"
-          class={word === lead ? 'first' : undefined}
+          class={action === lead ? 'first' : undefined}
           onClick={() => {
             setDone(null)
-            setQuestion({ word, shown })
+            setPending({ action, shown })
           }}
         >
-          {namesOf[word]}
+          {actionLabels[action]}
         </button>
       ))}
-      {!words.includes('rollback') && <NextChange change={change} />}
-      {question !== null && (
+      {!actions.includes('rollback') && <NextChange change={change} />}
+      {pending !== null && (
         <Confirm
-          {...question}
+          {...pending}
           {...{ signer, latest, comment }}
           close={(result, kept) => {
-            setQuestion(null)
+            setPending(null)
             setComment(kept)
             setDone(result)
           }}
-          look={(now, written) => {
-            setQuestion(null)
+          onReview={(now, written) => {
+            setPending(null)
             setComment(written)
-            look(now)
+            onReview(now)
           }}
         />
       )}

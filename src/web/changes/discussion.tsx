@@ -112,16 +112,16 @@ const words = {
   resume: 'asked to resume it',
 } as const
 
-function decisionStep(change: ChangeView, said: DecisionView): Step {
-  const { index, at, person, decision, revision, counts } = said
-  const why = whyNotCounted(said)?.replace(/\.$/, '')
+function decisionStep(change: ChangeView, view: DecisionView): Step {
+  const { index, at, person, decision, revision, counts } = view
+  const why = whyNotCounted(view)?.replace(/\.$/, '')
   const which = revision < change.revision && decision !== 'revoke' ? ` revision ${revision}` : ''
   return {
     index,
     at,
     person,
     what: words[decision] + which,
-    comment: commentOf(said),
+    comment: commentOf(view),
     tone: decision === 'reject' ? 'bad' : counts && decision !== 'revoke' ? 'good' : undefined,
     remark: why && `It does not count: ${why}.`,
   }
@@ -156,9 +156,9 @@ function outcomeSteps({ activation, rollout, closed, state }: ChangeView): reado
 }
 
 /** Omits a comment that fails verification. Nothing depends on it. */
-function commentOf(said: DecisionView | ActionView): string | undefined {
+function commentOf(view: DecisionView | ActionView): string | undefined {
   try {
-    return openComment(said)
+    return openComment(view)
   } catch {
     return undefined
   }

@@ -1,7 +1,7 @@
 /** Earlier rejections and revocations of the deployments that a change would approve. */
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
 import type { ChangeAnswer, ChangesView } from '../../server/admin/index.js'
-import { ask } from '../http.js'
+import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
@@ -14,16 +14,16 @@ const source: ObjectionSource = {
   history: nodeValues.history,
   async listChanges({ prefix, limit, states }) {
     const route = routeWith('/changes', { prefix, limit, state: states?.join().toLowerCase() })
-    return { value: valueIn(await ask<ChangesView>(route)).changes }
+    return { value: valueIn(await fetchJson<ChangesView>(route)).changes }
   },
   async getChange(changeId) {
-    const answer = valueIn(await ask<ChangeAnswer>(changePath(changeId, undefined)))
+    const answer = valueIn(await fetchJson<ChangeAnswer>(changePath(changeId, undefined)))
     return { value: changeIn(answer.change), revision: 0 }
   },
 }
 
 export function Objections({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
-  const rejected = useLive(({ heard }) => heard?.status.changes.byState['REJECTED'])
+  const rejected = useLive(({ nodeState }) => nodeState?.status.changes.byState['REJECTED'])
   const answer = useSettled(
     () => earlierObjections(source, change, opened.body),
     [opened.contentDigest, change.state, rejected, useSigner()?.keyId].join(),

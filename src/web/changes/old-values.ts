@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 import { verifyOldValues } from '../../client/in-browser.js'
 import type { ClaimedDiff, ShownDiff } from '../../client/review/index.js'
-import { askBytes, type Settled } from '../http.js'
+import { fetchBytes, type Settled } from '../http.js'
 import { nodeValues, settle } from '../values/node-values.js'
 import { checkWrites } from './ask-check-worker.js'
 import type { OpenedChange } from './open-answer.js'
@@ -15,9 +15,9 @@ export function verifyDiff(claimed: ClaimedDiff, clusterId: string): Promise<rea
   return verifyOldValues(claimed, {
     history: async (path, page) => orThrow(await settle(() => nodeValues.history(path, page))),
     async unconfirmed(changeId, writes) {
-      const isFounded = changeId === ''
-      const proof = await bytesAt(isFounded ? '/genesis' : `/receipts/${changeId}`)
-      const paths = await checkWrites({ clusterId, proof, isFounded, writes })
+      const isGenesis = changeId === ''
+      const proof = await bytesAt(isGenesis ? '/genesis' : `/receipts/${changeId}`)
+      const paths = await checkWrites({ clusterId, proof, isGenesis, writes })
       if (paths === null) throw new CountersignError('UNPROVEN', 'The receipt is not valid.')
       return paths
     },
@@ -57,7 +57,7 @@ export function useVerified(given: OpenedChange): OpenedChange | null {
 }
 
 async function bytesAt(route: string): Promise<Uint8Array> {
-  return new Uint8Array(orThrow(await askBytes(route)))
+  return new Uint8Array(orThrow(await fetchBytes(route)))
 }
 
 function orThrow<T>(answer: Settled<T>): T {

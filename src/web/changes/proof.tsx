@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { askBytes } from '../http.js'
+import { fetchBytes } from '../http.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { useLive } from '../store.js'
 import { checkReceipt } from './ask-check-worker.js'
@@ -25,7 +25,7 @@ const titles: Readonly<Record<ReceiptCheck['verdict'], readonly [text: string, t
 
 /** Fetches the receipt, verifies it and compares it with what the page shows, because the node is not trusted. */
 export function Proof({ change }: { readonly change: ChangeView }) {
-  const clusterId = useLive(({ heard }) => heard?.status.cluster.id) ?? ''
+  const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id) ?? ''
   const [checked, setChecked] = useState<ReceiptCheck | null>(null)
   const [attempt, setAttempt] = useState(0)
   useEffect(() => {
@@ -73,7 +73,7 @@ async function prove(change: ChangeView, clusterId: string): Promise<ReceiptChec
 async function receiptOf(
   changeId: string,
 ): Promise<{ readonly receipt: Uint8Array } | { readonly why: string; readonly isLater: boolean }> {
-  const answer = await askBytes(`/receipts/${changeId}?lineage=true`)
+  const answer = await fetchBytes(`/receipts/${changeId}?lineage=true`)
   if (answer.kind === 'ready') return { receipt: new Uint8Array(answer.value) }
   const { code, message, retryable } = answer.failure
   if (code === 'UNREACHABLE') return { why: 'the node does not answer', isLater: true }

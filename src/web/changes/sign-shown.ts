@@ -15,16 +15,16 @@ import {
   movedSince,
   refuseUnread,
   type Consequence,
-  type Word,
+  type ChangeAction,
 } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import { ask, type Failure, type Settled } from '../http.js'
+import { fetchJson, type Failure, type Settled } from '../http.js'
 import { send, type Signer, type Submitted } from '../keys/signer.js'
-import { momentText } from '../parts/text.js'
+import { momentText } from '../parts/moments.js'
 import { changePath, openAnswer, type OpenedChange } from './open-answer.js'
 
 interface Signing {
-  readonly word: Word
+  readonly action: ChangeAction
   /** The change as it was shown in the prompt. */
   readonly shown: OpenedChange
   readonly signer: Signer
@@ -49,7 +49,7 @@ export interface NodeCalls {
   readonly send: (message: Composed<object>, signer: Signer) => Promise<Settled<Submitted>>
 }
 
-const thisNode: NodeCalls = { read: (path) => ask(path, { cache: 'no-store' }), send }
+const thisNode: NodeCalls = { read: (path) => fetchJson(path, { cache: 'no-store' }), send }
 
 export async function signShown(signing: Signing, node: NodeCalls = thisNode): Promise<Signed> {
   const now = await readNow(signing, node)
@@ -70,13 +70,13 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
     : sent
 }
 
-function isMoved({ shown, word }: Signing, now: OpenedChange): boolean {
-  return movedSince(shown, now, word, momentText).length > 0
+function isMoved({ shown, action }: Signing, now: OpenedChange): boolean {
+  return movedSince(shown, now, action, momentText).length > 0
 }
 
-function hasOtherEffect({ word, signer, effect }: Signing, now: OpenedChange): boolean {
+function hasOtherEffect({ action, signer, effect }: Signing, now: OpenedChange): boolean {
   return (
-    effect !== undefined && effect !== consequenceOf(word, now, signer.person, momentText).effect
+    effect !== undefined && effect !== consequenceOf(action, now, signer.person, momentText).effect
   )
 }
 
@@ -94,7 +94,7 @@ async function readNow(
 /** `seq` comes from the fresh read, since the person may have signed in another window. */
 async function submit(
   {
-    word,
+    action,
     shown,
     signer,
     comment,
@@ -109,8 +109,8 @@ async function submit(
   const head = { clusterId, person, keyId, notAfter }
   const signatory = { ...head, change, seq, ...(comment !== '' && { comment }) }
   try {
-    refuseUnread(word, shown.opened)
-    return await node.send(composed(word, signatory), signer)
+    refuseUnread(action, shown.opened)
+    return await node.send(composed(action, signatory), signer)
   } catch (thrown) {
     const { code, message } = CountersignError.from(thrown)
     return failed({ code, message, retryable: false })
@@ -122,23 +122,23 @@ function failed(failure: Failure): { readonly kind: 'failed'; readonly failure: 
 }
 
 function composed(
-  word: Word,
+  action: ChangeAction,
   signatory: Omit<Parameters<typeof composeDecision>[0], 'decision'>,
 ): Composed<object> {
-  switch (word) {
+  switch (action) {
     case 'withdraw':
     case 'activate':
     case 'rollback':
-      return composeAction({ ...signatory, action: word })
+      return composeAction({ ...signatory, action })
     case 'pause':
     case 'resume':
-      return composeStage({ ...signatory, action: word })
+      return composeStage({ ...signatory, action })
     default:
-      return composeDecision({ ...signatory, decision: word })
+      return composeDecision({ ...signatory, decision: action })
   }
 }
 
-export const namesOf: Readonly<Record<Word, string>> = {
+export const actionLabels: Readonly<Record<ChangeAction, string>> = {
   approve: 'Approve',
   reject: 'Reject',
   revoke: 'Revoke approval',

@@ -8,8 +8,10 @@ import { useLive } from '../store.js'
 
 /** Returns the sentence about the signer. The node's cluster name is used only if the message is for that cluster. */
 export function useSignatoryText(signatory: ShownSignatory): string {
-  const name = useLive(({ heard }) =>
-    heard?.status.cluster.id === signatory.clusterId ? heard.status.cluster.name : undefined,
+  const name = useLive(({ nodeState }) =>
+    nodeState?.status.cluster.id === signatory.clusterId
+      ? nodeState.status.cluster.name
+      : undefined,
   )
   return `You sign as ${signatoryText(signatory, name, momentText)}.`
 }
@@ -18,7 +20,7 @@ export function useSignatoryText(signatory: ShownSignatory): string {
  * The expiry stays fixed while the person reads. It is renewed when `attempt` changes, since the page may have slept.
  */
 export function useSignatory({ clusterId, person, keyId }: Signer, attempt: unknown): Signatory {
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const isAhead = logTimeMs > Date.now() + clocksDifferMs
   const notAfter = useMemo(() => notAfterBy(Date.now(), logTimeMs), [isAhead, attempt])
   return { clusterId, person, keyId, notAfter }

@@ -8,7 +8,7 @@ import { useLive, type StatusView } from '../store.js'
 export function Alarms({ status }: { readonly status: StatusView }) {
   const { leader, unratified, rollouts, diskStalled, audit, timeHeldBack } = status
   const { clockProblem, misplaced, certificates, copies } = status
-  const incidents = useLive(({ heard }) => heard?.incidents) ?? []
+  const incidents = useLive(({ nodeState }) => nodeState?.incidents) ?? []
   const alarms = [
     ...(leader === null
       ? ['No leader is known. Nothing can be committed until a majority of the nodes elects one.']

@@ -8,8 +8,8 @@ import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
-import { useSearch, type Found } from './search.js'
-import { readTyped } from './typed.js'
+import { useSearch, type SearchResult } from './search.js'
+import { parseSearch } from './typed.js'
 
 export interface Choice {
   readonly href: string
@@ -44,10 +44,10 @@ const views = [
 ] as const
 
 export function useChoices(text: string): Choices {
-  const latest = useLive(({ heard }) => heard?.changes) ?? []
-  const members = useLive(({ heard }) => heard?.status.cluster.members) ?? []
+  const latest = useLive(({ nodeState }) => nodeState?.changes) ?? []
+  const members = useLive(({ nodeState }) => nodeState?.status.cluster.members) ?? []
   const found = useSearch(text === '' ? null : { text, limit: changesMax, stepsMax })
-  const { words, days, author } = readTyped(text, Date.now())
+  const { words, days, author } = parseSearch(text, Date.now())
   const isForValues = words.length > 0 && days === undefined && author === undefined
   const valuesQuery = new URLSearchParams({ q: words.join(' '), limit: String(valuesMax) })
   // A failure is ignored, so that changes are still found if this port does not serve values.
@@ -84,7 +84,7 @@ export function useChoices(text: string): Choices {
 
 const hasChoices = ({ choices }: Choices['groups'][number]): boolean => choices.length > 0
 
-function statusOf({ changes, next, searched, isRunning, failure }: Found): string {
+function statusOf({ changes, next, searched, isRunning, failure }: SearchResult): string {
   if (failure !== null) return ''
   if (isRunning) return 'Searching …'
   const count = `${changes.length} ${changes.length === 1 ? 'change' : 'changes'}`

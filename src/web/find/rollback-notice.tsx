@@ -23,9 +23,9 @@ export function RollbackNotice({
   readonly changeId?: string
   readonly path?: string
 }) {
-  const news = useLive(({ heard }) => {
-    const undone = heard?.incidents.filter(({ state }) => state === 'rolled-back')
-    return [heard?.status.changes.byState['ROLLED_BACK'], undone?.[0]?.changeId].join()
+  const news = useLive(({ nodeState }) => {
+    const undone = nodeState?.incidents.filter(({ state }) => state === 'rolled-back')
+    return [nodeState?.status.changes.byState['ROLLED_BACK'], undone?.[0]?.changeId].join()
   })
   const reader = useSigner()?.keyId
   const beat = useNow((nowMs) => Math.floor(nowMs / askAgainMs))

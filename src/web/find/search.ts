@@ -3,12 +3,12 @@ import type { ChangesView, SearchAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import type { ChangeRow } from '../store.js'
 import { useSteps } from './steps.js'
-import { readTyped } from './typed.js'
+import { parseSearch } from './typed.js'
 
 /** Must match the node's `searchLengthMax`. */
 export const typedLengthMax = 200
 
-export interface Question {
+export interface SearchRequest {
   readonly text: string
   readonly limit: number
   /** Parameters that both `/changes` and `/search` accept. Empty ones are left out. */
@@ -18,7 +18,7 @@ export interface Question {
   readonly stepsMax?: number
 }
 
-export interface Found {
+export interface SearchResult {
   readonly changes: readonly ChangeRow[]
   /** The cursor for older changes, or null if there are none. */
   readonly next: string | null
@@ -29,25 +29,28 @@ export interface Found {
   readonly failure: Failure | null
 }
 
-type Given = Readonly<Record<string, string | number | undefined>>
+type QueryValues = Readonly<Record<string, string | number | undefined>>
 
 /** Builds the query for the node's search routes. An author in the text overrides one in `more`. */
-export function queryFor(text: string, more: Given): Readonly<Record<string, string>> {
-  const { words, days, author } = readTyped(text, Date.now())
+export function queryFor(text: string, more: QueryValues): Readonly<Record<string, string>> {
+  const { words, days, author } = parseSearch(text, Date.now())
   const dates = { from: days?.from, to: days?.to, dated: days?.text }
   return { ...given(more), ...given({ q: words.join(' '), author, ...dates }) }
 }
 
-export function useSearch(question: Question | null, version: number | string = 0): Found {
-  const { text = '', limit = 1, order, cursor, stepsMax } = question ?? {}
-  const filters = given(question?.filters ?? {})
+export function useSearch(
+  request: SearchRequest | null,
+  version: number | string = 0,
+): SearchResult {
+  const { text = '', limit = 1, order, cursor, stepsMax } = request ?? {}
+  const filters = given(request?.filters ?? {})
   const query = queryFor(text, { ...filters, order, cursor })
   const { steps, isCurrent, isRunning, failure } = useSteps<SearchAnswer>(
-    question && { route: '/search', query },
+    request && { route: '/search', query },
     { limit, version, stepsMax, countOf: ({ changes }) => changes.length },
   )
   // An id is looked up directly: its change comes first and at once, however old it is.
-  const { id } = readTyped(text, Date.now())
+  const { id } = parseSearch(text, Date.now())
   const byId = id !== undefined && cursor === undefined && { ...filters, id, limit: String(limit) }
   const named = useAnswer<ChangesView>(
     byId ? `/changes?${new URLSearchParams(byId).toString()}` : null,
@@ -65,7 +68,7 @@ export function useSearch(question: Question | null, version: number | string = 
   }
 }
 
-function given(all: Given): Record<string, string> {
+function given(all: QueryValues): Record<string, string> {
   const entries = Object.entries(all).filter(([, value]) => value !== undefined && value !== '')
   return Object.fromEntries(entries.map(([name, value]) => [name, String(value)]))
 }

@@ -1,6 +1,6 @@
 /** Loads a list that the node returns in bounded steps, until the page is full or everything has been searched. */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { ask, useAnswer, type Failure } from '../http.js'
+import { fetchJson, useAnswer, type Failure } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 
 interface Step {
@@ -19,7 +19,7 @@ export interface Steps<S> {
 
 export function useSteps<S extends Step>(
   /** Null sends no request. */
-  question: { readonly route: string; readonly query: Readonly<Record<string, string>> } | null,
+  request: { readonly route: string; readonly query: Readonly<Record<string, string>> } | null,
   how: {
     readonly limit: number
     readonly countOf: (step: S) => number
@@ -30,8 +30,8 @@ export function useSteps<S extends Step>(
 ): Steps<S> {
   const { limit, countOf, version, stepsMax = 100 } = how
   const pathOf = (more: Readonly<Record<string, string>>): string =>
-    `${question?.route ?? ''}?${new URLSearchParams({ ...question?.query, ...more }).toString()}`
-  const path = question && pathOf({ limit: String(limit) })
+    `${request?.route ?? ''}?${new URLSearchParams({ ...request?.query, ...more }).toString()}`
+  const path = request && pathOf({ limit: String(limit) })
   // Reload when a key is opened, since it may give access to restricted results.
   const answer = useAnswer<S>(path, `${version ?? 0} ${useSigner()?.keyId ?? ''}`)
   const first = answer.kind === 'ready' ? answer.value : null
@@ -48,7 +48,7 @@ export function useSteps<S extends Step>(
       const missing = missingAfter(steps)
       if (missing <= 0) return
       const more = { limit: String(missing), cursor: steps.at(-1)?.next ?? '' }
-      const next = await ask<S>(pathOf(more), { signal: gone.signal })
+      const next = await fetchJson<S>(pathOf(more), { signal: gone.signal })
       if (gone.signal.aborted) return
       if (next.kind === 'failed') {
         setLater({ path, steps, failure: next.failure })

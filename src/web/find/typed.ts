@@ -1,6 +1,6 @@
 /** Parses the text of a search field into words, author, dates and id. */
 
-export interface Typed {
+export interface ParsedSearch {
   readonly words: readonly string[]
   /** The name in `author:bob`. */
   readonly author?: string
@@ -10,7 +10,7 @@ export interface Typed {
   readonly id?: string
 }
 
-export function readTyped(text: string, nowMs: number): Typed {
+export function parseSearch(text: string, nowMs: number): ParsedSearch {
   // An id is often pasted with a leading `#`, or as the link to its change.
   const id = /^(?:#|\S*#\/changes\/)?([0-9a-f]{4,32})$/i.exec(text.trim())?.[1]?.toLowerCase()
   if (id !== undefined) return { words: [id], id }
@@ -25,7 +25,7 @@ export function readTyped(text: string, nowMs: number): Typed {
 /** The longest date takes four words: `24 Dec 2026, 09:39`. */
 const dateWordsMax = 4
 
-function withoutDays(words: readonly string[], now: Date): Pick<Typed, 'words' | 'days'> {
+function withoutDays(words: readonly string[], now: Date): Pick<ParsedSearch, 'words' | 'days'> {
   for (let at = 0; at < words.length; at++) {
     for (let count = Math.min(dateWordsMax, words.length - at); count > 0; count--) {
       const text = words.slice(at, at + count).join(' ')

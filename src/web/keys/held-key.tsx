@@ -18,7 +18,7 @@ import { UnlockReading } from './passkey-reading.js'
 import { failureOf, forgetSigner, keepSigner, send, takeSigner, type Signer } from './signer.js'
 
 export function HeldKey({ signer }: { readonly signer: Signer }) {
-  const revision = useLive(({ heard }) => heard?.revision ?? 0)
+  const revision = useLive(({ nodeState }) => nodeState?.revision ?? 0)
   const answer = useAnswer<CurrentAnswer>(
     `/values/current?path=/sys/keys/${signer.keyId}`,
     revision,
@@ -49,7 +49,7 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
             ['Cluster id', <Id of={signer.clusterId} />],
             passkey === undefined ? null : ['Kind', keyKindText(passkey)],
             passkey === undefined ? null : ['Signs on', passkey.authenticator.origins?.join(', ')],
-            entry === undefined ? null : ['State', <Standing of={entry?.key} />],
+            entry === undefined ? null : ['State', <KeyState of={entry?.key} />],
           ]}
         />
         {answer.kind === 'failed' && <FailureNote failure={answer.failure} />}
@@ -73,7 +73,7 @@ export function HeldKey({ signer }: { readonly signer: Signer }) {
 const removeQuestion =
   'Remove this key? It was created in this browser. Unless you have exported it, it is lost for good.'
 
-function Standing({ of: key }: { readonly of: KeyStanding | undefined }) {
+function KeyState({ of: key }: { readonly of: KeyStanding | undefined }) {
   switch (key?.state) {
     case undefined:
       return <Badge>not registered yet</Badge>
@@ -100,7 +100,7 @@ function Standing({ of: key }: { readonly of: KeyStanding | undefined }) {
 }
 
 function Acknowledge({ signer, isDue }: { readonly signer: Signer; readonly isDue: boolean }) {
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const [index, setIndex] = useState<number | null>(null)
   const [failure, setFailure] = useState<Failure | null>(null)
   const acknowledge = async (): Promise<void> => {

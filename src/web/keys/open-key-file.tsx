@@ -1,5 +1,5 @@
 import { useState } from 'preact/hooks'
-import { ask } from '../http.js'
+import { fetchJson } from '../http.js'
 import { Field, Notice, Panel } from '../parts/layout.js'
 import { readKeyFile, type OwnKey } from './key-files.js'
 import { keepSigner, takeSigner } from './signer.js'
@@ -72,7 +72,7 @@ export function OpenKeyFile({ clusterId }: { readonly clusterId: string }) {
 async function ownerOf(
   key: OwnKey,
 ): Promise<{ readonly person: string } | { readonly why: string }> {
-  const answer = await ask<{ readonly person: string }>(`/config/sys/keys/${key.keyId}`)
+  const answer = await fetchJson<{ readonly person: string }>(`/config/sys/keys/${key.keyId}`)
   if (answer.kind === 'ready') return { person: answer.value.person }
   if (answer.failure.code !== 'UNKNOWN_PATH') {
     return { why: answer.failure.message }

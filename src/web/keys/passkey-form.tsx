@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { features, hasFeature, type PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { descriptionOf } from '../../signing/index.js'
-import { ask } from '../http.js'
+import { fetchJson } from '../http.js'
 import { pageOf } from '../nodes/other-pages.js'
 import { Field, Notice, Panel } from '../parts/layout.js'
 import { useLive, type StatusView } from '../store.js'
@@ -12,7 +12,7 @@ import { createPasskey, decoded, pickPasskey, type Passkey } from './passkey.js'
 import { keepSigner, takeSigner } from './signer.js'
 
 export function UsePasskey() {
-  const status = useLive(({ heard }) => heard?.status)
+  const status = useLive(({ nodeState }) => nodeState?.status)
   if (status === undefined) return null
   return (
     <Panel title="Passkey or security key">
@@ -133,7 +133,7 @@ interface KeysPage {
 }
 
 async function allKeys(after = ''): Promise<readonly PersonKey[]> {
-  const answer = await ask<KeysPage>(`/config/sys/keys/${after && `?after=${after}`}`)
+  const answer = await fetchJson<KeysPage>(`/config/sys/keys/${after && `?after=${after}`}`)
   if (answer.kind === 'failed') throw new CountersignError('UNKNOWN_KEY', answer.failure.message)
   const { entries, next } = answer.value
   return [...entries.map(({ value }) => value), ...(next === null ? [] : await allKeys(next))]

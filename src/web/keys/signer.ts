@@ -3,7 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { Composed } from '../../client/in-browser.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { envelopeToJson, pae, previewBytes, toBase64, type Json } from '../../signing/index.js'
-import { ask, type Failure, type Settled } from '../http.js'
+import { fetchJson, type Failure, type Settled } from '../http.js'
 import { createState } from '../state.js'
 import { signWithPasskey, type Passkey } from './passkey.js'
 
@@ -131,7 +131,7 @@ async function post<T>(
   } catch (thrown) {
     return { kind: 'failed', failure: failureOf(thrown) }
   }
-  return ask<T>(route, {
+  return fetchJson<T>(route, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ envelope, detached: detached.map(toBase64) }),

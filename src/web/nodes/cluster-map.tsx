@@ -16,7 +16,7 @@ const middle = { x: 180, y: 110 }
 const reach = { x: 118, y: 66 }
 const nameMax = 16
 
-interface Place {
+interface Point {
   readonly x: number
   readonly y: number
 }
@@ -29,8 +29,8 @@ interface MapProps {
 export function ClusterMap({ status, members }: MapProps) {
   const leader = status.leader?.id
   const links = linksOf(status.measuredLinks)
-  const places = placesOf(members, leader)
-  const height = Math.max(...[...places.values()].map(({ y }) => y), middle.y) + below
+  const points = pointsOf(members, leader)
+  const height = Math.max(...[...points.values()].map(({ y }) => y), middle.y) + below
   const leads = ({ ends }: NodeLink): boolean => leader !== undefined && ends.includes(leader)
   return (
     <svg
@@ -42,21 +42,21 @@ export function ClusterMap({ status, members }: MapProps) {
       {[...links]
         .sort((a, b) => Number(leads(a)) - Number(leads(b)))
         .map((link) => (
-          <Link key={link.ends.join(' ')} link={link} places={places} isLeading={leads(link)} />
+          <Link key={link.ends.join(' ')} link={link} points={points} isLeading={leads(link)} />
         ))}
       {members.map((member) => {
-        const place = places.get(member.id)
-        return place && <Node key={member.id} {...member} at={place} leads={member.id === leader} />
+        const point = points.get(member.id)
+        return point && <Node key={member.id} {...member} at={point} leads={member.id === leader} />
       })}
     </svg>
   )
 }
 
 /** Places the nodes on a ring, with the leader at the top. */
-function placesOf(
+function pointsOf(
   members: readonly Member[],
   leader: string | undefined,
-): ReadonlyMap<string, Place> {
+): ReadonlyMap<string, Point> {
   const first = Math.max(
     0,
     members.findIndex(({ id }) => id === leader),
@@ -72,14 +72,14 @@ function placesOf(
 
 function Link({
   link: { ends, roundTripMs, silentMs },
-  places,
+  points,
   isLeading,
 }: {
   readonly link: NodeLink
-  readonly places: ReadonlyMap<string, Place>
+  readonly points: ReadonlyMap<string, Point>
   readonly isLeading: boolean
 }) {
-  const [a, b] = ends.map((id) => places.get(id))
+  const [a, b] = ends.map((id) => points.get(id))
   if (a === undefined || b === undefined) return null
   const isSilent = silentMs !== null
   const text = isSilent
@@ -99,7 +99,7 @@ function Link({
 
 const roundTripText = (ms: number): string => (ms < 1 ? '< 1 ms' : duration(ms))
 
-function Node({ at, leads, ...member }: Member & { readonly at: Place; readonly leads: boolean }) {
+function Node({ at, leads, ...member }: Member & { readonly at: Point; readonly leads: boolean }) {
   const { id, isConnected, trouble } = member
   const tone = !isConnected ? 'bad' : trouble === null ? 'good' : 'warn'
   const name = id.length > nameMax ? `${id.slice(0, nameMax - 1)}…` : id

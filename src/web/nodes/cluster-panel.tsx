@@ -5,8 +5,8 @@ import { membersOf } from './members.js'
 
 /** The map of the cluster with its table. */
 export function ClusterPanel({ title = 'Nodes' }: { readonly title?: string }) {
-  const status = useLive(({ heard }) => heard?.status)
-  const others = useLive(({ heard }) => heard?.others) ?? []
+  const status = useLive(({ nodeState }) => nodeState?.status)
+  const others = useLive(({ nodeState }) => nodeState?.others) ?? []
   if (status === undefined) return null
   const members = membersOf(status, others)
   return (

@@ -8,10 +8,10 @@ import { pageOf } from './other-pages.js'
 
 export function HealthLine() {
   const connection = useLive((live) => live.connection)
-  const node = useLive(({ heard }) => heard?.status.node.id) ?? 'This node'
+  const node = useLive(({ nodeState }) => nodeState?.status.node.id) ?? 'This node'
   // Select strings, because the status is a new object every second.
-  const tone = useLive(({ heard }) => heard && healthOf(heard.status).tone)
-  const sentence = useLive(({ heard }) => heard && healthOf(heard.status).sentence)
+  const tone = useLive(({ nodeState }) => nodeState && healthOf(nodeState.status).tone)
+  const sentence = useLive(({ nodeState }) => nodeState && healthOf(nodeState.status).sentence)
   const isTroubled = useLive(({ trouble }) => trouble !== null)
   return (
     <p class="connection" role="status" data-connection={connection}>
@@ -28,21 +28,21 @@ export function HealthLine() {
 }
 
 /** A prominent warning that the data on the page may be out of date. */
-export function Silence() {
+export function StaleWarning() {
   const lostSince = useLive((live) => live.lostSince)
   const trouble = useLive((live) => live.trouble)
-  const hasSpoken = useLive(({ heard }) => heard !== null)
+  const hasData = useLive(({ nodeState }) => nodeState !== null)
   if (lostSince === null && trouble === null) return null
   return (
     <div class="silence" role="alert">
       {lostSince === null && <p>The node answers, but cannot show its state: {trouble}</p>}
-      {lostSince !== null && hasSpoken && (
+      {lostSince !== null && hasData && (
         <p>
           <strong>What you see may be out of date.</strong> No answer since <Time ms={lostSince} />.
           The page keeps trying.
         </p>
       )}
-      {lostSince !== null && !hasSpoken && (
+      {lostSince !== null && !hasData && (
         <p>
           <strong>No live data arrive.</strong> The page keeps trying. If a proxy stands in front of
           this node, it must pass <code>/events</code> on without buffering.
@@ -54,7 +54,7 @@ export function Silence() {
 }
 
 function OtherPages() {
-  const peers = useLive(({ heard }) => heard?.status.peers) ?? []
+  const peers = useLive(({ nodeState }) => nodeState?.status.peers) ?? []
   if (peers.length === 0) return null
   const here = new URL(location.href)
   const pages = peers.flatMap((peer) => {

@@ -37,9 +37,9 @@ function awayFrom({ node, cluster, peers, measuredLinks }: StatusView): readonly
   const silent = linksOf(measuredLinks.filter(({ from }) => from === node.id))
     .filter(({ silentMs }) => silentMs !== null)
     .flatMap(({ ends }) => ends)
-  const isHeard = (id: string): boolean =>
+  const isReachable = (id: string): boolean =>
     peers.some((peer) => peer.id === id && peer.connected) && !silent.includes(id)
-  return cluster.members.map(({ id }) => id).filter((id) => id !== node.id && !isHeard(id))
+  return cluster.members.map(({ id }) => id).filter((id) => id !== node.id && !isReachable(id))
 }
 
 /** Returns the most serious problem. The overview lists them all. */

@@ -27,8 +27,8 @@ export function membersOf(status: StatusView, others: readonly OtherNode[]): rea
   return status.cluster.members.map((member) => {
     const { id } = member
     const isSelf = id === status.node.id
-    const word = others.find((other) => other.id === id)
-    const facts = isSelf ? ownFacts(status, head) : peerFacts(status, { id, word, head })
+    const report = others.find((other) => other.id === id)
+    const facts = isSelf ? ownFacts(status, head) : peerFacts(status, { id, report, head })
     return { id, isSelf, role: roleOf(status, member), ...facts }
   })
 }
@@ -48,16 +48,20 @@ function ownFacts({ indexes, health, node, audit }: StatusView, head: number): F
 
 function peerFacts(
   { peers, health }: StatusView,
-  { id, word, head }: { readonly id: string; readonly word?: OtherNode | undefined; head: number },
+  {
+    id,
+    report,
+    head,
+  }: { readonly id: string; readonly report?: OtherNode | undefined; head: number },
 ): Facts {
   const peer = peers.find((candidate) => candidate.id === id)
   const replication = peer?.replication ?? null
   const isConnected = peer?.connected ?? false
   return {
     isConnected,
-    holds: replication?.matchIndex ?? word?.last ?? null,
-    lag: replication?.lag ?? (word === undefined ? null : head - word.last),
-    certified: word?.certified ?? null,
+    holds: replication?.matchIndex ?? report?.last ?? null,
+    lag: replication?.lag ?? (report === undefined ? null : head - report.last),
+    certified: report?.certified ?? null,
     silentMs: replication?.silentMs ?? null,
     trouble: isConnected ? symptomsOf(health, id) : (peer?.lastError ?? 'No connection.'),
     catchesUp: replication === null ? null : catchUpText(replication),

@@ -19,7 +19,7 @@ import {
   type Fact,
   type PlacedFindings,
   type ShownDiff,
-  type Written,
+  type WrittenContent,
 } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { RiskFindings } from './risk-findings.js'
@@ -28,8 +28,8 @@ export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'
   readonly path: string
   /** The revision of `before`. */
   readonly modRevision?: number
-  readonly before?: Written
-  readonly after?: Written
+  readonly before?: WrittenContent
+  readonly after?: WrittenContent
 }
 
 interface Props extends PathDifference {
@@ -91,7 +91,7 @@ export function ValueDiff(props: Props) {
   return (
     <div class={row === undefined ? 'diff' : 'diff one-row'} data-path={path} tabIndex={-1}>
       <p class="diff-place" title={hasRevision ? `Replaces revision ${modRevision}` : undefined}>
-        <Place path={path} href={href} isKnown={document !== undefined} />
+        <PathLabel path={path} href={href} isKnown={document !== undefined} />
         {note !== undefined && <span class="tag">{note}</span>}
         {(edit === 'changed' || edit === 'replaced') && <Remarks {...difference} />}
       </p>
@@ -114,7 +114,7 @@ export function ValueDiff(props: Props) {
 }
 
 /** Dims the folder, so that names stand out in a long list. `isKnown` shortens a hash that the facts below identify. */
-function Place({
+function PathLabel({
   path,
   href,
   isKnown,
@@ -267,7 +267,8 @@ interface KnownDocument {
 
 /** Returns facts only if every side that exists is a known document. Otherwise they would hide part of the diff. */
 function documentOf({ path, before, after }: PathDifference): KnownDocument | undefined {
-  const factsOf = (content?: Written) => keyFacts(path, content) ?? deploymentFacts(path, content)
+  const factsOf = (content?: WrittenContent) =>
+    keyFacts(path, content) ?? deploymentFacts(path, content)
   const [was, is] = [factsOf(before), factsOf(after)]
   if (was === undefined && is === undefined) return undefined
   if ((was === undefined) !== (before === undefined)) return undefined
@@ -277,7 +278,11 @@ function documentOf({ path, before, after }: PathDifference): KnownDocument | un
   return { was, is, remark: remarkOn(path, before, after) }
 }
 
-function remarkOn(path: string, before?: Written, after?: Written): string | undefined {
+function remarkOn(
+  path: string,
+  before?: WrittenContent,
+  after?: WrittenContent,
+): string | undefined {
   const target = deploymentAt(path)?.target
   if (target !== undefined) {
     return after === undefined

@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { CurrentAnswer, HistoryAnswer } from '../../server/admin/index.js'
-import { ask, type Answer, type Failure, type Settled } from '../http.js'
+import { fetchJson, type Answer, type Failure, type Settled } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { useLive } from '../store.js'
 
@@ -21,14 +21,14 @@ export function routeWith(
 export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
   async get(path) {
     const { entry, revision } = valueIn(
-      await ask<CurrentAnswer>(routeWith('/values/current', { path })),
+      await fetchJson<CurrentAnswer>(routeWith('/values/current', { path })),
     )
     if (entry !== null) return { value: entry, revision }
     throw new CountersignError('UNKNOWN_PATH', `Nothing is set at ${path}.`)
   },
   async history(path, { limit, before } = {}) {
     const route = routeWith('/values/history', { path, limit, before })
-    const { writes, revision } = valueIn(await ask<HistoryAnswer>(route))
+    const { writes, revision } = valueIn(await fetchJson<HistoryAnswer>(route))
     return { value: writes, revision }
   },
 }
@@ -77,6 +77,8 @@ export function useSettled<T>(work: () => Promise<T>, version: string): Answer<T
 /** Returns a version for `useAnswer` that changes when a value may have changed or another key is opened. */
 export function useValuesVersion(): string {
   // The live stream is silent about restricted changes, but its revision counts them.
-  const version = useLive(({ heard }) => `${String(heard?.revision)} ${String(heard?.version)}`)
+  const version = useLive(
+    ({ nodeState }) => `${String(nodeState?.revision)} ${String(nodeState?.version)}`,
+  )
   return `${version} ${useSigner()?.keyId ?? ''}`
 }

@@ -25,7 +25,7 @@ export interface Draft {
 export interface Prepared extends Proposal {
   readonly answer: PreviewAnswer
   /** Warnings about paths that others have written since the form was opened. */
-  readonly news: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 /** `fixed` holds the fields that the form cannot edit, such as the stages of a copied change. */
@@ -62,12 +62,12 @@ export async function prepare(
     const seen = edits.find((edit) => edit.path === path)?.seenRevision
     return seen !== undefined && seen !== modRevision
   })
-  const news = await Promise.all(moved.map(({ path }) => newsOf(path)))
+  const warnings = await Promise.all(moved.map(({ path }) => warningFor(path)))
   const diff = await verifyDiff({ ...proposal, base: proposal.message.body.base }, clusterId)
-  return { ...proposal, diff, news, answer: valueIn(await preview(proposal.message, signer)) }
+  return { ...proposal, diff, warnings, answer: valueIn(await preview(proposal.message, signer)) }
 }
 
-async function newsOf(path: string): Promise<string> {
+async function warningFor(path: string): Promise<string> {
   const [last] = (await nodeValues.history(path, { limit: 1 })).value
   const who = last === undefined || last.author === '' ? 'Somebody' : escapeLine(last.author)
   return `${who} changed ${escapeLine(path)} while you were editing. The difference shows what you would overwrite.`

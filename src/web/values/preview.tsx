@@ -1,7 +1,7 @@
 /** The preview of a proposal: everything that the signature covers, the cluster's verdict, and the button to sign. */
 import { useEffect, useState } from 'preact/hooks'
 import { lengthInWords } from '../../approval/index.js'
-import { escapeLine, groupSeats, needText, plainWords } from '../../client/review/index.js'
+import { escapeLine, groupApprovals, needText, plainWords } from '../../client/review/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
@@ -29,7 +29,7 @@ interface PreviewProps {
 }
 
 export function Preview(props: PreviewProps) {
-  const { message, diff, rollbackDiff, answer, news } = props.prepared
+  const { message, diff, rollbackDiff, answer, warnings } = props.prepared
   const report = readReport(answer.risk)
   return (
     <>
@@ -39,7 +39,7 @@ export function Preview(props: PreviewProps) {
           <code>{answer.result.refusal.code}</code>
         </Notice>
       )}
-      {news.map((text) => (
+      {warnings.map((text) => (
         <Notice key={text} tone="warn">
           {text}
         </Notice>
@@ -81,7 +81,9 @@ function Terms({
       <span class="quiet small">{escapeLine(`${policy}/${rule.id}`)}</span>
     </p>
   ))
-  const able = new Set(groupSeats(explanation?.seats ?? []).flatMap(({ candidates }) => candidates))
+  const able = new Set(
+    groupApprovals(explanation?.seats ?? []).flatMap(({ candidates }) => candidates),
+  )
   const waits = (explanation?.blocked ?? []).filter(({ code }) => code !== 'NOT_APPROVED')
   const isEmergency = body.kind === 'emergency'
   return (
@@ -122,7 +124,9 @@ function Sign({ prepared: { message }, signer, signing, sent }: PreviewProps) {
   const signsAs = useSignatoryText(message.body)
   const change = linkTo(['changes', message.body.changeId])
   // The answer came from the leader, and this node may not have applied the entry yet.
-  const isKnownHere = useLive(({ heard }) => index !== null && (heard?.revision ?? 0) >= index)
+  const isKnownHere = useLive(
+    ({ nodeState }) => index !== null && (nodeState?.revision ?? 0) >= index,
+  )
   useEffect(() => {
     if (isKnownHere) location.replace(change)
   }, [isKnownHere])

@@ -37,7 +37,7 @@ export function ProposalForm({
   readonly children?: ComponentChildren
 }) {
   const signer = useSigner()
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const [address] = useState(location.hash)
   const { title = '', reason = '', activate } = fixed
   const blank = { edits, title, reason, isEmergency: false, isManual: activate === 'manual' }

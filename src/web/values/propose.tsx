@@ -3,7 +3,7 @@ import { CountersignError } from '../../base/errors.js'
 import { readCurrent, requestOf, type ProposalRequest } from '../../client/in-browser.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
-import { ask } from '../http.js'
+import { fetchJson } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered } from '../parts/answered.js'
 import { StateBadge } from '../parts/badge.js'
@@ -25,7 +25,7 @@ interface Start {
 const noTerms: ProposalRequest = { ops: [], asserts: [], dependsOn: [] }
 
 export function Propose({ query }: { readonly query: Query }) {
-  const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
+  const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   return clusterId === undefined ? (
     <PageHeader title="Propose a change" />
   ) : (
@@ -90,7 +90,7 @@ async function contentAt(path: string, revision: number) {
 
 async function startLike(changeId: string, clusterId: string): Promise<Start> {
   const answer = valueIn(
-    await ask<ChangeAnswer>(changePath(encodeURIComponent(changeId), undefined)),
+    await fetchJson<ChangeAnswer>(changePath(encodeURIComponent(changeId), undefined)),
   )
   const found = openAnswer(answer, { changeId, clusterId })
   const { opened, change } = valueIn(

@@ -30,7 +30,7 @@ import { ProposalForm } from './proposal-form.js'
 
 export function Rollback({ query }: { readonly query: Query }) {
   const { change: changeId = '' } = query
-  const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
+  const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   const signer = useSigner()
   const route = changePath(encodeURIComponent(changeId), signer?.person)
   const answer = useAnswer<ChangeAnswer>(clusterId === undefined ? null : route, useValuesVersion())
@@ -168,7 +168,7 @@ function ByGrant({
 }
 
 function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer: Signer }) {
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs ?? 0)
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs ?? 0)
   const [comment, setComment] = useState('')
   const [step, setStep] = useState<'asked' | 'sending' | 'moved' | 'signed'>('asked')
   const [failure, setFailure] = useState<Failure | null>(null)
@@ -178,7 +178,7 @@ function Ask({ shown, signer }: { readonly shown: OpenedChange; readonly signer:
   const sign = async (): Promise<void> => {
     setStep('sending')
     const signed = await signShown({
-      word: 'rollback',
+      action: 'rollback',
       shown,
       signer,
       comment: comment.trim(),

@@ -4,7 +4,7 @@ import { escapeLine } from '../../client/review/index.js'
 import type { FolderRow, ValueRow, ValuesAnswer } from '../../server/admin/index.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
 import { SearchField } from '../find/search-field.js'
-import { ask, useAnswer, type Answer } from '../http.js'
+import { fetchJson, useAnswer, type Answer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
@@ -16,7 +16,7 @@ import { PathTrail } from './path-trail.js'
 
 const pageLength = 50
 
-interface Chosen extends Query {
+interface ValuesQuery extends Query {
   readonly prefix: string
   readonly q: string
   readonly in: string
@@ -51,7 +51,7 @@ export function Values({ query }: { readonly query: Query }) {
   )
 }
 
-function Search({ chosen }: { readonly chosen: Chosen }) {
+function Search({ chosen }: { readonly chosen: ValuesQuery }) {
   const isRoot = chosen.prefix === '/'
   const isInside = chosen.in === 'values'
   const linkFor = (more: Query): string =>
@@ -77,7 +77,7 @@ function Search({ chosen }: { readonly chosen: Chosen }) {
 }
 
 /** The node bounds each search, so one page of results may take several requests. */
-function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching: boolean } {
+function useListing(chosen: ValuesQuery): { answer: Answer<ValuesAnswer>; isSearching: boolean } {
   const version = useValuesVersion()
   const keyId = useSigner()?.keyId ?? ''
   // A search is expensive for the node, so it is not repeated for every change.
@@ -95,7 +95,7 @@ function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching
     const gone = new AbortController()
     const rest = { after: found.next, limit: pageLength - found.values.length }
     const route = routeWith('/values', { ...chosen, ...rest })
-    void ask<ValuesAnswer>(route, { signal: gone.signal }).then((got) => {
+    void fetchJson<ValuesAnswer>(route, { signal: gone.signal }).then((got) => {
       if (gone.signal.aborted) return
       if (got.kind === 'failed') return setMore({ of: start, answer: got })
       const value = { ...got.value, values: [...found.values, ...got.value.values] }
@@ -111,7 +111,7 @@ function useListing(chosen: Chosen): { answer: Answer<ValuesAnswer>; isSearching
 
 type Row = FolderRow | ValueRow
 
-const placeOf = (row: Row): string => ('path' in row ? row.path : row.prefix)
+const pathOf = (row: Row): string => ('path' in row ? row.path : row.prefix)
 
 function Listing({
   listing: { folders, values, next },
@@ -119,19 +119,19 @@ function Listing({
   isSearching,
 }: {
   readonly listing: ValuesAnswer
-  readonly chosen: Chosen
+  readonly chosen: ValuesQuery
   readonly isSearching: boolean
 }) {
-  const rows = [...folders, ...values].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1))
+  const rows = [...folders, ...values].sort((a, b) => (pathOf(a) < pathOf(b) ? -1 : 1))
   const columns: readonly Column<Row>[] = [
-    { title: 'Path', of: (row) => <Place row={row} under={chosen.prefix} /> },
+    { title: 'Path', of: (row) => <PathLink row={row} under={chosen.prefix} /> },
     { title: 'Value', of: (row) => <Content row={row} /> },
     { title: 'Changed', of: (row) => 'path' in row && <Changed row={row} /> },
   ]
   const count = `${rows.length}${next === null ? '' : ' or more'}`
   return (
     <div class="panel values-list">
-      {rows.length > 0 && <Table label="Values" columns={columns} rows={rows} keyOf={placeOf} />}
+      {rows.length > 0 && <Table label="Values" columns={columns} rows={rows} keyOf={pathOf} />}
       {rows.length === 0 && !isSearching && <Empty>{nothingText(chosen)}</Empty>}
       <p role="status" class={isSearching ? 'empty' : 'unseen'}>
         {isSearching ? 'Searching …' : chosen.q !== '' && `${count} found`}
@@ -154,15 +154,15 @@ function Listing({
   )
 }
 
-function nothingText({ q, in: within, after }: Chosen): string {
+function nothingText({ q, in: within, after }: ValuesQuery): string {
   if (after !== '') return 'There are no more values.'
   if (q === '') return 'There are no values here that you can read.'
   return `No ${within === 'values' ? 'path or value' : 'path'} that you can read contains all of these words.`
 }
 
 /** Emphasizes the last segment, since the folders before it mostly repeat the row above. */
-function Place({ row, under }: { readonly row: Row; readonly under: string }) {
-  const place = placeOf(row)
+function PathLink({ row, under }: { readonly row: Row; readonly under: string }) {
+  const place = pathOf(row)
   const shown = escapeLine(
     under !== '/' && place.startsWith(under) ? place.slice(under.length) : place,
   )

@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../client/review/index.js'
-import { askWorker } from '../audit-log/ask-worker.js'
+import { callWorker } from '../audit-log/ask-worker.js'
 import {
   changeIn,
   type FoundLeaf,
@@ -10,7 +10,7 @@ import {
   type LeafFilter,
 } from '../audit-log/find-leaves.js'
 import { leafSentence } from '../audit-log/leaf-sentence.js'
-import type { Look } from '../audit-log/look.js'
+import type { LogCheck } from '../audit-log/look.js'
 import type { Answer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'
@@ -19,7 +19,7 @@ import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
 
-export interface Place {
+export interface LeafPosition {
   readonly filter: LeafFilter
   /** Shows the leaves before this index, or the newest if null. */
   readonly before: number | null
@@ -29,10 +29,16 @@ export interface Place {
 
 const pageLength = 50
 
-export function Leaves({ look, place }: { readonly look: Look; readonly place: Place }) {
-  const latest = useLive(({ heard }) => heard?.changes) ?? noChanges
+export function Leaves({
+  check,
+  position,
+}: {
+  readonly check: LogCheck
+  readonly position: LeafPosition
+}) {
+  const latest = useLive(({ nodeState }) => nodeState?.changes) ?? noChanges
   return (
-    <Answered answer={useLeaves(look, place)}>
+    <Answered answer={useLeaves(check, position)}>
       {(found) => (
         <>
           <p class="quiet" role="status">
@@ -47,11 +53,11 @@ export function Leaves({ look, place }: { readonly look: Look; readonly place: P
                   titleIn(found, id) ??
                   latest.flatMap((one) => (one.changeId === id ? escapeLine(one.title) : []))[0]
                 }
-                isOpen={leaf.index === place.leaf}
+                isOpen={leaf.index === position.leaf}
               />
             ))}
           </ol>
-          <Further found={found} place={place} />
+          <Further found={found} position={position} />
         </>
       )}
     </Answered>
@@ -70,14 +76,17 @@ function titleIn({ leaves }: FoundLeaves, changeId: string): string | undefined 
 }
 
 /** The previous result stays until the next one arrives. */
-function useLeaves({ size, root }: Look, { filter, before, leaf }: Place): Answer<FoundLeaves> {
+function useLeaves(
+  { size, root }: LogCheck,
+  { filter, before, leaf }: LeafPosition,
+): Answer<FoundLeaves> {
   const [answer, setAnswer] = useState<Answer<FoundLeaves>>({ kind: 'waiting' })
   const { change, person, type } = filter
   useEffect(() => {
     let isCurrent = true
     const from = leaf === null ? before : Math.min(size, leaf + pageLength / 2)
     const wanted = { size, root, before: from ?? size, limit: pageLength, filter }
-    void askWorker('leaves', wanted).then((next) => {
+    void callWorker('leaves', wanted).then((next) => {
       if (isCurrent) setAnswer(next)
     })
     return () => {
@@ -170,11 +179,17 @@ function Raw({ title, value }: { readonly title: string; readonly value: unknown
   )
 }
 
-function Further({ found, place }: { readonly found: FoundLeaves; readonly place: Place }) {
+function Further({
+  found,
+  position,
+}: {
+  readonly found: FoundLeaves
+  readonly position: LeafPosition
+}) {
   const { next } = found
-  const { filter } = place
+  const { filter } = position
   const isFiltered = filter.type !== 'all'
-  const isNewest = place.before === null && place.leaf === null
+  const isNewest = position.before === null && position.leaf === null
   if (found.leaves.length === 0 && next === null && isNewest) {
     return <Empty>Nothing in the log matches this filter.</Empty>
   }

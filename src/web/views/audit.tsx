@@ -2,10 +2,10 @@
 import { useEffect, useState } from 'preact/hooks'
 import { leafTypes } from '../../audit/index.js'
 import { plainWords } from '../../client/review/index.js'
-import { askWorker } from '../audit-log/ask-worker.js'
-import type { Look } from '../audit-log/look.js'
+import { callWorker } from '../audit-log/ask-worker.js'
+import type { LogCheck } from '../audit-log/look.js'
 import {
-  lookAgain,
+  recheckLog,
   pin,
   forgetLog,
   useLog,
@@ -18,16 +18,16 @@ import { PageHeader } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive } from '../store.js'
-import { Leaves, type Place } from './audit-leaves.js'
+import { Leaves, type LeafPosition } from './audit-leaves.js'
 
 export function Audit({ query }: { readonly query: Query }) {
   const log = useLog()
-  const certified = useLive(({ heard }) => heard?.status.audit?.certified?.size)
+  const certified = useLive(({ nodeState }) => nodeState?.status.audit?.certified?.size)
   useEffect(() => {
-    void lookAgain()
+    void recheckLog()
   }, [certified])
   const { pinned } = log
-  const place = placeIn(query)
+  const position = positionIn(query)
   return (
     <div class="audit">
       <PageHeader
@@ -38,20 +38,20 @@ export function Audit({ query }: { readonly query: Query }) {
           </a>
         }
       />
-      <Answered answer={log.look}>
-        {(look) => (
+      <Answered answer={log.check}>
+        {(check) => (
           <div class="stack">
             <div class="panel">
               <p>
-                <strong>{look.size.toLocaleString()}</strong> leaves (one per event) in{' '}
-                <code class="quiet">{look.origin}</code>
+                <strong>{check.size.toLocaleString()}</strong> leaves (one per event) in{' '}
+                <code class="quiet">{check.origin}</code>
               </p>
-              <Checks log={log} look={look} />
+              <Checks log={log} check={check} />
               <TrustForm pinned={pinned} />
             </div>
             <div class="panel">
-              <Filter place={place} size={look.size} />
-              <Leaves look={look} place={place} />
+              <Filter position={position} size={check.size} />
+              <Leaves check={check} position={position} />
             </div>
           </div>
         )}
@@ -60,7 +60,7 @@ export function Audit({ query }: { readonly query: Query }) {
   )
 }
 
-function placeIn({ change = '', person = '', type = '', before, leaf }: Query): Place {
+function positionIn({ change = '', person = '', type = '', before, leaf }: Query): LeafPosition {
   const index = indexIn(leaf)
   // A link to one leaf shows it with its neighbours, unfiltered.
   const filter = index === null ? { change, person, type } : { change: '', person: '', type: 'all' }
@@ -72,13 +72,13 @@ function indexIn(text: string | undefined): number | null {
 }
 
 /** The inputs are uncontrolled, because each new checkpoint rerenders them and must not erase what is being typed. */
-function Filter({ place, size }: { readonly place: Place; readonly size: number }) {
-  const { filter, leaf } = place
+function Filter({ position, size }: { readonly position: LeafPosition; readonly size: number }) {
+  const { filter, leaf } = position
   return (
     <form
       class="filter"
       role="search"
-      key={JSON.stringify(place)}
+      key={JSON.stringify(position)}
       onSubmit={(event) => {
         event.preventDefault()
         const given = Object.fromEntries(new FormData(event.currentTarget)) as Query
@@ -122,11 +122,11 @@ function Filter({ place, size }: { readonly place: Place; readonly size: number 
 }
 
 /** Shows the browser's checks of the log: who signed it, and whether it was only appended to. */
-function Checks({ log, look }: { readonly log: WatchedLog; readonly look: Look }) {
+function Checks({ log, check }: { readonly log: WatchedLog; readonly check: LogCheck }) {
   return (
     <dl class="checks">
-      <Signed look={look} pinned={log.pinned?.name ?? null} />
-      <Grown look={look} seenBeforeMs={log.seenBeforeMs} />
+      <Signed check={check} pinned={log.pinned?.name ?? null} />
+      <Grown check={check} seenBeforeMs={log.seenBeforeMs} />
     </dl>
   )
 }
@@ -137,8 +137,8 @@ const verdicts: Readonly<Record<'valid' | 'undecided' | 'invalid', readonly [Ton
   invalid: ['bad', 'invalid signature'],
 }
 
-function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string | null }) {
-  const { signed } = look
+function Signed({ check, pinned }: { readonly check: LogCheck; readonly pinned: string | null }) {
+  const { signed } = check
   const [tone, words] =
     signed === null ? (['plain', 'signatures not verified'] as const) : verdicts[signed.verdict]
   return (
@@ -167,7 +167,7 @@ function Signed({ look, pinned }: { readonly look: Look; readonly pinned: string
   )
 }
 
-const growths: Readonly<Record<Look['growth'], readonly [Tone, string]>> = {
+const growths: Readonly<Record<LogCheck['growth'], readonly [Tone, string]>> = {
   first: ['plain', 'seen for the first time'],
   same: ['good', 'history unchanged'],
   grown: ['good', 'history unchanged'],
@@ -180,13 +180,13 @@ const growths: Readonly<Record<Look['growth'], readonly [Tone, string]>> = {
 }
 
 function Grown({
-  look,
+  check,
   seenBeforeMs,
 }: {
-  readonly look: Look
+  readonly check: LogCheck
   readonly seenBeforeMs: number | null
 }) {
-  const { growth, sizeBefore } = look
+  const { growth, sizeBefore } = check
   const [tone, words] = growths[growth]
   const before = (
     <>
@@ -232,7 +232,7 @@ function Grown({
 function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
   const [refusal, setRefusal] = useState<string | null>(null)
   const take = async (name: string, text: string): Promise<void> => {
-    const checked = await askWorker('checkTrust', text)
+    const checked = await callWorker('checkTrust', text)
     const why = checked.kind === 'failed' ? checked.failure.message : checked.value
     setRefusal(why)
     if (why === null) await pin({ name, text, atMs: Date.now() })

@@ -25,24 +25,24 @@ import { Id, StateBadge } from '../parts/badge.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { toneOfSeverity } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
-import { momentText } from '../parts/text.js'
+import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
 import { UserProse, UserText } from '../parts/user-text.js'
 import { updatedIndexOf, useLive } from '../store.js'
 
 export function Change({ id }: { readonly id: string }) {
-  return /^[0-9a-f]{32}$/.test(id) ? <Asking id={id} /> : <ShortId given={id} />
+  return /^[0-9a-f]{32}$/.test(id) ? <FetchedChange id={id} /> : <ShortId given={id} />
 }
 
-function Asking({ id }: { readonly id: string }) {
+function FetchedChange({ id }: { readonly id: string }) {
   const signer = useSigner()
-  const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
+  const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   // Fetch again only when this change is updated, or after a reconnect that may have hidden an update.
   const updated = useLive(() => updatedIndexOf(id))
-  const snapshot = useLive(({ heard }) => heard?.snapshotVersion) ?? 0
+  const snapshot = useLive(({ nodeState }) => nodeState?.snapshotVersion) ?? 0
   // No event is sent when a deadline is set or a wait ends. Both follow log time, so an open change is refetched with
   // it.
-  const logTimeMs = useLive(({ heard }) => heard?.status.logTimeMs)
+  const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs)
   const followed = useRef({ isOpen: true, logTimeMs })
   if (followed.current.isOpen) followed.current.logTimeMs = logTimeMs
   const path = clusterId === undefined ? null : changePath(id, signer?.person)
@@ -54,10 +54,12 @@ function Asking({ id }: { readonly id: string }) {
   if (clusterId === undefined) return null
   if (answer.kind === 'failed') return <NotFound given={id} failure={answer.failure} />
   const asked = { changeId: id, clusterId: signer?.clusterId ?? clusterId }
-  return <Answered answer={answer}>{(value) => <Opening answer={value} {...asked} />}</Answered>
+  return (
+    <Answered answer={answer}>{(value) => <CheckedChange answer={value} {...asked} />}</Answered>
+  )
 }
 
-function Opening({
+function CheckedChange({
   answer,
   changeId,
   clusterId,
@@ -70,7 +72,7 @@ function Opening({
     () => openAnswer(answer, { changeId, clusterId }),
     [answer, changeId, clusterId],
   )
-  if (opened.kind === 'opened') return <Reading latest={opened.value} />
+  if (opened.kind === 'opened') return <HeldRevision latest={opened.value} />
   return (
     <>
       <h1>This change failed verification</h1>
@@ -84,7 +86,7 @@ function Opening({
 }
 
 /** Keeps showing the revision that is being read until the user asks for the next one. */
-function Reading({ latest: given }: { readonly latest: OpenedChange }) {
+function HeldRevision({ latest: given }: { readonly latest: OpenedChange }) {
   const [read, setRead] = useState(given)
   const latest = read.change.updatedIndex > given.change.updatedIndex ? read : given
   const moved = contentMove(read, latest, momentText)
@@ -99,17 +101,17 @@ function Reading({ latest: given }: { readonly latest: OpenedChange }) {
         <Moved
           moves={[moved]}
           revision={latest.change.revision}
-          look={() => {
+          onReview={() => {
             setRead(latest)
           }}
         />
       )}
-      <Opened shown={shown} latest={latest} look={setRead} />
+      <ChangeSheet shown={shown} latest={latest} onReview={setRead} />
     </>
   )
 }
 
-function Opened({ shown, latest, look }: DecideProps) {
+function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   const { change, opened, report } = shown
   const { body, contentDigest } = opened
   return (
@@ -145,7 +147,7 @@ function Opened({ shown, latest, look }: DecideProps) {
             </p>
           </details>
         </div>
-        <Decide {...{ shown, latest, look }} />
+        <Decide {...{ shown, latest, onReview }} />
       </aside>
       <div class="content stack">
         {change.state === 'ROLLED_BACK' && <RollbackNotice changeId={body.changeId} />}

@@ -5,7 +5,7 @@
 import { ChangeTable, decided, opened } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
 import { Filter, SearchField } from '../find/search-field.js'
-import { useSearch, type Found } from '../find/search.js'
+import { useSearch, type SearchResult } from '../find/search.js'
 import { Empty, FailureNote } from '../parts/answered.js'
 import { PageHeader } from '../parts/layout.js'
 import { linkTo, type Query } from '../routes.js'
@@ -36,13 +36,13 @@ const tabs: readonly Tab[] = [
 
 export function Changes({ query }: { readonly query: Query }) {
   const { show = '', q = '', prefix = '', author = '', before } = query
-  const byState = useLive(({ heard }) => heard?.status.changes.byState) ?? {}
+  const byState = useLive(({ nodeState }) => nodeState?.status.changes.byState) ?? {}
   const countOf = ({ states = Object.keys(byState) }: Tab): number =>
     states.reduce((sum, state) => sum + (byState[state] ?? 0), 0)
   const tab = tabs.find(({ name }) => name === show) ?? all
   const isFiltered = q + prefix + author !== ''
   // Only the unfiltered first page refreshes. A search or a later page stays fixed while it is being read.
-  const news = `${useLive(({ heard }) => heard?.changes[0]?.openedIndex) ?? 0} ${countOf(tab)}`
+  const news = `${useLive(({ nodeState }) => nodeState?.changes[0]?.openedIndex) ?? 0} ${countOf(tab)}`
   const found = useSearch(
     {
       text: q,
@@ -108,7 +108,7 @@ function Progress({
   isFiltered,
   isAnyThere,
 }: {
-  readonly found: Found
+  readonly found: SearchResult
   readonly isFiltered: boolean
   readonly isAnyThere: boolean
 }) {

@@ -24,7 +24,7 @@ export function Deployments({ query }: { readonly query: Query }) {
   const { q = '', target = '', before } = query
   const text = q.split(/\s+/).map(asInChange).join(' ')
   const prefix = `${deploymentsPrefix}${target}`.replace(/\/?$/, '/')
-  const news = useLive(newsOf)
+  const news = useLive(versionOf)
   const waiting = useSearch(
     before === undefined
       ? { text, limit: waitingShown, filters: { prefix, state: 'OPEN,APPROVED' } }
@@ -97,12 +97,16 @@ function asInChange(word: string): string {
 }
 
 /** Returns a version that changes when a deployment is updated, and not with every other change. */
-function newsOf({ heard }: Live): string {
-  const latest = heard?.changes.filter(({ paths }) =>
+function versionOf({ nodeState }: Live): string {
+  const latest = nodeState?.changes.filter(({ paths }) =>
     paths.some((path) => path.startsWith(deploymentsPrefix)),
   )
   const updatedIndex = Math.max(0, ...(latest ?? []).map((change) => change.updatedIndex))
-  return [heard?.snapshotVersion, heard?.status.changes.byState['ROLLED_BACK'], updatedIndex].join()
+  return [
+    nodeState?.snapshotVersion,
+    nodeState?.status.changes.byState['ROLLED_BACK'],
+    updatedIndex,
+  ].join()
 }
 
 const keyOf = ({ path, revision }: RecordedDeployment): string => `${path} ${revision}`
@@ -136,11 +140,15 @@ const columns: readonly Column<RecordedDeployment>[] = [
   },
   { title: 'Approved by', of: ({ approvers }) => <Signatures signed={approvers} missing={[]} /> },
   { title: 'When', of: ({ at }) => <Age ms={at} /> },
-  { title: 'State', of: (deployment) => <Standing deployment={deployment} /> },
+  { title: 'State', of: (deployment) => <DeploymentState deployment={deployment} /> },
   { title: 'Receipt', of: ({ changeId }) => <ReceiptButton changeId={changeId} /> },
 ]
 
-function Standing({ deployment: { state, ended } }: { readonly deployment: RecordedDeployment }) {
+function DeploymentState({
+  deployment: { state, ended },
+}: {
+  readonly deployment: RecordedDeployment
+}) {
   if (ended === null) return <Badge tone="good">{state}</Badge>
   return (
     <span>

@@ -9,16 +9,16 @@ import { Id } from '../parts/badge.js'
 import { secondsText } from '../parts/moments.js'
 import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
-import { drawMarks, figure, summaryOf, withGaps, type Course, type Mark } from './signal-course.js'
+import { drawMarks, figure, summaryOf, withGaps, type Series, type Mark } from './signal-course.js'
 import { linkTo } from '../routes.js'
 
 interface Shown {
   readonly title: string
   readonly unit: string
-  readonly course: Course
+  readonly series: Series
   readonly plotted: Plotted
   /** The series of the units without the change, if the signal has units. */
-  readonly others: Course | null
+  readonly others: Series | null
 }
 
 export function Signals({
@@ -39,7 +39,7 @@ export function Signals({
       )}
       {shown.map((one) => (
         <Plot key={one.title} plotted={one.plotted}>
-          <strong>{one.title}</strong> <Said shown={one} since={incident.activatedAt} />
+          <strong>{one.title}</strong> <SeriesSummary shown={one} since={incident.activatedAt} />
         </Plot>
       ))}
       <h3>Changes activated around that time</h3>
@@ -78,13 +78,13 @@ function plotsOf(
   const { from, to } = frameOf(incident, around)
   const measured = signals.flatMap((signal) =>
     signal.sources.flatMap((source) => {
-      const { id, units, ...course } = source
+      const { id, units, ...series } = source
       const frame = { intervalMs: signal.intervalMs, from, to, marks }
       const title = signal.sources.length > 1 ? `${signal.name}, ${id}` : signal.name
       const { unit } = signal
-      const whole = { ...frame, lines: [{ ...course, name: title, isMain: true }] }
-      const one = { title, unit, course, plotted: whole, others: null }
-      if (units === null) return course.times.length === 0 ? [] : [one]
+      const whole = { ...frame, lines: [{ ...series, name: title, isMain: true }] }
+      const one = { title, unit, series, plotted: whole, others: null }
+      if (units === null) return series.times.length === 0 ? [] : [one]
       const { times, withChange, others } = units
       const sides = [
         { times, values: others, name: 'without the change', isMain: false },
@@ -93,7 +93,7 @@ function plotsOf(
       const compared = {
         title: `${title}, by unit`,
         unit,
-        course: { times, values: withChange },
+        series: { times, values: withChange },
         plotted: { ...frame, lines: sides },
         others: { times, values: others },
       }
@@ -127,12 +127,12 @@ function signedPlots(
       const times = samples.map(({ at }) => at)
       const [from, second, to] = [times[0], times[1], times.at(-1)]
       if (from === undefined || second === undefined || to === undefined) return []
-      const course = { times, values: samples.map(({ value }) => value) }
+      const series = { times, values: samples.map(({ value }) => value) }
       const title = `${trigger} from ${id}, signed by ${node}`
       const intervalMs = intervalOf(signals, trigger) ?? second - from
-      const lines = [{ ...course, name: title, isMain: true }]
+      const lines = [{ ...series, name: title, isMain: true }]
       return [
-        { title, unit, course, plotted: { lines, intervalMs, from, to, marks }, others: null },
+        { title, unit, series, plotted: { lines, intervalMs, from, to, marks }, others: null },
       ]
     })
   })
@@ -141,8 +141,8 @@ function signedPlots(
 const intervalOf = (signals: readonly SignalAround[], name: string): number | undefined =>
   signals.find((signal) => signal.name === name)?.intervalMs
 
-function Said({ shown, since }: { readonly shown: Shown; readonly since: number }) {
-  const { before, farthest, last } = summaryOf(shown.course, since)
+function SeriesSummary({ shown, since }: { readonly shown: Shown; readonly since: number }) {
+  const { before, farthest, last } = summaryOf(shown.series, since)
   const others = shown.others === null ? null : summaryOf(shown.others, since).last
   return (
     <span>
@@ -160,7 +160,7 @@ function Said({ shown, since }: { readonly shown: Shown; readonly since: number 
   )
 }
 
-interface Line extends Course {
+interface Line extends Series {
   readonly name: string
   /** True for the line that is highlighted. */
   readonly isMain: boolean

@@ -19,7 +19,7 @@ const trail = <a href={linkTo(['incidents'])}>Incidents</a>
 
 /** `id` is the change id or a prefix of it. */
 export function Incident({ id }: { readonly id: string }) {
-  const version = useLive(({ heard }) => heard?.version ?? 0)
+  const version = useLive(({ nodeState }) => nodeState?.version ?? 0)
   const isShort = /^[0-9a-f]{4,31}$/.test(id)
   const named = useAnswer<ChangesView>(
     isShort ? `/changes?id=${id}&state=ACTIVE,ROLLED_BACK` : null,

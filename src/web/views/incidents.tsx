@@ -40,7 +40,7 @@ const columns: readonly Column<IncidentSummary>[] = [
 ]
 
 export function Incidents({ query }: { readonly query: Query }) {
-  const version = useLive(({ heard }) => heard?.version ?? 0)
+  const version = useLive(({ nodeState }) => nodeState?.version ?? 0)
   const before = /^\d{1,15}$/.exec(query['before'] ?? '')?.[0]
   const below = before === undefined ? '' : `&before=${before}`
   const answer = useAnswer<Page>(`/incidents?limit=30${below}`, version)

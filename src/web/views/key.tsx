@@ -9,7 +9,7 @@ import { useLive } from '../store.js'
 
 export function Key() {
   const signer = useSigner()
-  const clusterId = useLive(({ heard }) => heard?.status.cluster.id)
+  const clusterId = useLive(({ nodeState }) => nodeState?.status.cluster.id)
   return (
     <>
       <PageHeader title="Your key" />

@@ -11,8 +11,8 @@ import { linkTo } from '../routes.js'
 import { useLive, type StatusView } from '../store.js'
 
 export function Node({ id }: { readonly id: string }) {
-  const status = useLive(({ heard }) => heard?.status)
-  const others = useLive(({ heard }) => heard?.others) ?? []
+  const status = useLive(({ nodeState }) => nodeState?.status)
+  const others = useLive(({ nodeState }) => nodeState?.others) ?? []
   if (status === undefined) return <h1>{id}</h1>
   const member = membersOf(status, others).find((candidate) => candidate.id === id)
   if (member === undefined) {

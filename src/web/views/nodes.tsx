@@ -5,7 +5,7 @@ import { PageHeader } from '../parts/layout.js'
 import { useLive } from '../store.js'
 
 export function Nodes() {
-  const status = useLive(({ heard }) => heard?.status)
+  const status = useLive(({ nodeState }) => nodeState?.status)
   return (
     <>
       <PageHeader title="Cluster">{status && <span>As {status.node.id} sees it</span>}</PageHeader>

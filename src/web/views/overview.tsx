@@ -3,7 +3,7 @@ import type { WaitingAnswer } from '../../server/admin/index.js'
 import { ChangeTable, decided } from '../changes/change-table.js'
 import { Alarms } from '../find/alarms.js'
 import { RollbackNotice } from '../find/rollback-notice.js'
-import { useSearch, type Found } from '../find/search.js'
+import { useSearch, type SearchResult } from '../find/search.js'
 import { Waiting } from '../find/waiting.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -19,8 +19,8 @@ const waitingShownMax = 200
 const decidedShown = 8
 
 export function Overview({ query }: { readonly query: Query }) {
-  const status = useLive(({ heard }) => heard?.status)
-  const version = useLive(({ heard }) => heard?.version) ?? 0
+  const status = useLive(({ nodeState }) => nodeState?.status)
+  const version = useLive(({ nodeState }) => nodeState?.version) ?? 0
   const signer = useSigner()
   const isAll = query['show'] === 'all'
   const asked = new URLSearchParams({
@@ -49,7 +49,7 @@ export function Overview({ query }: { readonly query: Query }) {
   )
 }
 
-function Decided({ recent: { changes, isRunning, failure } }: { readonly recent: Found }) {
+function Decided({ recent: { changes, isRunning, failure } }: { readonly recent: SearchResult }) {
   const title = 'Recently decided'
   return (
     <Panel title={title} actions={<a href={linkTo(['changes'], { show: 'Decided' })}>See all</a>}>

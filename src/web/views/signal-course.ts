@@ -1,7 +1,7 @@
 import type uPlot from 'uplot'
 
 /** A series of samples. */
-export interface Course {
+export interface Series {
   readonly times: readonly number[]
   /** Null where nothing was measured. */
   readonly values: readonly (number | null)[]
@@ -21,7 +21,7 @@ interface Summary {
 }
 
 /** Summarizes a series in figures, as a text alternative to the plot. */
-export function summaryOf({ times, values }: Course, since: number): Summary {
+export function summaryOf({ times, values }: Series, since: number): Summary {
   const measured = values.flatMap((value, i) =>
     value === null ? [] : [{ at: times[i] ?? 0, value }],
   )
@@ -46,7 +46,7 @@ export function figure(value: number, unit = ''): string {
 }
 
 /** Inserts nulls, so that the line is not drawn across a gap in the samples. */
-export function withGaps({ times, values }: Course, intervalMs: number): Course {
+export function withGaps({ times, values }: Series, intervalMs: number): Series {
   const gapMs = 3 * intervalMs
   const [shownTimes, shownValues]: [number[], (number | null)[]] = [[], []]
   for (const [i, at] of times.entries()) {

@@ -5,13 +5,13 @@ import { namedRestores, nameRestores } from '../named-restores.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'
 import { Time } from '../parts/time.js'
-import { contentText } from '../parts/text.js'
+import { canonicalText } from '../../signing/index.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import type { PageReport } from '../../audit/receipt/in-browser.js'
-import { escapeLine } from '../../client/review/index.js'
+import { escapeJson, escapeLine } from '../../client/review/index.js'
 
-interface Given {
+interface ChosenFile {
   readonly name: string
   readonly bytes: Uint8Array
 }
@@ -24,8 +24,8 @@ const titles: Readonly<Record<PageReport['verdict'], readonly [title: string, to
 }
 
 export function Verify() {
-  const [receipt, setReceipt] = useState<Given | null>(null)
-  const [genesis, setGenesis] = useState<Given | null>(null)
+  const [receipt, setReceipt] = useState<ChosenFile | null>(null)
+  const [genesis, setGenesis] = useState<ChosenFile | null>(null)
   const [report, setReport] = useState<PageReport | null>(null)
   const take = async (files: Iterable<File>): Promise<void> => {
     let [one, other] = [receipt, genesis]
@@ -82,7 +82,7 @@ export function Verify() {
         />
       </div>
       <p role="status" class="quiet">
-        {said('Receipt', receipt)} {said('Genesis', genesis)}
+        {fileText('Receipt', receipt)} {fileText('Genesis', genesis)}
       </p>
       {report !== null && <Result report={report} />}
     </div>
@@ -109,7 +109,10 @@ function Result({ report: { verdict, findings, change } }: { readonly report: Pa
             {change.written.map(({ path, content }) => (
               <li key={path}>
                 <code>
-                  {escapeLine(path)} = {contentText(content)}
+                  {escapeLine(path)} ={' '}
+                  {'value' in content
+                    ? escapeJson(canonicalText(content.value))
+                    : `(${content.kind})`}
                 </code>
               </li>
             ))}
@@ -131,6 +134,6 @@ function isReceipt(bytes: Uint8Array): boolean {
   }
 }
 
-function said(what: string, file: Given | null): string {
+function fileText(what: string, file: ChosenFile | null): string {
   return file === null ? `${what}: not chosen yet.` : `${what}: ${file.name}.`
 }

@@ -10,8 +10,8 @@ import {
   deploymentsIn,
   deploymentValue,
   isTarget,
-  judgeEntry,
-  judgeReceipt,
+  checkDeployment,
+  checkDeploymentReceipt,
   readDeploymentValue,
   readReference,
 } from '../../../src/client/deployments/index.js'
@@ -103,8 +103,12 @@ await t.test('the reader takes exactly the form that is written', async (t) => {
 })
 
 await t.test('an entry approves only the digest and target of its path and value', async (t) => {
-  const judged = (content: Parameters<typeof judgeEntry>[0]) => judgeEntry(content, wanted).kind
-  t.same(judgeEntry({ path, content: holding(value) }, wanted), { kind: 'approved', deployment })
+  const judged = (content: Parameters<typeof checkDeployment>[0]) =>
+    checkDeployment(content, wanted).kind
+  t.same(checkDeployment({ path, content: holding(value) }, wanted), {
+    kind: 'approved',
+    deployment,
+  })
   t.equal(judged(undefined), 'absent')
   t.equal(judged({ path: path.replace('prod', 'test'), content: holding(value) }), 'absent')
   t.equal(judged({ path, content: { kind: 'deleted' } }), 'revoked')
@@ -123,13 +127,17 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
     written: [{ path, modRevision: 7, content: holding(value) }],
   }
   const judged = (edit: Partial<ProvenChange>, key = wanted) =>
-    judgeReceipt({ verdict: 'valid', change: { ...change, ...edit } }, key)
+    checkDeploymentReceipt({ verdict: 'valid', change: { ...change, ...edit } }, key)
   const signed = { author: 'pipeline', approvers: ['bob', 'carol'], at: 1000 }
   const approval = { kind: 'approved', deployment, changeId: change.changeId }
   t.strictSame(judged({}), { ...approval, revision: 7, signed })
   t.equal(judged({}, { digest, target: 'prod' }).kind, 'absent')
-  t.equal(judgeReceipt({ verdict: 'undecided', change }, wanted).kind, 'unverified')
-  t.equal(judgeReceipt({ verdict: 'valid', change: null }, wanted).kind, 'unverified', 'a promise')
+  t.equal(checkDeploymentReceipt({ verdict: 'undecided', change }, wanted).kind, 'unverified')
+  t.equal(
+    checkDeploymentReceipt({ verdict: 'valid', change: null }, wanted).kind,
+    'unverified',
+    'a promise',
+  )
 
   const deleted = { kind: 'deleted' } as const
   const rollbackTo = (content: typeof deleted | ReturnType<typeof holding>) => ({
@@ -144,7 +152,7 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
   })
 
   const stood = [{ path, changeId: change.changeId, modRevision: 7, content: holding(value) }]
-  t.strictSame(judgeReceipt({ verdict: 'valid', change: null, stood }, wanted), {
+  t.strictSame(checkDeploymentReceipt({ verdict: 'valid', change: null, stood }, wanted), {
     ...{ ...approval, revision: 7, signed: null },
   })
 })

@@ -5,10 +5,10 @@ import type { Group, Line, Rule } from '../../../src/approval/index.js'
 import { openRevision } from '../../../src/client/index.js'
 import {
   consequenceOf,
-  wordsFor,
+  possibleActions,
   type Consequence,
-  type Standing,
-  type Word,
+  type ChangeContext,
+  type ChangeAction,
 } from '../../../src/client/review/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
@@ -28,13 +28,13 @@ import { casesOf } from '../../support/property-seed.js'
 
 const timeText = (ms: number): string => new Date(ms).toISOString().slice(5, 16)
 
-function standingOf(harness: StateMachineHarness, changeId: string): Standing {
+function standingOf(harness: StateMachineHarness, changeId: string): ChangeContext {
   const change = harness.change(changeId)
   const groups = harness.genesis.groups.map(({ name, members }) => [name, members] as const)
   return { change, opened: openRevision(change, harness), groups: Object.fromEntries(groups) }
 }
 
-function sign(harness: StateMachineHarness, word: Word, person: string, changeId: string) {
+function sign(harness: StateMachineHarness, word: ChangeAction, person: string, changeId: string) {
   if (word === 'pause' || word === 'resume') return harness.steer(word, person, changeId)
   if (word === 'withdraw' || word === 'activate' || word === 'rollback') {
     return harness.apply(harness.actionCommand(word, person, changeId))
@@ -59,7 +59,7 @@ function effectOf(before: ChangeView, after: ChangeView): Consequence['effect'] 
 }
 
 /** Signs it, and says what was foretold and what happened. */
-function tried(harness: StateMachineHarness, word: Word, person: string, changeId: string) {
+function tried(harness: StateMachineHarness, word: ChangeAction, person: string, changeId: string) {
   const standing = standingOf(harness, changeId)
   const told = consequenceOf(word, standing, person, timeText)
   const applied = sign(harness, word, person, changeId)
@@ -96,7 +96,7 @@ function within<W extends StateMachineHarness>(harness: W, change: (harness: W) 
   return [harness, changeId]
 }
 
-function then([harness, changeId]: Setup, word: Word, person: string): Setup {
+function then([harness, changeId]: Setup, word: ChangeAction, person: string): Setup {
   sign(harness, word, person, changeId)
   return [harness, changeId]
 }
@@ -121,7 +121,7 @@ function behindBake(): Setup {
 }
 
 // prettier-ignore
-const table: readonly (readonly [name: string, () => Setup, Word, person: string, text: string])[] = [
+const table: readonly (readonly [name: string, () => Setup, ChangeAction, person: string, text: string])[] = [
   ['the first of two', () => proposed([]), 'approve', 'bob',
     'Nothing takes effect yet. After yours, the change needs 1 more approval from operators.'],
   ['several groups are missing', () => proposed([], twoGroups), 'approve', 'bob',
@@ -175,7 +175,7 @@ const table: readonly (readonly [name: string, () => Setup, Word, person: string
 for (const [name, setup, word, person, text] of table) {
   await t.test(`${word}: ${name}`, async (t) => {
     const [harness, changeId] = setup()
-    t.ok(wordsFor(standingOf(harness, changeId), person).includes(word), 'it is offered')
+    t.ok(possibleActions(standingOf(harness, changeId), person).includes(word), 'it is offered')
     const { told, happened } = tried(harness, word, person, changeId)
     t.equal([told.text, told.waitsFor ?? []].flat().join(' '), text)
     t.equal(told.effect, happened)
@@ -202,7 +202,7 @@ await t.test('"Activate" is offered only where the nodes would do it', async (t)
   ] as const) {
     const [harness, changeId] = proposed(['bob', 'carol'], {}, fields)
     t.equal(harness.state(changeId), 'APPROVED')
-    t.equal(wordsFor(standingOf(harness, changeId), 'alice').includes('activate'), isOffered)
+    t.equal(possibleActions(standingOf(harness, changeId), 'alice').includes('activate'), isOffered)
     t.equal(outcome(harness.activate('alice', changeId)) === 'ACTIVE', isOffered)
   }
 })
@@ -231,7 +231,7 @@ await t.test('under any rules: what is offered is accepted, and does what was to
         const groups = [group('red', red), group('blue', blue)]
         const [harness, changeId] = proposed([], prod, isManual ? manual : {}, groups)
         for (const [person, pick] of steps) {
-          const words = wordsFor(standingOf(harness, changeId), person)
+          const words = possibleActions(standingOf(harness, changeId), person)
           // Mostly the first, so that changes get far.
           const word = words[pick] ?? words.find((one) => one !== 'withdraw')
           if (word === undefined) continue

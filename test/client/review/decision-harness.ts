@@ -2,7 +2,7 @@
 import { bodyForms } from '../../../src/approval/bodies/decode-body.js'
 import { fieldsOf, type Check } from '../../../src/approval/forms/shape.js'
 import { featureLevelMax } from '../../../src/approval/index.js'
-import type { TimeText, Word } from '../../../src/client/review/index.js'
+import type { TimeText, ChangeAction } from '../../../src/client/review/index.js'
 import {
   decodeDetached,
   payloadWord,
@@ -43,7 +43,7 @@ export function decisionHarness() {
     { share: 10, bake: '5m' },
     { share: 100, bake: '5m' },
   ]
-  const changes: Readonly<Record<Word, string>> = {
+  const changes: Readonly<Record<ChangeAction, string>> = {
     approve: reported,
     reject: made('reject', []),
     revoke: made('revoke', ['carol']),
@@ -56,7 +56,7 @@ export function decisionHarness() {
   }
   harness.tick(minute)
   harness.steer('pause', 'dave', changes.resume)
-  return { harness, changes: Object.entries(changes) as [Word, string][] }
+  return { harness, changes: Object.entries(changes) as [ChangeAction, string][] }
 }
 
 /** Two active changes that one person may roll back: one to the values before it, one by its own plan. */
