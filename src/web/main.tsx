@@ -5,7 +5,7 @@
 import { render } from 'preact'
 import { watchLog } from './audit-log/watched-log.js'
 import { readWith } from './http.js'
-import { trackScrollPositions } from './keep-place.js'
+import { trackScrollPositions } from './scroll-position.js'
 import { readToken } from './keys/read-token.js'
 import { recallSigner } from './keys/signer.js'
 import { Empty } from './parts/answered.js'

@@ -28,7 +28,7 @@ export {
   type EntryVerdict,
   type NotApproved,
   type ReceiptVerdict,
-} from './judge.js'
+} from './verdict.js'
 export { deploymentLimits } from './limits.js'
 export { deploymentsIn, type DeploymentEffect } from './proposal.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'

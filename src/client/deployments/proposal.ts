@@ -1,7 +1,7 @@
 /** What a change would do to deployments, for its reviewers. */
 import type { ProposeBody } from '../../approval/index.js'
 import type { Deployment } from './document.js'
-import { checkDeployment } from './judge.js'
+import { checkDeployment } from './verdict.js'
 import { deploymentAt, type DeploymentKey } from './names.js'
 
 export type DeploymentEffect =

@@ -2,7 +2,7 @@
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import type { Deployment } from './document.js'
-import { checkDeployment } from './judge.js'
+import { checkDeployment } from './verdict.js'
 import { deploymentAt } from './names.js'
 
 export interface RecordedDeployment extends Required<Deployment> {

@@ -27,7 +27,7 @@ import {
   rejectersOf,
   type ChangeContext,
   type ChangeAction,
-} from './possible-words.js'
+} from './possible-actions.js'
 import { stageText } from './rollout-texts.js'
 
 export interface Consequence {

@@ -34,7 +34,7 @@ export {
   possibleActions,
   type ChangeContext,
   type ChangeAction,
-} from './possible-words.js'
+} from './possible-actions.js'
 export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
 export { placeFindings, type AnnotatedLine, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText } from './obstacle-text.js'

@@ -5,8 +5,8 @@
  */
 import type { Answer } from '../http.js'
 import { createState } from '../state.js'
-import { callWorker } from './ask-worker.js'
-import type { LogCheck, SeenCheckpoint } from './look.js'
+import { callWorker } from './call-worker.js'
+import type { LogCheck, SeenCheckpoint } from './check-log.js'
 
 /** The genesis or policy file that the user has pinned. */
 export interface Pinned {

@@ -5,9 +5,9 @@ import { parseTrustPolicy, type TrustPolicy } from '../../audit/index.js'
 import { policyOfNodes } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { malformed, parsed, type Parsed } from '../../signing/index.js'
-import type { Calls, WorkerRequest, Reply } from './ask-worker.js'
+import type { Calls, WorkerRequest, Reply } from './call-worker.js'
 import { findLeaves } from './find-leaves.js'
-import { checkLog } from './look.js'
+import { checkLog } from './check-log.js'
 import { ServedLog } from './served-log.js'
 
 const log = new ServedLog()

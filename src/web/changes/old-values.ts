@@ -5,7 +5,7 @@ import { verifyOldValues } from '../../client/in-browser.js'
 import type { ClaimedDiff, ShownDiff } from '../../client/review/index.js'
 import { fetchBytes, type Settled } from '../http.js'
 import { nodeValues, settle } from '../values/node-values.js'
-import { checkWrites } from './ask-check-worker.js'
+import { checkWrites } from './call-check-worker.js'
 import type { OpenedChange } from './open-answer.js'
 
 /**

@@ -5,7 +5,7 @@ import type { ChangeView } from '../../state-machine/index.js'
 import { fetchBytes } from '../http.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { useLive } from '../store.js'
-import { checkReceipt } from './ask-check-worker.js'
+import { checkReceipt } from './call-check-worker.js'
 
 const againAfterMs = 3000
 

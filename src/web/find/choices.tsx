@@ -9,7 +9,7 @@ import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive, type ChangeRow } from '../store.js'
 import { useSearch, type SearchResult } from './search.js'
-import { parseSearch } from './typed.js'
+import { parseSearch } from './parse-search.js'
 
 export interface Choice {
   readonly href: string

@@ -3,7 +3,7 @@ import type { ChangesView, SearchAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import type { ChangeRow } from '../store.js'
 import { useSteps } from './steps.js'
-import { parseSearch } from './typed.js'
+import { parseSearch } from './parse-search.js'
 
 /** Must match the node's `searchLengthMax`. */
 export const typedLengthMax = 200

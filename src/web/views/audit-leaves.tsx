@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../client/review/index.js'
-import { callWorker } from '../audit-log/ask-worker.js'
+import { callWorker } from '../audit-log/call-worker.js'
 import {
   changeIn,
   type FoundLeaf,
@@ -10,7 +10,7 @@ import {
   type LeafFilter,
 } from '../audit-log/find-leaves.js'
 import { leafSentence } from '../audit-log/leaf-sentence.js'
-import type { LogCheck } from '../audit-log/look.js'
+import type { LogCheck } from '../audit-log/check-log.js'
 import type { Answer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Badge } from '../parts/badge.js'

@@ -2,8 +2,8 @@
 import { useEffect, useState } from 'preact/hooks'
 import { leafTypes } from '../../audit/index.js'
 import { plainWords } from '../../client/review/index.js'
-import { callWorker } from '../audit-log/ask-worker.js'
-import type { LogCheck } from '../audit-log/look.js'
+import { callWorker } from '../audit-log/call-worker.js'
+import type { LogCheck } from '../audit-log/check-log.js'
 import {
   recheckLog,
   pin,

@@ -9,7 +9,7 @@ import { Id } from '../parts/badge.js'
 import { secondsText } from '../parts/moments.js'
 import { Time } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
-import { drawMarks, figure, summaryOf, withGaps, type Series, type Mark } from './signal-course.js'
+import { drawMarks, figure, summaryOf, withGaps, type Series, type Mark } from './signal-series.js'
 import { linkTo } from '../routes.js'
 
 interface Shown {

@@ -1,6 +1,6 @@
 /** Verifies a receipt against a genesis, both supplied by the user. No request goes to the node. */
 import { useState } from 'preact/hooks'
-import { checkReceipt } from '../changes/ask-check-worker.js'
+import { checkReceipt } from '../changes/call-check-worker.js'
 import { namedRestores, nameRestores } from '../named-restores.js'
 import { Badge, Findings, type Tone } from '../parts/badge.js'
 import { PageHeader } from '../parts/layout.js'

@@ -2,7 +2,7 @@
 import type { Failure } from '../http.js'
 import { startWorker } from '../workers.js'
 import type { FoundLeaves, LeafQuery } from './find-leaves.js'
-import type { LogCheck, SeenCheckpoint } from './look.js'
+import type { LogCheck, SeenCheckpoint } from './check-log.js'
 
 type Settled<T> =
   | { readonly kind: 'ready'; readonly value: T }

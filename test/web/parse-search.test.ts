@@ -1,6 +1,6 @@
 /** What the search field makes of a text, without a browser. */
 import t from 'tap'
-import { parseSearch } from '../../src/web/find/typed.js'
+import { parseSearch } from '../../src/web/find/parse-search.js'
 
 process.env['TZ'] = 'Europe/Berlin'
 const at = (text: string): number => new Date(`${text}T00:00`).getTime()
