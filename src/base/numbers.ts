@@ -1,4 +1,3 @@
-
 /** Parses a JSON number. Returns undefined if the text is not one, or if a digit would be lost to rounding. */
 export function numberIn(text: string): number | undefined {
   if (!/^-?(0|[1-9]\d*)(\.\d+)?([eE][-+]?\d+)?$/.test(text)) return undefined
@@ -16,4 +15,9 @@ function digitsOf(text: string): string {
   let end = digits.length
   while (digits[end - 1] === '0') end--
   return digits.slice(first, end)
+}
+
+/** Returns the middle value, or the greater of the two middle ones. The result is always one of the values. */
+export function upperMedianOf(values: readonly number[]): number | undefined {
+  return values.toSorted((a, b) => a - b)[values.length >> 1]
 }

@@ -1,4 +1,5 @@
 /** Reads the evidence that a detector signs with its statement about a change, and draws its samples as text. */
+import { upperMedianOf } from '../base/numbers.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import type { Json } from '../signing/index.js'
 import type { Sample } from './statistics.js'
@@ -53,7 +54,7 @@ export function sparkline(samples: readonly Sample[], alertAt: number, columnsMa
   )
   const values = samples.map(({ value }) => value).filter((value) => Number.isFinite(value))
   const [least, most] = [Math.min(...values), Math.max(...values)]
-  const median = [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0
+  const median = upperMedianOf(values) ?? 0
   const course = columns.map((column) => {
     const farthest = column
       .map(({ value }) => value)

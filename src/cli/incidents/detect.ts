@@ -1,4 +1,5 @@
 import { Option, type Command } from 'commander'
+import { upperMedianOf } from '../../base/numbers.js'
 import {
   compareSides,
   Detector,
@@ -107,7 +108,7 @@ function linesOf(
 /** The usual one: some may be missing. */
 function intervalOf(samples: readonly Sample[]): number {
   const steps = samples.slice(1).map(({ at }, before) => at - (samples[before]?.at ?? at))
-  return steps.sort((a, b) => a - b)[steps.length >> 1] ?? 0
+  return upperMedianOf(steps) ?? 0
 }
 
 const valuesOf = (samples: readonly Sample[]): readonly number[] =>

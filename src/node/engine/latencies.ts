@@ -4,6 +4,7 @@
  * - `commit`: from the leader's append until a majority has the entry
  * - `apply`: from the commit until the state machine has applied the entry
  */
+import { upperMedianOf } from '../../base/numbers.js'
 import type { Entry } from '../../raft/index.js'
 import type { Command } from '../../state-machine/index.js'
 import { decodeCommand, requestIdOf } from '../../wire/index.js'
@@ -135,7 +136,7 @@ export class DiskLatency {
   usualMs(): number | null {
     const sinceMs = this.#clock.monotonicMs() - writeCountsForMs
     const recent = this.#writes.filter(({ atMs }) => atMs > sinceMs).map(({ ms }) => ms)
-    const middle = recent.sort((a, b) => a - b)[Math.floor(recent.length / 2)]
+    const middle = upperMedianOf(recent)
     const writingForMs = this.#writingForMs()
     if (middle === undefined) return writingForMs === 0 ? null : writingForMs
     return Math.max(middle, writingForMs)

@@ -8,6 +8,7 @@
  * can cost speed, never safety.
  */
 import type { Logger } from 'pino'
+import { upperMedianOf } from '../../base/numbers.js'
 import {
   breakWindowMs,
   examine,
@@ -255,7 +256,7 @@ export class LinkWatch {
     return peers.map((peer) => {
       const link = this.#linkTo(peer)
       const trips = this.#recentTrips(link).map(({ ms }) => ms)
-      const middle = trips.sort((a, b) => a - b)[Math.floor(trips.length / 2)]
+      const middle = upperMedianOf(trips)
       return {
         peer,
         roundTripMs: middle === undefined ? null : Math.round(middle),

@@ -1,4 +1,5 @@
 import type uPlot from 'uplot'
+import { upperMedianOf } from '../../base/numbers.js'
 
 /** A series of samples. */
 export interface Series {
@@ -25,11 +26,8 @@ export function summaryOf({ times, values }: Series, since: number): Summary {
   const measured = values.flatMap((value, i) =>
     value === null ? [] : [{ at: times[i] ?? 0, value }],
   )
-  const sorted = measured
-    .filter(({ at }) => at < since)
-    .map(({ value }) => value)
-    .sort((a, b) => a - b)
-  const before = sorted[sorted.length >> 1] ?? null
+  const earlier = measured.filter(({ at }) => at < since).map(({ value }) => value)
+  const before = upperMedianOf(earlier) ?? null
   const after = measured.filter(({ at }) => at >= since)
   const distance = ({ value }: Extreme): number => Math.abs(value - (before ?? 0))
   const farthest = after.reduce<Extreme | null>(
