@@ -1,4 +1,4 @@
-/** Where approvals of deployments are stored. The rules treat a veto and a revocation there as lasting. */
+/** The prefix of deployment approvals. Under it, a veto or a revocation is permanent. */
 import type { Path } from './types.js'
 
 export const deploymentsPrefix = '/deployments/'

@@ -1,6 +1,6 @@
 /**
- * Genesis: the first state, whose hash is the cluster id. It is judged like the after-state of a
- * change, by `init` and by every node, so no cluster begins in a state that it could not leave.
+ * Genesis is the cluster's initial state, and its hash is the cluster id. `init` and every node check it like the state
+ * after a change, so that no cluster starts in a state where nothing can be approved.
  */
 import { refusal, type Refusal } from '../base/errors.js'
 import {
@@ -41,7 +41,7 @@ type DecodedGenesis =
   | { readonly kind: 'ok'; readonly genesis: Genesis; readonly clusterId: Hex32 }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** GENESIS_INVALID with the field or rule; VERSION_UNKNOWN when it asks for a newer build. */
+/** Fails with GENESIS_INVALID and the field or rule, or with VERSION_UNKNOWN if it needs a newer build. */
 export function decodeGenesis(bytes: Uint8Array): DecodedGenesis {
   if (bytes.length > limits.genesisBytesMax) {
     return refused(`has more than ${limits.genesisBytesMax} bytes`)
@@ -149,7 +149,7 @@ function usesAuthenticators({ keys, policies }: Genesis): boolean {
   )
 }
 
-/** Keys of people and nodes are all different and sound; owners exist; no proof, no revoked key. */
+/** Checks that all keys are valid and distinct, and that people's keys are active, have an owner and have no proof. */
 function checkKeys(genesis: Genesis): string | null {
   const people = new Map(genesis.people.map((one) => [one.id, one]))
   const seen = new Set<string>()
@@ -219,7 +219,7 @@ function checkTimes(genesis: Genesis): string | null {
   ] as const) {
     if (durationMs(written) === 0) return `${name} must be longer than 0s`
   }
-  // Its keys count as registered at 0; with less time behind them they could approve nothing.
+  // Genesis keys count as registered at time 0. They could approve nothing if their cool-off had not passed.
   return durationMs(genesis.coolOff) > genesis.createdAt ? 'coolOff is longer than createdAt' : null
 }
 
@@ -229,7 +229,7 @@ function refused(why: string, cause?: Refusal): DecodedGenesis {
   return { kind: 'refused', refusal: refusal('GENESIS_INVALID', message, details) }
 }
 
-/** Genesis as config tree: what stands there before the first change. */
+/** Returns the configuration tree before the first change. */
 export function genesisDocuments(
   genesis: Genesis,
 ): readonly (readonly [path: Path, value: Json])[] {

@@ -1,9 +1,8 @@
 /**
- * What approval goes by, behind one read-only interface: the state machine answers it from its state, and
- * `overlay` (documents/transition.ts) from a state in which a change had already been activated. So the same
- * code checks now and after.
+ * A read-only view of the documents that approval depends on. The state machine implements it for the current state,
+ * and `overlay` (documents/transition.ts) for the state after a change, so the same code checks both.
  *
- * Documents handed out are never changed in place; what is derived from one is remembered by it.
+ * The documents are immutable, so derived data can be cached by object identity.
  */
 import { compareCodeUnits } from '../signing/index.js'
 import type {
@@ -27,7 +26,7 @@ export interface Governed {
   group(name: Id): Group | undefined
   policy(name: Id): PolicyDocument | undefined
   node(id: Id): GenesisNode | undefined
-  /** Any order; approval sorts where order shows. */
+  /** These iterate in any order. Callers sort where the order matters. */
   people(): Iterable<Person>
   keys(): Iterable<PersonKey>
   groups(): Iterable<Group>
@@ -35,7 +34,6 @@ export interface Governed {
   nodes(): Iterable<GenesisNode>
 }
 
-/** What genesis puts in force. */
 export function governedBy(genesis: Genesis): Governed {
   return governedOf({
     person: new Map(genesis.people.map((one) => [one.id, one])),
@@ -46,7 +44,7 @@ export function governedBy(genesis: Genesis): Governed {
   })
 }
 
-/** By the kind of the document and its name. */
+/** The documents, by kind and name. */
 interface Tables {
   readonly person: Map<Id, Person>
   readonly key: Map<Hex32, PersonKey>
@@ -70,7 +68,7 @@ export function governedOf(tables: Tables): Governed {
   }
 }
 
-/** A copy, to be written into. */
+/** Returns a mutable copy. */
 export function tablesOf(governed: Governed): Tables {
   return {
     person: new Map([...governed.people()].map((one) => [one.id, one])),
@@ -81,17 +79,17 @@ export function tablesOf(governed: Governed): Tables {
   }
 }
 
-/** Active humans with an `approve` key that is not revoked: who can fill a seat, now or soon. */
+/** Returns the active humans with an active `approve` key, including keys still in their cool-off. */
 export function possibleApprovers(governed: Governed): ReadonlySet<Id> {
   return activeHumansWith(governed, 'approve')
 }
 
-/** Those of them who have such a key that cannot be copied. */
+/** Like {@link possibleApprovers}, for device-bound keys only. */
 export function deviceBoundApprovers(governed: Governed): ReadonlySet<Id> {
   return activeHumansWith(governed, 'approve', isDeviceBound)
 }
 
-/** By the word of its authenticator: nothing attests it. */
+/** This relies on the authenticator's own claim. There is no attestation. */
 export function isDeviceBound({ authenticator }: Pick<PersonKey, 'authenticator'>): boolean {
   return authenticator?.deviceBound === 'yes'
 }
@@ -129,7 +127,7 @@ export function ownersOf(governed: Pick<Governed, 'people'>, accounts: readonly 
 
 const memberSets = new WeakMap<Group, ReadonlySet<Id>>()
 
-/** Judged live; an unknown group has no members. */
+/** Uses the current membership. An unknown group has no members. */
 export function isMember(governed: Pick<Governed, 'group'>, group: Id, person: Id): boolean {
   return membersOf(governed, group).has(person)
 }

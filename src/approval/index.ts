@@ -1,4 +1,4 @@
-/** People and their quorum: pure functions over signed bodies and governed documents. */
+/** The approval model: pure functions over signed bodies and the documents under `/sys/`. */
 export type * from './types.js'
 export type * from './documents/types.js'
 export type { Autopilot, IsolatedNode, LearnedAction } from './documents/autopilot.js'
@@ -100,10 +100,10 @@ export {
   writeSealedFor,
 } from './sealing.js'
 
-// Changes that go out in stages.
+// Staged rollouts.
 export { havingOf, isReached, isReachedAt } from './stages.js'
 
-// Strings that are parsed.
+// Paths, globs, ids and durations.
 export {
   globMatches,
   globsOverlap,
@@ -125,7 +125,7 @@ export { clusterIdOf, decodeGenesis, genesisDocuments } from './genesis.js'
 export { checkAfterState } from './rules/satisfiable.js'
 export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './rules/approval-gaps.js'
 
-// Time, and when a decision counts.
+// Deadlines, windows, and whether a decision counts.
 export {
   grantTermsOf,
   nextOpening,
@@ -145,7 +145,7 @@ export {
   type ApproverKey,
 } from './rules/approvals.js'
 
-// For editors and the CLI. Apply never asks the schema: the decoder above is what counts there.
+// The JSON Schema is for editors and the CLI. The state machine uses `decodePolicy`.
 export { policySchema, schemaFaults } from './documents/policy-schema.js'
 
 // A restored cluster.

@@ -1,7 +1,6 @@
 /**
- * Every limit of signed content, in one table: docs and tests read it too. Limits on people's
- * behaviour that a cluster may choose stand in its genesis (`limits` there); the figures here bound
- * that choice.
+ * All limits on signed content. Docs and tests read this table too. A cluster chooses some limits in its genesis, and
+ * the values here bound that choice.
  */
 export const limits = {
   /** One signed body. In base64 it fits a log leaf of at most 65,535 bytes (C2SP tlog-tiles). */
@@ -16,14 +15,14 @@ export const limits = {
   titleBytesMax: 200,
   /** The comment of a decision or an action. */
   commentBytesMax: 4096,
-  /** Messages of one kind that one person sends about one revision. */
+  /** Messages of one kind by one person about one revision. */
   decisionsPerRevisionMax: 16,
   /** Comments, earlier revisions' values and earlier reports in the answer about one change. */
   changeHistoryBytesMax: 3 * 1024 * 1024,
-  /** Names the key outside the cluster that opens a sealed value. */
+  /** The name of the external key that opens a sealed value. */
   keyReferenceBytesMax: 200,
   deployRepositoryBytesMax: 200,
-  /** `from` and `to`: a SHA-256 in hex fits. */
+  /** A deployment's `from` and `to`. A SHA-256 in hex fits. */
   deployRevisionBytesMax: 64,
   stagesMax: 8,
   /** Percent. */
@@ -34,9 +33,9 @@ export const limits = {
   provenanceBytesMax: 200,
   /** Accounts in `requestedBy`. */
   requestersMax: 4,
-  /** How far ahead of log time `notAfter` may lie. */
+  /** How far ahead of log time `notAfter` may be. */
   notAfterAheadMs: 30 * 24 * 60 * 60 * 1000,
-  /** Messages that are remembered past their `notAfter`, so that they do not come again when log time is set back. */
+  /** Messages remembered after their `notAfter`, so that they cannot be replayed if log time is set back. */
   keptMessagesMax: 10_000,
 
   idLengthMax: 63,
@@ -50,18 +49,18 @@ export const limits = {
 
   rulesPerPolicyMax: 64,
   rulesInClusterMax: 1000,
-  /** That bind one change. */
+  /** Rules that apply to one change. */
   rulesPerChangeMax: 32,
-  /** With 256 paths in a change and 1,000 rules this bounds the work of one index. */
+  /** With 256 paths per change and 1,000 rules, this bounds the work of one log entry. */
   globsInClusterMax: 4000,
-  /** In rules with `distinct: global`, which are judged together with all that they may meet. */
+  /** Globs in rules with `distinct: global`, which are checked together with all overlapping rules. */
   globalGlobsMax: 64,
-  /** In rules with `keys: device-bound`, for the same reason. */
+  /** Globs in rules with `keys: device-bound`, for the same reason. */
   deviceBoundGlobsMax: 64,
-  /** In rules that may bind a change under `/sys/`: each name spelled there is tried. */
+  /** Globs in rules that can apply under `/sys/`. Each literal name in them is checked. */
   sysGlobsMax: 128,
   seatsPerRuleMax: 64,
-  /** Judged together, because of `distinct: global`. */
+  /** Required approvals that are matched together because of `distinct: global`. */
   seatsTogetherMax: 2048,
   globsPerRuleMax: 32,
   linesMax: 8,
@@ -76,55 +75,55 @@ export const limits = {
   /** Accounts of one person. */
   accountsMax: 16,
   scopeGlobsMax: 64,
-  /** Of one agent, so that a quota is a bound at all. */
+  /** The largest daily quota of an agent. */
   quotaPerDayMax: 100_000,
   /** Each of `reads` and `oneWay`. */
   serviceGlobsMax: 64,
-  /** Of `oneWay` in all services together: each activation meets them with up to 256 paths. */
+  /** `oneWay` globs of all services. Each activation tests up to 256 paths against them. */
   oneWayGlobsInClusterMax: 1000,
   serviceCallsMax: 64,
-  /** A day of milliseconds and a million requests a second, in thousandths, lie below. */
+  /** This fits a day in milliseconds, and a million requests per second in thousandths. */
   serviceAmountMax: 1_000_000_000,
-  /** Of all schemas together, so that one change of 256 paths meets no more. */
+  /** Globs of all schemas, which bounds the matching for a change of 256 paths. */
   schemaGlobsInClusterMax: 1000,
-  /** Schemas in schemas, with what they refer to: bounds the recursion. */
+  /** Nesting of schemas, including references. It bounds the recursion. */
   schemaDepthMax: 64,
   /** Names in one `required`. */
   schemaNamesMax: 1000,
   schemaReplacedByBytesMax: 200,
-  /** For one entry: see {@link Work}. Some 50 ms. */
+  /** Validation steps per log entry (see {@link Work}), about 50 ms. */
   schemaStepsMax: 200_000,
   signalUnitBytesMax: 20,
   signalSourcesMax: 8,
   signalQueryBytesMax: 500,
-  /** Of `by`, the name of a label. */
+  /** The label name in `units.by`. */
   signalLabelBytesMax: 64,
-  /** Of the unit that a sample is of. */
+  /** The unit name of a sample. */
   unitBytesMax: 200,
-  /** Faster than any exporter is asked, and slower than any bake can use. */
+  /** Exporters are not scraped faster than the minimum, and a bake could not use the maximum. */
   signalIntervalMsMin: 1000,
   signalIntervalMsMax: 60 * 60 * 1000,
-  /** Of a threshold, in thousandths of the unit; a terabyte lies below. */
+  /** A threshold, in thousandths of the unit. A terabyte fits. */
   signalMilliMax: 1_000_000_000_000_000,
-  /** That one threshold looks at. */
+  /** Samples that one threshold considers. */
   signalSamplesMax: 100,
-  /** In one message of a poster. */
+  /** Samples in one posted message. */
   postedSamplesMax: 256,
-  /** A voter that was silent for less may only have been started again. */
+  /** A voter that was silent for less time may just be restarting. */
   autopilotAfterMsMin: 60 * 1000,
   isolationReasonBytesMax: 500,
   /** Each of `people` and `carry` in the document of another cluster. */
   federatedPeopleMax: 64,
   federatedPrefixesMax: 32,
-  /** Of one rule. */
+  /** Origins per rule. */
   ruleOriginsMax: 8,
   freezeGlobsMax: 32,
   freezeReasonBytesMax: 500,
-  /** Far above any level that will be, and far below where arithmetic ends. */
+  /** Far above any future level, and far below integer overflow. */
   featureLevelNumberMax: 1_000_000,
 
   nodesMax: 64,
-  /** Of a restore. */
+  /** The reason for a restore. */
   recoveryReasonBytesMax: 1000,
   nodeOwnerBytesMax: 100,
   /** A DNS name has at most 253 characters. */
@@ -138,7 +137,7 @@ export const limits = {
   revisionsPerChangeMax: 64,
 } as const
 
-/** What `countersign init` writes into a genesis when nobody says otherwise. */
+/** The defaults that `countersign init` writes into a genesis. */
 export const defaultChangeLimits = {
   openChanges: 1000,
   openChangesPerPerson: 100,

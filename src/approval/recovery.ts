@@ -1,4 +1,4 @@
-/** The document with which an epoch begins, type `recover`: what is gone on from, and with which nodes. */
+/** The signed document, of type `recover`, that starts a new epoch from a given state and with new nodes. */
 import { refusal, type Refusal } from '../base/errors.js'
 import {
   decodeCanonical,
@@ -25,23 +25,23 @@ export interface RecoverBody {
   readonly clusterId: Hex32
   /** 1 for the first restore. */
   readonly epoch: number
-  /** The audit log that ends, and the tree of it that is gone on from. */
+  /** The audit log that ends, and the tree in it that the restore continues from. */
   readonly origin: string
   readonly size: number
   readonly root: Hex32
-  /** Where that stands: what came later is lost. */
+  /** The revision and log time of that tree. Anything later is lost. */
   readonly revision: Revision
   readonly logTime: Ms
-  /** Place of the beginning in the log. */
+  /** The log index and term at which the new epoch starts. */
   readonly index: Revision
   readonly term: number
   readonly featureLevel: number
-  /** Of all that the new epoch begins with: the root of its state. */
+  /** The root of the new epoch's initial state. */
   readonly post: Hex32
-  /** By id. Nobody else is a node from then on. */
+  /** The complete new membership, sorted by id. */
   readonly nodes: readonly GenesisNode[]
   readonly reason: string
-  /** When it was written, by the clock of whoever did. */
+  /** When the document was written, by its author's clock. */
   readonly at: Ms
 }
 
@@ -64,7 +64,7 @@ const recoverBody = object<RecoverBody>(
     at: required(integer()),
   },
   ({ index, revision, nodes, reason }) => {
-    // Drills of earlier builds begin where a real restore does.
+    // Drills made by older builds start at the same index as a real restore.
     if (index !== beginningAfter(revision) && index !== beginningFor({ revision, reason })) {
       return invalid('index', 'is not where an epoch begins')
     }
@@ -79,7 +79,7 @@ type DecodedRecovery =
   | { readonly kind: 'ok'; readonly body: RecoverBody }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** Says nothing about who has signed it. */
+/** Checks only the format, not the signatures. */
 export function decodeRecovery({ type, body }: JointEnvelope): DecodedRecovery {
   if (type !== payloadType('recover')) {
     const message = `${type} is not the type of a document that begins an epoch`
@@ -96,7 +96,7 @@ interface RecoveryInput {
   readonly signed: JointEnvelope
   readonly clusterId: Hex32
   readonly governed: Governed
-  /** As it stood at the end of the last epoch; undefined for one that nobody has. */
+  /** Returns a key as it was at the end of the previous epoch, or undefined if it is unknown. */
   readonly keyOf: (keyId: Hex32) => ApproverKey | undefined
   readonly floor: Floor
   readonly coolOffMs: number
@@ -108,9 +108,9 @@ export type RecoveryCheck =
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
 /**
- * Whether enough people stand behind a new epoch: as many as the floor for `/sys/` asks for, each of whom could
- * approve a change of the nodes. Rules of policies ask for nothing more here: on the day of a disaster those whom
- * they name may not be there, and the floor is what nobody can take away.
+ * Checks that enough people signed a restore: the minimum approvals for `/sys/`, from people who could approve a node
+ * change. The policies' further requirements do not apply, because the people that they name may be unavailable in a
+ * disaster. The minimum still does, since no change can lower it.
  */
 export function checkRecovery(input: RecoveryInput): RecoveryCheck {
   const { signed, clusterId, governed, floor, keyOf, coolOffMs, verify } = input
@@ -125,7 +125,7 @@ export function checkRecovery(input: RecoveryInput): RecoveryCheck {
   for (const { keyId, signature } of signed.signatures) {
     const key = keyOf(keyId)
     const person = key && governed.person(key.key.person)
-    // One whom nobody knows proves nothing, and spoils nothing.
+    // A signature by an unknown key is ignored.
     if (key === undefined || person === undefined) continue
     const publicKey = decodePersonKey(key.key)
     if (publicKey.kind === 'refused' || !verify(publicKey.publicKey, message, signature)) {
@@ -156,8 +156,8 @@ function refused(code: Refusal['code'], message: string): RecoveryCheck {
 }
 
 /**
- * The same with the people and keys of genesis. It tells who signed, and is no reason to believe the restore:
- * these keys may have been revoked since, and others may have come.
+ * Like {@link checkRecovery}, with the people and keys of genesis. It identifies the signers, but is no reason to trust
+ * the restore, because keys may have been revoked or added since.
  */
 export function checkRecoveryByGenesis(
   signed: JointEnvelope,
@@ -180,69 +180,68 @@ export function checkRecoveryByGenesis(
 }
 
 /**
- * Where the number of the epoch stands in the config tree, from the first restore on. A restored cluster goes on
- * with the people, keys and rules that it had, and with another log. Epoch 0 begins with genesis, each later one
- * with a document that people have signed.
+ * The path of the epoch number, set from the first restore on. A restored cluster keeps its people, keys and rules, and
+ * starts a new log. Epoch 0 starts with genesis, and each later one with a signed restore document.
  */
 export const epochPath: Path = '/sys/cluster/epoch'
 
 /**
- * The change id of the values that a restore wrote itself. Below feature level 11 an ordinary change can have
- * it too, so this id alone never says that something is a restore.
+ * The change id of values that a restore wrote itself. Below feature level 11 an ordinary change can have it too, so
+ * the id alone does not identify a restore.
  */
 export const restoreId: Hex16 = '0'.repeat(32)
 
-/** Asks for the proof of what a restore wrote itself, where an ordinary change has {@link restoreId}. */
+/** The id that requests the proof of a restore's own writes, even if an ordinary change has {@link restoreId}. */
 export const restoreProofId = 'restore'
 
-/** The name of the cluster's audit log, and of the keys that sign for it. */
+/** Returns the name of the cluster's audit log, which is also the name of its signing keys. */
 export function originOf({ name }: Pick<Genesis, 'name'>, clusterId: Hex32, epoch = 0): string {
   const founded = `${name}/${clusterId}`
   return epoch === 0 ? founded : `${founded}/epoch/${epoch}`
 }
 
-/** More than any cluster writes between a backup and a disaster. */
+/** More revisions than any cluster writes between a backup and a disaster. */
 const revisionsApart = 1_000_000_000
 
 /**
- * The log index at which an epoch begins that goes on from this revision. What was written since and is lost
- * had revisions in between, and somebody may know them: none of them ever names something else.
+ * Returns the log index at which an epoch restored from this revision starts. The gap ensures that the revisions of
+ * lost writes, which clients may have seen, are never reused.
  */
 export function beginningAfter(revision: Revision): Revision {
   return beginningOf(revision) + revisionsApart
 }
 
-/** More than the restores of any cluster add up to. */
+/** More revisions than all restores of a cluster will skip. */
 const drillsApart = 1000 * revisionsApart
 
 /**
- * A drill begins at an index that no real restore reaches. Each proposal asserts the index of its epoch, so one
- * that was signed in a drill is stale in production, and also after a later restore from the same backup.
+ * A drill starts at an index that no real restore reaches. Each proposal asserts its epoch's index, so one signed in a
+ * drill is stale in production, even after a later restore from the same backup.
  */
 export function beginningFor(body: Pick<RecoverBody, 'revision' | 'reason'>): Revision {
   return beginningAfter(body.revision) + (isDrill(body) ? drillsApart : 0)
 }
 
-/** False in drills of builds that began them where a real restore begins. */
+/** False for drills made by older builds, which start at the same index as a real restore. */
 export function isInDrill(revision: Revision): boolean {
   return revision >= drillsApart
 }
 
-/** Whether a proposal asserts the epoch of a drill. Then neither it nor a decision on it counts in production. */
+/** Reports whether a proposal asserts a drill's epoch. It and its decisions then do not count in production. */
 export function isOfDrill({ asserts }: Pick<ProposeBody, 'asserts'>): boolean {
   return (
     asserts?.some(({ path, modRevision }) => path === epochPath && isInDrill(modRevision)) === true
   )
 }
 
-/** The log index at which the epoch of this revision began; 0 in the first one. */
+/** Returns the log index at which this revision's epoch started, which is 0 for the first epoch. */
 export function beginningOf(revision: Revision): Revision {
   return Math.floor(revision / revisionsApart) * revisionsApart
 }
 
 /**
- * What the people who sign a restore say about the cluster that it goes on from. `gone`: somebody has made sure.
- * `silent`: none of its nodes answered whoever prepared the restore. `lives`: this is a drill beside it.
+ * What the signers of a restore state about the old cluster. `gone`: an operator has confirmed that it is gone.
+ * `silent`: none of its nodes answered when the restore was prepared. `lives`: it still runs, and this is a drill.
  */
 export type OldCluster = 'gone' | 'silent' | 'lives'
 
@@ -252,17 +251,17 @@ const statements: Readonly<Record<OldCluster, string>> = {
   lives: ' [A drill: the old cluster lives on.]',
 }
 
-/** It stands at the end of the reason, where everybody reads it, also builds that know no more than that. */
+/** Appends the statement to the reason, so that signers see it even with older builds. */
 export function stateOldCluster(reason: string, old: OldCluster): string {
   return `${reason}${statements[old]}`
 }
 
-/** `old` is null in a document that says nothing about it, as those of earlier builds. */
+/** `old` is null if the document has no statement, as with older builds. */
 export function readOldCluster(text: string): {
   readonly reason: string
   readonly old: OldCluster | null
 } {
-  // A signer who reads these words anywhere in the reason believes that it is a drill, so it is one.
+  // These words anywhere in the reason make a signer think that it is a drill, so it counts as one.
   if (text.includes(statements.lives.trim())) {
     return { reason: text.replace(statements.lives, ''), old: 'lives' }
   }
@@ -280,8 +279,8 @@ export function isDrill({ reason }: Pick<RecoverBody, 'reason'>): boolean {
 const drillPrefix = 'drill:'
 
 /**
- * What the operator of a verifier writes down to believe this restore: the digest of the whole document. The name
- * of a drill says that it is one, so that nobody adds it to production by mistake.
+ * Returns the name that an operator configures to trust this restore: the digest of the document. A drill's name has a
+ * prefix, so that it is not added to production by mistake.
  */
 export function restoreName(signed: JointEnvelope, body: RecoverBody): string {
   return `${isDrill(body) ? drillPrefix : ''}${messageDigest(signed.type, signed.body)}`
@@ -295,5 +294,5 @@ export function isRestoreName(text: unknown): text is string {
   return typeof text === 'string' && /^(drill:)?[0-9a-f]{64}$/.test(text)
 }
 
-/** For messages about a text that is no such name. */
+/** Describes the format of a restore name, for error messages. */
 export const restoreNameForm = '64 hex digits, as `countersign restore finish` prints them'

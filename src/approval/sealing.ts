@@ -1,7 +1,7 @@
 /**
- * Whether a ciphertext can be what its reference says. Nobody without a key can tell whom a stanza of age is for,
- * nor what is inside; so the number of recipients is judged, the place it was sealed for, and that each
- * service still has the recipient that was taken. The service finds out the rest when it opens the value.
+ * Checks a sealed value against its key reference. Without the private key, an age stanza reveals neither its recipient
+ * nor the content. So this checks only the number of recipients, the path that the value was sealed for, and that each
+ * service still has the same recipient. The service verifies the rest when it decrypts.
  */
 import { refusal, type Refusal } from '../base/errors.js'
 import { compareCodeUnits, fromBase64 } from '../signing/index.js'
@@ -11,7 +11,7 @@ import type { Id, Op, Path } from './types.js'
 
 type Sealed = Extract<Op, { readonly sealed: unknown }>['sealed']
 
-/** The stanza that ties a ciphertext to its path: copied to another one it is refused there. */
+/** The stanza that binds a ciphertext to its path, so that a copy at another path is refused. */
 export const placeStanza = 'countersign-path'
 
 export function checkSealed(
@@ -39,7 +39,7 @@ export function checkSealed(
   return isSame ? null : misfit(path, 'it is for others than its reference says')
 }
 
-/** Undefined: it does not say, or says it twice. */
+/** Returns the path in the header, or undefined unless there is exactly one. */
 export function sealedPlace(
   stanzas: readonly { readonly words: readonly string[] }[],
 ): Path | undefined {
@@ -72,9 +72,8 @@ const scheme = 'age:'
 const isForServices = (keyReference: string): boolean => keyReference.startsWith(scheme)
 
 /**
- * For whom a value is sealed, as `keyReference` says it: `age:payments/ql3z7hjy,shop/x0d8pfqw`, each service with
- * the beginning of the recipient that was taken. Any other reference names a key that the cluster does not know,
- * such as `kms/payments`. Null: it does not name services, or not in this form.
+ * Parses a `keyReference` such as `age:payments/ql3z7hjy,shop/x0d8pfqw`: each service with the start of its recipient.
+ * Returns null if it is malformed, or names an external key such as `kms/payments`.
  */
 export function readSealedFor(keyReference: string): readonly SealedFor[] | null {
   if (!isForServices(keyReference)) return null
@@ -100,13 +99,13 @@ export function writeSealedFor(
   return scheme + sorted.map(({ name, recipient }) => `${name}/${markOf(recipient)}`).join(',')
 }
 
-/** The public half of a service's identity, in the form of age: `age1...`, bech32 of 32 bytes. */
+/** A service's age public key: `age1...`, the bech32 encoding of 32 bytes. */
 export const recipient: Check = (value, at) =>
   typeof value === 'string' && isRecipient(value)
     ? null
     : invalid(at, 'must be a recipient of age, such as age1... (X25519, 62 characters)')
 
-/** BIP 173. The checksum finds what a person mistyped. */
+/** Validates bech32 (BIP 173). The checksum catches typing errors. */
 export function isRecipient(text: string): boolean {
   if (text.length !== prefix.length + digitsOfKey + digitsOfChecksum) return false
   if (!text.startsWith(prefix)) return false
@@ -117,7 +116,7 @@ export function isRecipient(text: string): boolean {
   return (last & 0b1111) === 0 && checksum([...expandedPrefix, ...digits]) === 1
 }
 
-/** Tells the recipients of a service apart; people see it at the beginning of `age1...`. */
+/** Returns the first characters after `age1`, which distinguish a service's recipients. */
 export function markOf(recipientText: string): string {
   return recipientText.slice(prefix.length, prefix.length + markLength)
 }
@@ -132,7 +131,7 @@ const digitsOfKey = 52
 const digitsOfChecksum = 6
 const markLength = 8
 
-/** `age`: the high bits of each letter, 0, the low ones. */
+/** BIP 173's expansion of `age`: the letters' high bits, 0, then their low bits. */
 const expandedPrefix = [3, 3, 3, 0, 1, 7, 5]
 const generator = [0x3b6a57b2, 0x26508e6d, 0x1ea119fa, 0x3d4233dd, 0x2a1462b3]
 
@@ -147,15 +146,14 @@ function checksum(digits: readonly number[]): number {
 }
 
 interface Stanza {
-  /** The type, and what follows it. */
+  /** The stanza's type and arguments. */
   readonly words: readonly string[]
   readonly body: Uint8Array
 }
 
 /**
- * What everybody can read of a file in the age format (https://c2sp.org/age): its header names in stanzas who has
- * the key of the rest. Who holds that key has sealed the header as a whole, so no stanza can be exchanged by
- * somebody else. Null: it is no such file, or has no content.
+ * Parses the unencrypted header of an age file (https://c2sp.org/age). The header is authenticated with the file key,
+ * so a stanza cannot be swapped without that key. Returns null if the file is malformed or has no payload.
  */
 export function readAgeHeader(file: Uint8Array): readonly Stanza[] | null {
   const lines = new Lines(file)
@@ -176,11 +174,11 @@ export function readAgeHeader(file: Uint8Array): readonly Stanza[] | null {
   }
 }
 
-/** A nonce, and the tag of the last part. */
+/** A nonce, and the tag of the last chunk. */
 const contentBytesMin = 16 + 16
 const columns = 64
 
-/** Whole lines, and a last one that is shorter, or empty. */
+/** Reads a stanza's body: full lines, then one shorter or empty line. */
 function bodyAt(lines: Lines): Uint8Array | null {
   let text = ''
   for (;;) {
@@ -207,7 +205,7 @@ class Lines {
     return this.#bytes.length - this.#at
   }
 
-  /** Null at the end, and for a line that holds anything but visible ASCII and spaces. */
+  /** Returns null at the end, and for a line that is not printable ASCII. */
   next(): string | null {
     const end = this.#bytes.indexOf(0x0a, this.#at)
     if (end < 0) return null

@@ -1,4 +1,4 @@
-/** Whom a change that goes out in stages has reached: the same answer for everybody who asks. */
+/** Decides which readers a staged rollout has reached. The result is deterministic. */
 import type { Refusal } from '../base/errors.js'
 import { sha256 } from '../signing/index.js'
 import { invalid } from './forms/shape.js'
@@ -6,8 +6,8 @@ import { limits } from './limits.js'
 import type { Hex16, Label, ProposeBody, Reader, Stage } from './types.js'
 
 /**
- * Whether the stages up to `upTo` (from 0) give the change to the reader. Whoever was reached stays so. A
- * reader that names nobody is reached by the last stage only.
+ * Reports whether the stages 0 to `upTo` include the reader. A reader stays included once reached. An anonymous reader
+ * is reached only by the last stage.
  */
 export function isReached(
   stages: readonly Stage[],
@@ -23,7 +23,7 @@ export function isReached(
     .some((stage) => ('share' in stage ? lot < stage.share : hasAll(reader, stage.labels)))
 }
 
-/** Whether it is this very stage that gives it to the reader. */
+/** Reports whether this stage is the first to include the reader. */
 export function isReachedAt(
   stages: readonly Stage[],
   stage: number,
@@ -34,7 +34,7 @@ export function isReachedAt(
   return stage === 0 || !isReached(stages, stage - 1, changeId, reader)
 }
 
-/** 0 to 99. Each change draws again, so that no unit is always the first. */
+/** Returns the unit's bucket, 0 to 99. It depends on the change, so that no unit is always first. */
 function lotOf(changeId: Hex16, unit: string): number {
   const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
   return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % 100
@@ -47,8 +47,8 @@ function hasAll({ labels = [] }: Reader, wanted: readonly Label[]): boolean {
 }
 
 /**
- * Whether a unit has the change. A stage may choose by a label that the metrics do not say: then nobody can tell,
- * unless another stage has reached the unit.
+ * Returns a function that says whether a unit has the change. The answer is undefined if a stage selects by a label
+ * that the metrics lack, unless another stage has reached the unit.
  */
 export function havingOf(
   stages: readonly Stage[],
@@ -72,7 +72,7 @@ export function havingOf(
   }
 }
 
-/** What the stages of a proposal have to be together. */
+/** Checks the constraints across a proposal's stages. */
 export function checkStages({
   kind,
   stages,

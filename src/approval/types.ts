@@ -1,8 +1,8 @@
 /**
- * What is signed, and the ids in it. Documents: documents/types.ts. Shapes are exact: an absent
- * optional field is left out, unknown fields are refused, sets are sorted by code units.
+ * Types of signed bodies and their ids; documents/types.ts has the documents. Shapes are exact: optional fields are
+ * omitted, unknown fields are refused, and sets are sorted by code units.
  *
- * Units: `Ms` is log time in milliseconds since the Unix epoch; `Revision` is a log index.
+ * `Ms` is log time in milliseconds since the Unix epoch. `Revision` is a log index.
  */
 import type { Json } from '../signing/index.js'
 
@@ -16,7 +16,7 @@ export type Hex32 = string
 export type Hex16 = string
 export type Path = string
 export type Glob = string
-/** `<integer><unit>` with d h m s in falling order, as written: `15m`, `8h30m`. */
+/** A duration as written, with the units d, h, m, s in that order: `15m`, `8h30m`. */
 export type Duration = string
 
 // ---- signed bodies ------------------------------------------------------------------------
@@ -57,9 +57,9 @@ export interface Label {
   readonly value: string
 }
 
-/** A step of a change that goes out to its readers in stages: whom it reaches, and for how long it is watched. */
+/** One stage of a rollout: the readers that it reaches, and how long it is watched. */
 export type Stage =
-  /** Percent of all readers that name themselves. */
+  /** A percentage of the readers that give their name. */
   | { readonly share: number; readonly bake: Duration }
   /** Readers that have all of these labels. */
   | { readonly labels: readonly Label[]; readonly bake: Duration }
@@ -110,14 +110,17 @@ export interface ProposeBody extends Head {
   }
 }
 
-/** The same took effect in another cluster, which a detached part proves (docs/operating.md#federation). */
+/**
+ * Says that the same change took effect in another cluster. A detached part has the proof
+ * (docs/operating.md#federation).
+ */
 export interface Origin {
   /** Names the document `/sys/federation/<from>`, which the proposal asserts. */
   readonly from: Id
-  /** The change there, and what its people approved. */
+  /** The change's id and approved content digest in that cluster. */
   readonly changeId: Hex16
   readonly contentDigest: Hex32
-  /** It has stood there for so long at least. */
+  /** The change has been active there for at least this long. */
   readonly stood: Duration
   readonly proofDigest: Hex32
 }
@@ -150,7 +153,7 @@ export interface ActionBody extends Head {
   readonly commentDigest?: Hex32
 }
 
-/** Stops the next stages of a change, or lets them come again: type `stage`. */
+/** Type `stage`: pauses or resumes a rollout. */
 export interface StageBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
@@ -159,62 +162,62 @@ export interface StageBody extends Head {
   readonly commentDigest?: Hex32
 }
 
-/** What an analyser says of one revision: type `risk`, signed by a key of use `analyse`. */
+/** Type `risk`: an analyser's report on one revision, signed by a key with the use `analyse`. */
 export interface RiskBody extends Head {
   readonly changeId: Hex16
   readonly revision: number
   readonly contentDigest: Hex32
-  /** Log index of the state that was looked at. */
+  /** The log index of the analysed state. */
   readonly basedOn: Revision
   readonly tier: Tier
   /**
-   * The reasons, for people (docs/risk.md): a detached part, since they may speak of detached values.
-   * Never read at apply, so an analyser may learn to say more.
+   * Digest of the reasons (docs/risk.md). They are a detached part, because they may mention detached values. The state
+   * machine never reads them, so their format can grow.
    */
   readonly reportDigest: Hex32
 }
 
-/** What a detector says of an active change: type `detect`. */
+/** Type `detect`: a detector's report about an active change. */
 export interface DetectBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
   /** The signal that went wrong: one of the triggers of the change's rollback. */
   readonly trigger: Id
-  /** `freeze`: where the rollback cannot be used, nothing more shall happen to these paths for a while. */
+  /** `freeze` blocks changes to these paths for a while, for cases where a rollback is not possible. */
   readonly action: 'rollback' | 'freeze'
-  /** Sources of the signal whose samples it looked at. */
+  /** The signal's sources whose samples the detector used. */
   readonly sources: readonly Id[]
-  /** First and last bad sample, by the clock of its node. */
+  /** Times of the first and last bad sample, on the detector's clock. */
   readonly from: Ms
   readonly to: Ms
   readonly scorePpm: number
-  /** By how much the change is more suspect than the next one. */
+  /** The margin by which this change is more suspect than the next one. */
   readonly leadPpm: number
-  /** Of a detached part: the numbers behind it, for people. */
+  /** Digest of a detached part with the supporting numbers. */
   readonly evidenceDigest: Hex32
 }
 
-/** What a detector can say about a node of the cluster. */
+/** The actions that a detector can request for a node. */
 export type NodeAction = 'isolate' | 'release' | 'replace' | 'review'
 
-/** What a detector says of a node: type `detect` as well. It names the change that set the autopilot. */
+/** Also of type `detect`: a detector's report about a node. It names the change that set the autopilot. */
 export interface NodeDetectBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
-  /** `review`: whether it worked, where detectors do not end it themselves. */
+  /** `review` reports the outcome of an action that detectors do not end themselves. */
   readonly action: NodeAction
   readonly node: Id
-  /** What is wrong with it, sorted; none when it is well. */
+  /** The node's symptoms, sorted. Empty if it is healthy. */
   readonly symptoms: readonly Id[]
-  /** Voters that this detector finds of no use now, sorted. */
+  /** The voters that this detector considers unavailable, sorted. */
   readonly away: readonly Id[]
-  /** Of `replace`: the learner that takes the place. */
+  /** For `replace`: the learner that replaces the node. */
   readonly standby?: Id
-  /** Of `replace`: the node of this detector leads, and the standby holds its log. */
+  /** For `replace`: this detector's node is the leader, and the standby has its log. */
   readonly caughtUp?: 'yes' | 'no'
-  /** Of `release` and `review`: what the action before it was good for. */
+  /** For `release` and `review`: whether the previous action helped. */
   readonly outcome?: Outcome
-  /** By the clock of its node. */
+  /** A time on the detector's clock. */
   readonly since: Ms
   readonly scorePpm: number
   readonly evidenceDigest: Hex32
@@ -226,7 +229,7 @@ export interface AckBody extends Head {
   readonly seen: Seen
 }
 
-/** What a service has measured: type `samples`. It never goes into the log. */
+/** Type `samples`: a service's measurements. They never go into the log. */
 export interface SamplesBody {
   readonly v: 1
   readonly clusterId: Hex32
@@ -235,14 +238,14 @@ export interface SamplesBody {
   readonly samples: readonly {
     readonly signal: Id
     readonly source: Id
-    /** Where the source tells units apart: which one measured it. */
+    /** The unit that measured the value, if the source has units. */
     readonly unit?: string
     readonly at: Ms
     readonly value: number
   }[]
 }
 
-/** Signed by a node key; `node` and the node's key stand where a person's would. */
+/** A time stamp, signed with a node key. It has `node` where other bodies have `person`. */
 export interface StampBody {
   readonly v: 1
   readonly clusterId: Hex32
@@ -255,9 +258,9 @@ export interface StampBody {
 
 export type Tier = 'low' | 'medium' | 'high'
 
-/** Proves who reads, for a short while; see docs/security.md#read-access. */
+/** Proves a reader's identity for a short time (docs/security.md#read-access). */
 export interface ReadTokenBody extends Head {
-  /** The servers at which it is good. */
+  /** The servers that accept the token. */
   readonly audience: string
 }
 

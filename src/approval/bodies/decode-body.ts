@@ -1,7 +1,4 @@
-/**
- * The bodies that are not proposals: decisions, withdraw and activate, stages, risk, detections,
- * acknowledgements, stamps.
- */
+/** Decodes signed bodies, and defines the shapes of all but the proposal (propose.ts). */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import {
@@ -48,7 +45,7 @@ const aboutRevision = {
   changeId: required(hex16),
   revision: required(integer({ min: 1 })),
   contentDigest: required(hex32),
-  // There is always a next one: refusals name it.
+  // The maximum leaves room for the next number, which refusals name.
   seq: required(integer({ max: Number.MAX_SAFE_INTEGER - 1 })),
   commentDigest: optional(hex32),
 }
@@ -145,7 +142,7 @@ const nodeDetection = object<NodeDetectBody>(
   },
 )
 
-/** Type `detect`: of a node where it names one, else of a change. */
+/** Type `detect` is about a node if it names one, and otherwise about a change. */
 const detectBody: Check = (body, at) =>
   (isObject(body) && Object.hasOwn(body, 'node') ? nodeDetection : changeDetection)(body, at)
 
@@ -159,8 +156,8 @@ const stampBody = object<StampBody>({
 })
 
 /**
- * From an envelope to a typed body: checks 1 to 3 of docs/protocol.md#approval-model (version known, canonical,
- * type and form). Signature, key and everything about state come after. Fields: docs/protocol.md#signing.
+ * A body that passed checks 1 to 3 of docs/protocol.md#approval-model: known version, canonical encoding, type and
+ * shape. Signature, key and state are checked later. docs/protocol.md#signing lists the fields.
  */
 export type SignedBody =
   | { readonly word: 'propose'; readonly body: ProposeBody }
@@ -240,7 +237,7 @@ function checkBody(
   if (Object.hasOwn(body, 'decision') && body['decision'] !== word) {
     return refusal('BAD_TYPE', `the type says ${word}, the body says another decision`)
   }
-  // DSSE calls the envelope's key id a hint; the signed one decides.
+  // The envelope's key id is only a hint in DSSE, so it must match the signed one.
   if (body['keyId'] !== keyId) return invalid('keyId', 'differs from the key id of the envelope')
   if (word !== 'propose') return null
   const propose = body as unknown as ProposeBody

@@ -30,7 +30,7 @@ import { federationPath } from '../documents/federation.js'
 import { checkStages } from '../stages.js'
 import type { Op, PathRevision, ProposeBody } from '../types.js'
 
-/** Every signed body begins with these. */
+/** The fields that every signed body has. */
 export const head = {
   v: required(integer({ min: 1, max: 1 })),
   clusterId: required(hex32),
@@ -197,7 +197,7 @@ const fields: FieldsOf<ProposeBody> = {
 
 export const proposeBody: Check = object<ProposeBody>(fields, checkWhole)
 
-/** What one field cannot say alone. */
+/** Checks the constraints between fields. */
 function checkWhole(body: ProposeBody): Refusal | null {
   if (body.revision > 1 !== (body.previousDigest !== undefined)) {
     return invalid('previousDigest', 'stands there exactly when revision is above 1')
@@ -218,7 +218,7 @@ function checkWhole(body: ProposeBody): Refusal | null {
   return checkBase(body) ?? checkRollbackOps(body) ?? checkStages(body) ?? checkOrigin(body)
 }
 
-/** The proof is as good as the document that it was judged by: with that, the change goes STALE. */
+/** The proposal must assert the federation document that verifies its proof, so that it goes STALE if that changes. */
 function checkOrigin(body: ProposeBody): Refusal | null {
   const { origin, kind, asserts = [] } = body
   if (origin === undefined) return null
@@ -240,7 +240,7 @@ function checkBase(body: ProposeBody): Refusal | null {
   return matches ? null : invalid('base', 'must name exactly the paths of ops')
 }
 
-/** A grant may write what the change wrote, nothing else: only those revisions are expected. */
+/** A rollback plan may write only the change's own paths, because only their revisions are known. */
 function checkRollbackOps(body: ProposeBody): Refusal | null {
   const written = new Set(body.ops.map((one) => one.path))
   const beyond = body.rollback?.ops?.find((one) => !written.has(one.path))

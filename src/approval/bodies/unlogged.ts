@@ -16,7 +16,10 @@ import {
 import { limits } from '../limits.js'
 import type { ReadTokenBody, SamplesBody } from '../types.js'
 
-/** Proves who reads (docs/security.md#read-access): good for a short while at the servers that it names. */
+/**
+ * A read token proves a reader's identity to the servers that it names, for a short time
+ * (docs/security.md#read-access).
+ */
 export const tokenBody = object<ReadTokenBody>({
   v: required(integer({ min: 1, max: 1 })),
   clusterId: required(hex32),
@@ -37,10 +40,7 @@ const postedSample = object<SamplesBody['samples'][number]>({
   value: required(number),
 })
 
-/**
- * Samples that a service posts. Each node takes its own copy, and the time of each sample keeps an old
- * message from being used again.
- */
+/** Samples that a service posts to each node. Their timestamps prevent the replay of an old message. */
 const samplesBody = object<SamplesBody>({
   v: required(integer({ min: 1, max: 1 })),
   clusterId: required(hex32),
@@ -55,7 +55,7 @@ type Decoded<Body> =
 
 type Signed = Pick<Envelope, 'type' | 'body' | 'keyId'>
 
-/** The form alone: BAD_TYPE, NON_CANONICAL, BODY_INVALID. */
+/** Checks only the format. Fails with BAD_TYPE, NON_CANONICAL or BODY_INVALID. */
 export function decodeReadToken(envelope: Signed): Decoded<ReadTokenBody> {
   if (envelope.type !== payloadType('read')) {
     return refused(refusal('BAD_TYPE', 'A token is signed under the type `read`.'))
@@ -63,7 +63,7 @@ export function decodeReadToken(envelope: Signed): Decoded<ReadTokenBody> {
   return decodeAs<ReadTokenBody>(envelope, tokenBody)
 }
 
-/** The form alone: BAD_TYPE, TOO_LARGE, NON_CANONICAL, BODY_INVALID. */
+/** Checks only the format. Fails with BAD_TYPE, TOO_LARGE, NON_CANONICAL or BODY_INVALID. */
 export function decodeSamples(envelope: Signed): Decoded<SamplesBody> {
   if (envelope.type !== payloadType('samples')) {
     return refused(refusal('BAD_TYPE', 'Samples are signed under the type `samples`.'))

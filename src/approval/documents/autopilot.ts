@@ -1,6 +1,5 @@
 /**
- * What people allow the nodes to do about an unhealthy one among them, `/sys/cluster/autopilot`, and which nodes stand
- * apart now, `/sys/cluster/isolated` (docs/rollback.md).
+ * The documents for handling unhealthy nodes: `/sys/cluster/autopilot` and `/sys/cluster/isolated` (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
 import { features, hasFeature } from '../bodies/features.js'
@@ -29,19 +28,19 @@ import type { Duration, Id, NodeAction } from '../types.js'
 
 /** What detectors may do about unhealthy nodes, at `/sys/cluster/autopilot`. */
 export interface Autopilot {
-  /** Learners that may take the place of a dead voter; the first that can goes first. */
+  /** Learners that may replace a dead voter, in order of preference. */
   readonly standby: readonly Id[]
-  /** So long a voter has to have been silent. */
+  /** How long a voter must be silent before it is replaced. */
   readonly after: Duration
-  /** Any one line of detectors suffices. */
+  /** The detectors that must agree. Any one line is enough. */
   readonly by: readonly Line[]
-  /** Actions that need not have proved themselves here before. */
+  /** Actions that are allowed without a record of success in this cluster. */
   readonly safe: readonly LearnedAction[]
 }
 
 export type LearnedAction = Extract<NodeAction, 'isolate' | 'replace'>
 
-/** A node that votes and stores, and serves nobody: one of the list at `/sys/cluster/isolated`. */
+/** An entry of `/sys/cluster/isolated`. The node still votes and stores the log, but serves no clients. */
 export interface IsolatedNode {
   readonly node: Id
   readonly symptoms: readonly Id[]
@@ -51,7 +50,7 @@ export interface IsolatedNode {
 export const autopilotPath = '/sys/cluster/autopilot'
 export const isolatedPath = '/sys/cluster/isolated'
 
-/** One node alone decides nothing about another. */
+/** At least two detectors must agree, so that one node cannot act against another. */
 const line = object<Line>({
   count: required(integer({ min: 2, max: limits.lineCountMax })),
   group: required(id),
@@ -85,7 +84,7 @@ const isolatedNodes: Check = setOf(
 export const autopilotRow: DocumentKind<Autopilot | 'deleted'> = {
   path: autopilotPath,
   change: 'node',
-  // Its path was let in one level before its value.
+  // The path was accepted one feature level before any value for it.
   level: features.automaticRollback,
   check: (level) => (hasFeature(level, 'healing') ? autopilot : notUsedYet),
   mayDelete: true,
@@ -104,7 +103,7 @@ export const isolatedRow: DocumentKind<readonly IsolatedNode[]> = {
   weakens: neverWeakens,
 }
 
-/** Nobody but detectors speaks there: people isolate by a change. */
+/** The groups may contain only detectors. People isolate a node by proposing a change. */
 function checkAutopilot({ by: lines }: Autopilot, after: Governed): Refusal | null {
   for (const { group } of lines) {
     const members = [...membersOf(after, group)]
@@ -115,7 +114,7 @@ function checkAutopilot({ by: lines }: Autopilot, after: Governed): Refusal | nu
   return null
 }
 
-/** A majority of the voters stays to serve. */
+/** A majority of the voters must keep serving clients. */
 export function checkIsolated(isolated: readonly IsolatedNode[], after: Governed): Refusal | null {
   const unknown = isolated.find(({ node }) => after.node(node) === undefined)
   if (unknown !== undefined) return invalid(isolatedPath, `${unknown.node} is no node`)

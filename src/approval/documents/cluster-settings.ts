@@ -1,4 +1,4 @@
-/** What the cluster as a whole has one value of, below `/sys/cluster/`. */
+/** The cluster-wide settings under `/sys/cluster/`. */
 import { clockPath, featureLevelPath, features } from '../bodies/features.js'
 import { integer, invalid, oneOf, type Check } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -7,7 +7,7 @@ import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
 
 export const auditFromPath = '/sys/cluster/auditFrom'
 
-/** What each may follow, the state machine says: it knows the log. */
+/** The state machine checks the transitions of these settings, because that needs the log. */
 const setting = {
   change: 'node',
   mayDelete: false,
@@ -15,7 +15,7 @@ const setting = {
   weakens: neverWeakens,
 } as const
 
-/** Which rules all entries from here on are judged by. */
+/** The feature level for all later entries. */
 export const featureLevelRow: DocumentKind<number> = {
   ...setting,
   path: featureLevelPath,
@@ -32,8 +32,8 @@ export const auditFromRow: DocumentKind<number> = {
 }
 
 /**
- * `off`: detectors speak, and nothing follows. That loosens nothing: like a revoked key it takes power away, and a
- * machine that errs is stopped at once.
+ * With `off`, detectors still report but trigger no action. Like revoking a key, this only removes power, so it is not
+ * delayed and faulty automation can be stopped at once.
  */
 export const automationRow: DocumentKind<'on' | 'off'> = {
   ...setting,
@@ -42,7 +42,7 @@ export const automationRow: DocumentKind<'on' | 'off'> = {
   check: () => oneOf('on', 'off'),
 }
 
-/** The log time to go on from. */
+/** The log time to continue from. */
 export const clockRow: DocumentKind<Ms> = {
   ...setting,
   path: clockPath,
@@ -52,7 +52,7 @@ export const clockRow: DocumentKind<Ms> = {
 
 export const noiseAcknowledgedPath = '/sys/cluster/noiseAcknowledged'
 
-/** The log index up to which people have looked into the forged entries. */
+/** The log index up to which operators have reviewed the forged entries. */
 export const noiseAcknowledgedRow: DocumentKind<number> = {
   ...setting,
   path: noiseAcknowledgedPath,
@@ -62,7 +62,7 @@ export const noiseAcknowledgedRow: DocumentKind<number> = {
 
 export const notUsedYet: Check = (_value, at) => invalid(at, 'is not used at this feature level')
 
-/** How many nodes cosign a checkpoint. The name is taken, and no feature level has values for it yet. */
+/** The number of nodes that must cosign a checkpoint. The path is reserved, and no feature level accepts a value. */
 export const cosignQuorumRow: DocumentKind<never> = {
   ...setting,
   path: '/sys/cluster/cosignQuorum',

@@ -1,4 +1,4 @@
-/** What one kind of document below `/sys/` says of itself. The list of them is in `registry.ts`. */
+/** The interface that each kind of document under `/sys/` implements. registry.ts lists the kinds. */
 import type { Refusal } from '../../base/errors.js'
 import type { Envelope, Verify } from '../../signing/index.js'
 import type { Check } from '../forms/shape.js'
@@ -6,26 +6,26 @@ import type { Governed } from '../governed.js'
 import type { Readers, Service, Signal } from './types.js'
 import type { AckBody, ChangeKind, Duration, Hex32, Id, Path } from '../types.js'
 
-/** `Held`: what stands at the path after a change; with `'deleted'` where it may be deleted. */
+/** `Held` is the value at the path after a change. It includes `'deleted'` if the document may be deleted. */
 export interface DocumentKind<Held> {
-  /** A folder with a document for each name (`/sys/groups/`), or the path of the only one. */
+  /** A folder with one document per name (`/sys/groups/`), or the path of a single document. */
   readonly path: Path
-  /** What the names in the folder are like. Absent: ids. */
+  /** Validates a name in the folder. By default, names are ids. */
   readonly isName?: (name: string) => boolean
-  /** The field that says the name again. */
+  /** The field that must repeat the name. */
   readonly nameField?: 'id' | 'keyId' | 'name'
   /** The kind of a change that writes it. */
   readonly change: ChangeKind
-  /** The feature level from which on a change may write it. */
+  /** The first feature level at which a change may write it. */
   readonly level: number
-  /** Its form at a feature level. Logs of old levels are judged by the old form for ever. */
+  /** Returns its shape at a feature level. The shape of a released level never changes. */
   readonly check: (level: number) => Check
   readonly mayDelete: 'deleted' extends Held ? true : false
-  /** Against the state before and after the change; {@link followsAny} when nothing binds it. */
+  /** Checks the transition against the state before and after the change. {@link followsAny} allows all. */
   readonly mayFollow: (after: Held, name: string, input: Succession) => Refusal | null
   /**
-   * Whether it loosens anything: then the `weakeningDelay` of the rules in force holds the change up. What is
-   * not provably as tight as before does. {@link neverWeakens} when there is nothing to loosen.
+   * Reports whether the write loosens a restriction, in which case the current rules' `weakeningDelay` applies.
+   * Anything not provably as strict counts. Use {@link neverWeakens} if there is nothing to loosen.
    */
   readonly weakens: (after: Held, name: string, standing: Standing) => boolean
 }
@@ -35,12 +35,12 @@ export const neverWeakens = (): boolean => false
 
 export interface Succession {
   readonly before: Governed
-  /** With all documents of the change. */
+  /** The state with all documents of the change applied. */
   readonly after: Governed
   readonly clusterId: Hex32
   readonly featureLevel: number
   readonly verify: Verify
-  /** Handed in, because the decoder of bodies asks the registry itself. */
+  /** Injected to avoid an import cycle: the body decoder imports the registry. */
   readonly decodeAck: (envelope: Envelope) => DecodedAck
 }
 
@@ -48,22 +48,22 @@ export type DecodedAck =
   | { readonly kind: 'ok'; readonly body: AckBody }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/** What stands before a change, as far as a change can loosen it. */
+/** The parts of the current state that a change can loosen. */
 export interface Standing {
   readonly before: Governed
   readonly deadlines: Deadlines
   readonly readers: ReadonlyMap<Id, Readers>
-  /** Absent below the feature level from which on it weakens a cluster to blind what watches changes. */
+  /** Absent below the feature level at which reduced monitoring counts as weakening. */
   readonly watch?: Watch
 }
 
-/** How long a change may be open, and may be used, where its rules say nothing. */
+/** The default deadlines for approving (`open`) and activating (`use`) a change. */
 export interface Deadlines {
   readonly open: Duration
   readonly use: Duration
   /**
-   * What may bind where a rule says no deadline any more: the default, or a longer one of another
-   * rule. Absent: the default.
+   * The longest deadlines that could apply if a rule drops its own: the default, or a longer one from another rule. If
+   * absent, the default applies.
    */
   readonly loosest?: { readonly open: Duration; readonly use: Duration }
 }
@@ -71,6 +71,6 @@ export interface Deadlines {
 export interface Watch {
   readonly signals: ReadonlyMap<Id, Signal>
   readonly services: ReadonlyMap<Id, Service>
-  /** Signals that a policy watches: only these can be blinded. */
+  /** The signals that a policy watches. Only changes to these can reduce monitoring. */
   readonly watched: ReadonlySet<Id>
 }

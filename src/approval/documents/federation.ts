@@ -1,7 +1,7 @@
 /**
- * The document of another cluster at `/sys/federation/<name>`: what this one believes of it, and which of its
- * changes may be proposed here with proof (docs/operating.md#federation). It gives nothing away by itself: what a proof is
- * worth, the rules say.
+ * The document at `/sys/federation/<name>`: the trusted keys of another cluster, and which of its changes may be
+ * proposed here with proof (docs/operating.md#federation). It grants nothing alone, because the rules decide what a
+ * proof is worth.
  */
 import type { Refusal } from '../../base/errors.js'
 import {
@@ -34,28 +34,29 @@ import type { Duration, Hex32, Id, Path, Revision } from '../types.js'
 import type { GenesisNode } from './types.js'
 import { followsAny, type DocumentKind } from './document-kind.js'
 
-/** A cluster whose changes may be proposed here with proof, at `/sys/federation/<name>`. */
 export interface FederatedCluster {
-  /** Its log is called `<name>/<clusterId>`, with the number of its epoch behind it. */
+  /** The cluster's name. Its log's origin is `<name>/<clusterId>`, followed by the epoch if there is one. */
   readonly name: string
   readonly clusterId: Hex32
-  /** Of the restore that its log began with; absent when it never was restored. */
+  /** The epoch of its latest restore. Absent if it was never restored. */
   readonly epoch?: number
-  /** Its voters; a majority of them certifies. Keys are SPKI DER in base64. */
+  /** Its voters, a majority of which must cosign. Keys are SPKI DER in base64. */
   readonly nodes: readonly Pick<GenesisNode, 'id' | 'logKey' | 'cosignerKey'>[]
-  /** Whose approvals there count here, by their own keys: nodes cannot make people up. */
+  /**
+   * The people whose approvals in that cluster count here. Their keys are listed, so its nodes cannot invent people.
+   */
   readonly people: readonly FederatedPerson[]
-  /** So many different ones of them have approved. */
+  /** How many of these people must have approved. */
   readonly need: number
-  /** Which paths may come, and where they land. Each ends in `/`. */
+  /** Maps path prefixes there to prefixes here. Each ends in `/`. */
   readonly carry: readonly { readonly from: string; readonly to: string }[]
-  /** A change comes once it has stood there for so long. */
+  /** How long a change must have been active there. */
   readonly after: Duration
-  /** What took effect there up to this log index does not come. */
+  /** Changes activated there up to this log index are not accepted. */
   readonly since: Revision
 }
 
-/** `algorithm` and `authenticator` from feature level 10 on. */
+/** `algorithm` and `authenticator` need feature level 10. */
 interface FederatedPerson extends KeyDescription {
   readonly person: Id
 }
@@ -136,7 +137,7 @@ export const federationRow: DocumentKind<FederatedCluster | 'deleted'> = {
   check: (level) => (hasFeature(level, 'authenticators') ? withAnyKeys : withPlainKeys),
   mayDelete: true,
   mayFollow: followsAny,
-  // To cut another cluster off is never delayed.
+  // Removing another cluster is never delayed.
   weakens: (after) => after !== 'deleted',
 }
 
@@ -144,11 +145,11 @@ function checkWhole({ people, need, nodes, carry }: FederatedCluster, at: string
   if (new Set(people.map((one) => one.person)).size < need) {
     return invalid(within(at, 'need'), 'is more than there are people')
   }
-  // One key that stands for two nodes would be a majority by itself.
+  // A key listed for two nodes could form a majority alone.
   if (new Set(nodes.map(({ cosignerKey }) => cosignerKey)).size < nodes.length) {
     return invalid(within(at, 'nodes'), 'names one cosigner key twice')
   }
-  // One path there is one path here, and the other way round.
+  // Paths must map one to one, so no prefix may contain another.
   for (const side of ['from', 'to'] as const) {
     const sorted = carry.map((one) => one[side]).sort(compareCodeUnits)
     const nested = sorted.find((one, i) => i > 0 && one.startsWith(sorted[i - 1] ?? ''))

@@ -1,4 +1,4 @@
-/** Paths and a time in which nothing ordinary is activated, at `/sys/freezes/<id>`. */
+/** A period in which no ordinary change to these paths is activated. Stored at `/sys/freezes/<id>`. */
 import { features } from '../bodies/features.js'
 import { glob } from '../forms/path.js'
 import {

@@ -27,7 +27,7 @@ export const groupRow: DocumentKind<Group | 'deleted'> = {
     const old = before.group(name)?.members ?? []
     const members = after === 'deleted' ? [] : after.members
     const isSmaller = members.every((one) => old.includes(one))
-    // Where the group can veto, fewer members loosen as well.
+    // If the group can veto, removing members also weakens the rules.
     return !isSmaller || (mayVeto(before, name) && !old.every((one) => members.includes(one)))
   },
 }

@@ -39,10 +39,10 @@ const plainFields: FieldsOf<Omit<PersonKey, 'authenticator'>> = {
   status: required(oneOf('active', 'revoked')),
 }
 
-/** The form below the level of authenticators. */
+/** The shape before the feature level that adds authenticators. */
 const plainKey = object<Omit<PersonKey, 'authenticator'>>(plainFields, checkId)
 
-/** What `algorithm` and `authenticator` may be, signing/ says. */
+/** signing/ validates `algorithm` and `authenticator`. */
 export const key = object<PersonKey>(
   { ...plainFields, algorithm: required(anyJson), authenticator: optional(anyJson) },
   checkId,
@@ -77,7 +77,7 @@ const usesOf: Readonly<Record<PersonKind, readonly KeyUse[]>> = {
   service: ['analyse', 'detect'],
 }
 
-/** Agents never approve, humans are no detectors. `level`: the committed feature level. */
+/** Checks a key's uses against its owner's kind. For example, agents never approve and humans never detect. */
 export function checkUses(
   one: PersonKey,
   owner: Person,
@@ -87,7 +87,7 @@ export function checkUses(
   if (one.authenticator !== undefined && owner.kind !== 'human') {
     return invalid(within(at, 'algorithm'), `must be ed25519: ${owner.id} is of kind ${owner.kind}`)
   }
-  // A service proposes what another cluster proves, and nothing else.
+  // A service may propose only changes that another cluster proves.
   const mayBring = owner.kind === 'service' && hasFeature(level, 'federation')
   const wrong = one.uses.find(
     (use) => !usesOf[owner.kind].includes(use) && !(mayBring && use === 'propose'),
@@ -96,7 +96,7 @@ export function checkUses(
   return invalid(within(at, 'uses'), `may not hold ${wrong}: ${owner.id} is of kind ${owner.kind}`)
 }
 
-/** Its owner and its proof are for ever, and `revoked` is final. */
+/** A key's owner and proof never change, and `revoked` is final. */
 function checkKey(one: PersonKey, input: Succession): Refusal | null {
   const at = `/sys/keys/${one.keyId}`
   const owner = input.after.person(one.person)
@@ -128,20 +128,20 @@ function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | n
 }
 
 /**
- * One private key has many ids, one for each kind and page. It is registered once, so that it is never two people,
- * and never comes back after it was revoked.
+ * One private key can have many ids, one per algorithm and origin. It may be registered only once, so that it cannot
+ * count as two people or return after a revocation.
  */
 function checkUnused(one: PersonKey, at: string, input: Succession): Refusal | null {
   if (!hasFeature(input, 'authenticators')) return null
   for (const other of input.after.keys()) {
     if (other.publicKey !== one.publicKey || other.keyId === one.keyId) continue
-    // Which one is not named: the order of the keys differs from node to node.
+    // The message omits the other key, because the order of keys differs between nodes.
     return invalid(`${at}.publicKey`, 'is registered under another key id')
   }
   return null
 }
 
-/** An `ack` of this cluster, by the key itself, over its own person and id: somebody holds the key. */
+/** Checks the proof of possession: an `ack` for this cluster, signed by the key, that names the key and its owner. */
 function checkProof(one: PersonKey, at: string, input: Succession): Refusal | null {
   if (one.proof === undefined) return invalid(at, 'is missing: an ack signed by the new key')
   const decoded = envelopeFromJson(one.proof, signatureFormsAt(input.featureLevel))
@@ -160,7 +160,7 @@ function checkProof(one: PersonKey, at: string, input: Succession): Refusal | nu
   return invalid(at, 'is not signed by the new key')
 }
 
-/** Revoking is never delayed; a key with fewer uses holds less. */
+/** Revoking a key or reducing its uses is never delayed. */
 function isAsTight(before: PersonKey | undefined, after: PersonKey): boolean {
   if (after.status === 'revoked') return true
   return before?.status === 'active' && after.uses.every((use) => before.uses.includes(use))

@@ -1,8 +1,7 @@
 /**
- * What may follow what among nodes (feature level 2). An id names one node for ever: its incarnation
- * is bound to one data directory, so a node that lost its disk, and with it its votes, cannot come
- * back under the name under which it voted (Raft dissertation, 3.8: votes outlive restarts). And the
- * voters that stay can go on alone until the new ones have caught up.
+ * Checks membership changes (feature level 2). A node id is never reused, and its incarnation is bound to one data
+ * directory. A node that lost its disk therefore cannot rejoin under the id with which it voted (Raft dissertation,
+ * 3.8). The remaining voters must be able to continue until the new ones have caught up.
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -15,7 +14,7 @@ import type { Hex16, Id, Revision } from '../types.js'
 import { nodeKeyFields } from './node.js'
 import type { GovernedDocument } from './registry.js'
 
-/** A node id that was given away once, whether the node is there or gone. */
+/** A node id that has been assigned, to a current or a removed node. */
 export interface UsedNode {
   readonly id: Id
   readonly incarnation: Hex16
@@ -28,14 +27,14 @@ export interface UsedNode {
 
 interface MembershipInput {
   readonly before: Governed
-  /** With all documents of the change. */
+  /** The state with all documents of the change applied. */
   readonly after: Governed
   readonly documents: readonly GovernedDocument[]
-  /** Any order. */
+  /** Returns the used ids in any order. */
   readonly used: () => Iterable<UsedNode>
 }
 
-/** NODE_ID_USED, NODE_IDENTITY, NODE_KEY_USED, VOTERS_UNSAFE, or BODY_INVALID for an address. */
+/** Fails with NODE_ID_USED, NODE_IDENTITY, NODE_KEY_USED, VOTERS_UNSAFE, or BODY_INVALID for an address. */
 export function checkMembership(input: MembershipInput): Refusal | null {
   const changed = input.documents.filter((document) => document.kind === 'node')
   if (changed.length === 0) return null
@@ -48,10 +47,7 @@ export function checkMembership(input: MembershipInput): Refusal | null {
   return checkVoters(input)
 }
 
-/**
- * What a refusal says must not depend on the order in which a node came to know the others: it is a leaf,
- * and a node that was restarted has another order.
- */
+/** Refusals go into the audit log, so they must not depend on iteration order, which differs after a restart. */
 function byId<Node extends { readonly id: Id }>(nodes: Iterable<Node>): readonly Node[] {
   return [...nodes].sort((a, b) => compareCodeUnits(a.id, b.id))
 }
@@ -120,8 +116,8 @@ function checkAddress(node: GenesisNode, after: Governed): Refusal | null {
 }
 
 /**
- * Members of before must be a majority of the voters of after. Log time needs stamps of a majority
- * of the voters: with a majority of newcomers that never start it would stand still for ever.
+ * Existing members must form a majority of the new voters. Log time needs time stamps from a majority, so it would stop
+ * forever if a majority of new nodes never started.
  */
 function checkVoters({ before, after }: MembershipInput): Refusal | null {
   const voters = [...after.nodes()].filter(({ role }) => role === 'voter')

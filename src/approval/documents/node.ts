@@ -1,4 +1,4 @@
-/** The nodes of the cluster, at `/sys/nodes/<id>` and in genesis. What may follow what: membership.ts. */
+/** The cluster's nodes, at `/sys/nodes/<id>` and in genesis. membership.ts checks changes to them. */
 import { features } from '../bodies/features.js'
 import type { Refusal } from '../../base/errors.js'
 import {
@@ -76,13 +76,13 @@ const fields = {
   cosignerKey: required(base64),
 }
 
-/** As feature level 1 took it in genesis: any text is an address. */
+/** The shape that feature level 1 accepts in genesis, where any text is an address. */
 export const foundingNode: Check = object<GenesisNode>({
   ...fields,
   address: required(text(limits.addressBytesMax, { min: 1 })),
 })
 
-/** From feature level 2 on: dialled as it stands, with three sound and different keys. */
+/** The shape from feature level 2: a valid address and three different valid keys. */
 export const node: Check = object<GenesisNode>(
   { ...fields, address: required(address) },
   checkNodeKeys,
@@ -106,22 +106,22 @@ export const nodeRow: DocumentKind<GenesisNode | 'deleted'> = {
   level: features.nodeChanges,
   check: () => node,
   mayDelete: true,
-  // All nodes of a change are looked at together: `checkMembership`.
+  // `checkMembership` checks all nodes of a change together.
   mayFollow: followsAny,
-  // Nodes approve nothing, and a delay counts in log time, which may stand still until the very change that
-  // replaces dead voters is active.
+  // Nodes cannot approve changes. Also, a delay runs in log time, which may be stopped until this very change replaces
+  // the dead voters.
   weakens: neverWeakens,
 }
 
-/** Whether one of the nodes holds this SPKI (base64). */
+/** Reports whether one of the nodes has this public key (SPKI in base64). */
 export function holdsKey(nodes: Iterable<GenesisNode>, publicKey: string): boolean {
   for (const one of nodes) if (nodeKeyFields.some((field) => one[field] === publicKey)) return true
   return false
 }
 
 /**
- * Names all members of a cluster at once. It stands in the leaf of each change of the nodes: so whoever
- * follows the nodes from genesis notices when a change was kept from him.
+ * Returns a digest of all members. The leaf of each membership change has it, so a verifier that follows the membership
+ * from genesis notices an omitted change.
  */
 export function nodesDigest(nodes: Iterable<GenesisNode>): Hex32 {
   const documents = [...nodes].sort((a, b) => compareCodeUnits(a.id, b.id))

@@ -38,7 +38,7 @@ const plainFields: FieldsOf<Omit<Person, 'accounts'>> = {
   ),
 }
 
-/** The form below the feature level that brings accounts. */
+/** The shape before the feature level that adds accounts. */
 const plainPerson = object<Omit<Person, 'accounts'>>(plainFields, checkFieldsOfKind)
 
 export const person = object<Person>(
@@ -77,7 +77,7 @@ export const personRow: DocumentKind<Person> = {
   weakens: (after, name, { before }) => !isAsTight(before.person(name), after),
 }
 
-/** The kind is for ever, `removed` is final, a sponsor is a human, and one detector runs beside a node. */
+/** Checks that the kind is unchanged, `removed` is final, a sponsor is human, and a node has at most one detector. */
 function checkPerson(one: Person, { before, after }: Succession): Refusal | null {
   const at = `/sys/people/${one.id}`
   const old = before.person(one.id)
@@ -97,7 +97,7 @@ function checkPerson(one: Person, { before, after }: Succession): Refusal | null
   return invalid(`${at}.node`, `${other} runs beside ${one.node} already`)
 }
 
-/** Suspending and removing are never delayed; a new or returning person is more power, and so is a lost account. */
+/** Suspending and removing are never delayed. Adding or reactivating a person weakens, as does dropping an account. */
 function isAsTight(before: Person | undefined, after: Person): boolean {
   if (before === undefined) return false
   if (after.status !== 'active') return true
@@ -117,7 +117,7 @@ function isCovered(before: readonly Glob[], after: readonly Glob[]): boolean {
   )
 }
 
-/** An agent without a quota is bound by the limits of genesis only. */
+/** An agent without a quota has only the limits of genesis. */
 function isSmallerQuota(before: Person['quota'], after: Person['quota']): boolean {
   if (before === undefined) return true
   return after !== undefined && after.open <= before.open && after.perDay <= before.perDay

@@ -1,7 +1,6 @@
 /**
- * The JSON Schema of a policy document, for editors and for messages that name every fault at once
- * (CLI, api). What counts at apply is the decoder in policy.ts; a test holds both together on a
- * corpus. The one user of ajv: apply never reaches a schema library's defaults.
+ * The JSON Schema of a policy, for editors and for messages that list all errors at once. The state machine uses the
+ * decoder in policy.ts instead, so it never depends on ajv's behaviour. A test compares the two.
  */
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv'
 import { isObject } from '../../base/unknown-json.js'
@@ -130,9 +129,9 @@ export const policySchema = {
 
 let compiled: ValidateFunction | undefined
 
-/** Every fault as `place: what is wrong`; empty when the document passes. */
+/** Returns every error as `place: message`. */
 export function schemaFaults(document: Json): readonly string[] {
-  // Compiled at first use: 20 ms that most commands do not need.
+  // Compiling takes 20 ms, and most commands do not need it.
   compiled ??= new Ajv({ allErrors: true, strict: true, strictRequired: false }).compile(
     policySchema,
   )

@@ -1,7 +1,7 @@
 /**
- * The policy decoder that counts. The JSON Schema serves editors; this one runs at apply and also
- * says what a schema cannot: the shape of globs, `from < to`, unique rule ids, each group once in a
- * list. What needs the rest of the state (known groups, floor, satisfiability) comes after.
+ * The policy decoder that the state machine uses. It also checks what the JSON Schema cannot express: glob syntax,
+ * `from < to`, unique rule ids, and no group twice in a list. Checks that need other state (known groups, minimum
+ * approvals, satisfiability) run later.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
@@ -36,8 +36,8 @@ type DecodedPolicy =
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
 /**
- * BODY_INVALID with the field, e.g. `rules[0].need[1].count`. `level`: the committed one; without it
- * everything that this build knows is taken.
+ * Fails with BODY_INVALID and the field, such as `rules[0].need[1].count`. `level` is the committed feature level.
+ * Without it, every field that this build knows is accepted.
  */
 export function decodePolicy(value: Json, level = Number.POSITIVE_INFINITY): DecodedPolicy {
   if (depthOf(value) > valueDepthMax) {
@@ -172,7 +172,7 @@ const policyWithoutOrigins = documentOf(
   object<Omit<Rule, 'origins' | 'keys'>>(ruleFields, checkRule),
 )
 
-/** Below its level a field is unknown, as for the builds of that time. */
+/** Below its feature level a field is unknown, as it is to older builds. */
 function documentAt(level: number): Check {
   if (!hasFeature(level, 'federation')) return policyWithoutOrigins
   return hasFeature(level, 'authenticators') ? policyDocument : policyWithoutKeys

@@ -1,4 +1,4 @@
-/** Who may read some paths, at `/sys/readers/<name>` (docs/security.md#read-access). */
+/** Read restrictions on paths, at `/sys/readers/<name>` (docs/security.md#read-access). */
 import { features } from '../bodies/features.js'
 import { glob, globCovers, parsedGlobs } from '../forms/path.js'
 import { id, itself, object, required, uniqueListOf } from '../forms/shape.js'
@@ -27,7 +27,7 @@ export const readersRow: DocumentKind<Readers | 'deleted'> = {
   },
 }
 
-/** Whether nobody may read afterwards who may not now. */
+/** Checks that the change gives no new reader access. */
 function isAsClosed(old: Readers, after: Readers): boolean {
   const outer = parsedGlobs(after.paths)
   return (

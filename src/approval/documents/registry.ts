@@ -1,6 +1,6 @@
 /**
- * Every kind of document below `/sys/`, and what follows from a path there: the kind of the change that may
- * write it, and the typed document. A new kind is a file beside this one and a row here.
+ * The registry of document kinds under `/sys/`. It maps a path to the kind of change that may write it, and decodes its
+ * document. A new kind needs a file in this folder and a row here.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
@@ -55,11 +55,11 @@ const rows = {
 type Rows = typeof rows
 export type DocumentName = keyof Rows
 
-/** What a change leaves at a path of the kind. */
+/** The value type of a document kind. */
 export type HeldBy<Name extends DocumentName> =
   Rows[Name] extends DocumentKind<infer Held> ? Held : never
 
-/** What stands at a path below `/sys/` after an op. */
+/** The decoded document at a path under `/sys/` after an op. */
 export type GovernedDocument = {
   readonly [Name in DocumentName]: {
     readonly kind: Name
@@ -69,7 +69,7 @@ export type GovernedDocument = {
   }
 }[DocumentName]
 
-/** For code that treats all kinds alike. It hands a row only what a document of that kind holds. */
+/** Returns an untyped row, for code that treats all kinds alike. Pass it only values of that kind. */
 export function rowOf(kind: DocumentName): AnyRow {
   return rows[kind] as unknown as AnyRow
 }
@@ -82,7 +82,7 @@ const kindsByPath = new Map(
   (Object.keys(rows) as DocumentName[]).map((kind) => [rows[kind].path, kind]),
 )
 
-/** Null for a path outside `/sys/`, and for one under it that belongs to nothing. */
+/** Returns the kind and name of the document at a path, or null if no kind owns the path. */
 export function placeOf(path: Path): { readonly kind: DocumentName; readonly name: string } | null {
   const start = path.lastIndexOf('/') + 1
   const name = path.slice(start)
@@ -97,14 +97,14 @@ export function pathOf({ kind, name }: Pick<GovernedDocument, 'kind' | 'name'>):
   return path.endsWith('/') ? `${path}${name}` : path
 }
 
-/** The kind of a change that writes the path. Null for a path under `/sys` that belongs to nothing. */
+/** Returns the kind of change that may write the path, or null for an unknown path under `/sys`. */
 export function kindOfPath(path: Path): ChangeKind | null {
   if (!isSystemPath(path)) return 'config'
   const place = placeOf(path)
   return place === null ? null : rowOf(place.kind).change
 }
 
-/** What a change writes to: a rollback writes what its target wrote, an emergency is outside of /sys/. */
+/** Returns the kind of the paths that a change writes. For a rollback or an emergency, that is not its own kind. */
 export function kindWritten({
   kind,
   paths,
@@ -116,7 +116,7 @@ export function kindWritten({
   return isByPaths ? (kindOfPath(paths[0] ?? '') ?? kind) : kind
 }
 
-/** KIND_MISMATCH unless every path belongs to the kind; FEATURE_LEVEL for what comes later. */
+/** Fails with KIND_MISMATCH unless every path fits the kind, and with FEATURE_LEVEL if one needs a later level. */
 export function checkKind(kind: ChangeKind, paths: readonly Path[], level: number): Refusal | null {
   const later = laterKind(kind, level)
   if (later !== null) return later
@@ -149,8 +149,8 @@ type DecodedDocument =
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
 /**
- * The form only; what it may follow is asked elsewhere. `level`: the committed one; without it everything
- * that this build knows is taken.
+ * Checks only the shape; transition.ts checks the transition. `level` is the committed feature level. Without it, every
+ * field that this build knows is accepted.
  */
 export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): DecodedDocument {
   const place = placeOf(op.path)
@@ -188,7 +188,7 @@ function refused(fault: Refusal): DecodedDocument {
   return { kind: 'refused', refusal: fault }
 }
 
-/** All documents of a change in the order of its ops; the first fault ends it. */
+/** Decodes a change's documents in the order of its ops, and stops at the first error. */
 export function decodeDocuments(
   ops: readonly Op[],
   level?: number,

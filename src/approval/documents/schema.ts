@@ -1,4 +1,4 @@
-/** What the values below some paths must be like, at `/sys/schemas/<name>` (docs/policies.md#schemas). */
+/** A schema for the values under some paths, at `/sys/schemas/<name>` (docs/policies.md#schemas). */
 import { features } from '../bodies/features.js'
 import { schemaDocument } from '../schemas/check-schema.js'
 import type { SchemaDocument } from './types.js'

@@ -1,6 +1,6 @@
 /**
- * The document of a service at `/sys/services/<name>`: which paths it reads, whom it calls, how much it can
- * do. It binds nobody; the analysis of changes goes by it (docs/risk.md).
+ * Describes a service at `/sys/services/<name>`: the paths that it reads, the services that it calls, and its capacity.
+ * It restricts nothing, and is input to the risk analysis (docs/risk.md).
  */
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import { features, hasFeature } from '../bodies/features.js'
@@ -24,7 +24,7 @@ import type { Service, ServiceCall } from './types.js'
 import type { Id } from '../types.js'
 import { followsAny, type DocumentKind, type Watch } from './document-kind.js'
 
-/** A number, or the path where it stands: then a change of that value is seen in the load too. */
+/** A number, or the path of a configuration value. With a path, the load model also sees changes to that value. */
 const amount =
   (min: number): Check =>
   (value: Json, at: string) =>
@@ -67,7 +67,7 @@ export const serviceRow: DocumentKind<Service | 'deleted'> = {
   nameField: 'name',
   change: 'policy',
   level: features.services,
-  // Below the level of sealing `recipient` is an unknown field, as for the builds of that time.
+  // Below the feature level for sealing, `recipient` is an unknown field.
   check: (level) => (hasFeature(level, 'sealing') ? service : serviceWithoutRecipient),
   mayDelete: true,
   mayFollow: followsAny,
@@ -79,8 +79,8 @@ export const serviceRow: DocumentKind<Service | 'deleted'> = {
 }
 
 /**
- * Who reads a path and which signals are of whom say which change it was. A path that is called one-way does not go
- * back with a change, and one that is not called so any more may go back to what destroys data.
+ * A service's reads and signals determine which change is blamed, so they must not shrink. One-way paths must not
+ * change either: adding one blocks its rollback, and removing one allows a rollback that may destroy data.
  */
 function isAsVisible(
   before: Service | undefined,
@@ -98,7 +98,7 @@ function isAsVisible(
 const oneWayText = (one: Service | undefined): string =>
   canonicalText((one?.oneWay ?? []).toSorted(compareCodeUnits))
 
-/** A signal is of one service. Whoever else claims it hides whose it is, and with it who may have made it unhealthy. */
+/** A signal belongs to one service. A second claim would hide its owner, and so the changes that may be to blame. */
 function takesSignal(name: Id, after: Service | undefined, { services, watched }: Watch): boolean {
   const owned = services.get(name)?.signals ?? []
   const others = [...services].flatMap(([other, { signals = [] }]) =>

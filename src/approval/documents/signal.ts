@@ -1,7 +1,6 @@
 /**
- * The document of a signal at `/sys/signals/<name>`: what a name in a policy's `bake.watch` means, and who
- * may say its value. Where a source is found, and the credentials for it, are each node's own configuration
- * (docs/rollback.md).
+ * Defines a signal at `/sys/signals/<name>`, for use in a policy's `bake.watch`, and says who may report its value. The
+ * addresses and credentials of sources are in each node's own configuration (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
@@ -105,7 +104,7 @@ export const signalRow: DocumentKind<Signal | 'deleted'> = {
   nameField: 'name',
   change: 'policy',
   level: features.signals,
-  // Below the level of units they are an unknown field, as for the builds of that time.
+  // Below the feature level for units, `units` is an unknown field.
   check: (level) => (hasFeature(level, 'signalUnits') ? signal : signalWithoutUnits),
   mayDelete: true,
   mayFollow: (after, _name, input) =>
@@ -116,7 +115,7 @@ export const signalRow: DocumentKind<Signal | 'deleted'> = {
   },
 }
 
-/** Whoever may post a signal may have changes rolled back: that is for machines that are known. */
+/** Posting a signal can trigger rollbacks, so only registered services may do it. */
 function checkPosters({ name, sources }: Signal, after: Governed): Refusal | null {
   for (const { id: source, posters = [] } of sources) {
     const other = posters.find((poster) => after.person(poster)?.kind !== 'service')
@@ -127,8 +126,8 @@ function checkPosters({ name, sources }: Signal, after: Governed): Refusal | nul
 }
 
 /**
- * A source more is no gain: two have to agree then, and one of them may be told to say that all is well. One poster
- * less may be the only honest one. So they stay as they are; `unit` is a word for people.
+ * Checks that the new signal detects at least as much. Sources must stay the same: an added one would have to agree and
+ * could be made to report health, and a removed poster may be the only honest one. `unit` is only a label.
  */
 export function isAsWatchful(before: Signal, after: Signal): boolean {
   return (
@@ -140,7 +139,7 @@ export function isAsWatchful(before: Signal, after: Signal): boolean {
   )
 }
 
-/** With one in the place of none, or none in the place of one, other things are bad than before. */
+/** Adding or removing a threshold changes what counts as bad, so neither is provably as strict. */
 function isThresholdAsLow(before: Signal, after: Signal): boolean {
   const [old, now] = [before.threshold, after.threshold]
   if (old === undefined || now === undefined) return old === now
@@ -148,7 +147,7 @@ function isThresholdAsLow(before: Signal, after: Signal): boolean {
   return isAsLow && now.of <= old.of && now.samples >= old.samples
 }
 
-/** The order of sources and posters says nothing. */
+/** The order of sources and posters is irrelevant. */
 function textOf(sources: Signal['sources']): string {
   const sorted = sources
     .map((one) => (one.posters ? { ...one, posters: one.posters.toSorted(compareCodeUnits) } : one))
@@ -157,16 +156,15 @@ function textOf(sources: Signal['sources']): string {
 }
 
 /**
- * Which series of OpenTelemetry feeds a signal, written as people know it from Prometheus:
- * `http.server.errors{service.name="payments"}`. Every attribute that is named must be there with
- * this value; others do not matter.
+ * Selects an OpenTelemetry series in Prometheus syntax: `http.server.errors{service.name="payments"}`. The named
+ * attributes must match, and others are ignored.
  */
 export interface MetricSelector {
   readonly metric: string
   readonly attributes: readonly (readonly [name: string, value: string])[]
 }
 
-/** Null for anything else. A value holds neither `"` nor `\`, so that there is one way to write it. */
+/** Returns null for invalid syntax. Values may not contain `"` or `\`, so each has only one spelling. */
 export function parseMetricSelector(text: string): MetricSelector | null {
   const brace = text.indexOf('{')
   const metric = brace < 0 ? text : text.slice(0, brace)

@@ -1,6 +1,6 @@
 /**
- * From the state before a change to the one after it: what its documents replace, whether each may follow what
- * stood there, and whether they loosen anything. What is special about a kind stands in its own file.
+ * Applies a change's documents to a state, checks their transitions, and decides whether they weaken anything. The
+ * rules for each kind of document are in that kind's file.
  */
 import type { Refusal } from '../../base/errors.js'
 import { decodeBody } from '../bodies/decode-body.js'
@@ -12,11 +12,11 @@ import type { Id } from '../types.js'
 import type { Deadlines, DecodedAck, Standing, Succession, Watch } from './document-kind.js'
 import { rowOf, type GovernedDocument } from './registry.js'
 
-/** The state in which the documents had been written (`deleted` ones: taken away). */
+/** Returns the state with these documents written or deleted. */
 export function overlay(before: Governed, documents: readonly GovernedDocument[]): Governed {
   const tables = tablesOf(before)
   for (const { kind, name, value } of documents) {
-    // Approval does not go by the other kinds.
+    // The other kinds do not affect approval.
     if (!Object.hasOwn(tables, kind)) continue
     const table = tables[kind as keyof typeof tables] as Map<string, unknown>
     if (value === 'deleted') table.delete(name)
@@ -29,7 +29,7 @@ interface SuccessionInput extends Omit<Succession, 'decodeAck'> {
   readonly documents: readonly GovernedDocument[]
 }
 
-/** BODY_INVALID with the path's field. */
+/** Checks that each document may replace the previous one. Fails with BODY_INVALID and the field. */
 export function checkSuccession({ documents, ...input }: SuccessionInput): Refusal | null {
   const decodeAck: Succession['decodeAck'] = (envelope): DecodedAck => {
     const decoded = decodeBody(envelope, input.featureLevel)
@@ -48,15 +48,15 @@ export function checkSuccession({ documents, ...input }: SuccessionInput): Refus
 interface WeakeningInput {
   readonly before: Governed
   readonly documents: readonly GovernedDocument[]
-  /** Of genesis. */
+  /** The default deadlines from genesis. */
   readonly defaults: Pick<Deadlines, 'open' | 'use'>
-  /** Absent where only documents of people, keys, groups and policies are asked about. */
+  /** May be omitted if the documents are only people, keys, groups and policies. */
   readonly readers?: ReadonlyMap<Id, Readers>
-  /** Absent as well below the feature level from which on it weakens a cluster to blind what watches changes. */
+  /** Likewise optional. Also absent below the feature level at which reduced monitoring counts as weakening. */
   readonly watch?: Omit<Watch, 'watched'>
 }
 
-/** Whether one of the documents loosens anything: then the `weakeningDelay` of the rules before applies. */
+/** Reports whether a document loosens a restriction, in which case the current rules' `weakeningDelay` applies. */
 export function isWeakening({ before, documents, ...input }: WeakeningInput): boolean {
   const rules = [...before.policies()].flatMap(({ document }) => document.rules)
   const standing: Standing = {
@@ -74,7 +74,7 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
   return documents.some(({ kind, name, value }) => rowOf(kind).weakens(value, name, standing))
 }
 
-/** The longest deadlines that may bind where a rule stops to say its own. */
+/** Returns the longest deadlines that could apply if a rule drops its own. */
 function loosestOf(
   standing: readonly Rule[],
   documents: readonly GovernedDocument[],

@@ -1,6 +1,6 @@
 /**
- * The documents that approval goes by, as they stand below `/sys/`, and genesis. The type of a document that it only
- * stores stands in the file of its kind.
+ * Types of genesis and of the documents under `/sys/` that approval depends on. Other documents have their types in
+ * their own files.
  */
 import type { Authenticator, Json, KeyAlgorithm } from '../../signing/index.js'
 import type { Duration, Glob, Hex16, Hex32, Id, Ms, Path } from '../types.js'
@@ -28,10 +28,10 @@ export interface PersonKey {
   readonly algorithm: KeyAlgorithm
   /** SPKI DER in standard base64. */
   readonly publicKey: string
-  /** Of a passkey or security key (feature level 10). */
+  /** Set for a passkey or security key (feature level 10). */
   readonly authenticator?: Authenticator
   readonly uses: readonly KeyUse[]
-  /** An `ack` by the key itself, as a DSSE JSON envelope: possession. Absent for genesis keys. */
+  /** Proof of possession: an `ack` signed by the key, as a DSSE JSON envelope. Absent for genesis keys. */
   readonly proof?: Json
   readonly status: 'active' | 'revoked'
 }
@@ -82,13 +82,13 @@ export interface Rule {
     readonly within: Duration
     readonly else: 'inverse'
   }
-  /** The first one that fits the change counts (feature level 8). */
+  /** The first entry that matches the change applies (feature level 8). */
   readonly origins?: readonly RuleOrigin[]
   /** Every approval of a change under this rule needs a key that cannot be copied (feature level 10). */
   readonly keys?: 'device-bound'
 }
 
-/** What a rule asks for instead of `need` when the change comes proven from another cluster. */
+/** The approvals that replace `need` for a change with proof from another cluster. */
 export interface RuleOrigin {
   readonly from: Id
   readonly stood: Duration
@@ -100,7 +100,7 @@ export interface PolicyDocument {
   readonly rules: readonly Rule[]
 }
 
-/** What the values below its globs must be like. */
+/** A schema for the values at the paths that match these globs. */
 export interface SchemaDocument {
   readonly paths: readonly Glob[]
   readonly schema: ValueSchema
@@ -108,7 +108,7 @@ export interface SchemaDocument {
 
 export type JsonType = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string'
 
-/** The part of JSON Schema that every node judges in the same way (docs/policies.md#schemas). */
+/** The subset of JSON Schema that every node evaluates identically (docs/policies.md#schemas). */
 export type ValueSchema =
   | boolean
   | {
@@ -119,7 +119,7 @@ export type ValueSchema =
       readonly default?: Json
       readonly examples?: readonly Json[]
       readonly deprecated?: boolean
-      /** Ours: what to write instead of a deprecated name. */
+      /** Our extension: the replacement for a deprecated name. */
       readonly 'x-replaced-by'?: string
       readonly $defs?: NamedSchemas
       readonly definitions?: NamedSchemas
@@ -155,76 +155,76 @@ export type ValueSchema =
 
 export type NamedSchemas = Readonly<Record<string, ValueSchema>>
 
-/** A number, or the path of the configuration where it stands. */
+/** A number, or the path of a configuration value that holds it. */
 export type Amount = number | Path
 
 export interface ServiceCall {
   readonly service: Id
   readonly timeoutMs: Amount
-  /** After the first try. */
+  /** Attempts after the first. */
   readonly retries: Amount
-  /** Calls for each thousand requests. */
+  /** Calls per thousand requests. */
   readonly milliCalls: number
-  /** Calls that may be under way at once. */
+  /** The limit on concurrent calls. */
   readonly pool?: Amount
 }
 
-/** What the analysis of changes knows of a service. */
+/** A service's description for the risk analysis. */
 export interface Service {
   readonly name: Id
   readonly reads: readonly Glob[]
-  /** Values that cannot go back, such as the version of a schema that it migrates to. */
+  /** Values that cannot be rolled back, such as the version of a database migration. */
   readonly oneWay?: readonly Glob[]
   readonly calls: readonly ServiceCall[]
   readonly capacity?: {
-    /** Requests that it works on at once, over all instances. */
+    /** Concurrent requests, over all instances. */
     readonly servers: Amount
-    /** Its own work, without waiting for others. */
+    /** Processing time, not counting waits for other services. */
     readonly microsPerRequest: Amount
   }
-  /** That reach it from outside of the services described, in thousandths. */
+  /** The request rate from outside the described services, in thousandths. */
   readonly milliRequestsPerSecond?: Amount
   readonly signals?: readonly Id[]
-  /** Of age (`age1...`): values are sealed for it, and the service alone opens them. */
+  /** An age recipient (`age1...`). Values sealed for it can be decrypted only by this service. */
   readonly recipient?: string
 }
 
-/** One way to the value of a signal. Each node goes it by itself. */
+/** One source of a signal's value. Each node reads it independently. */
 export interface SignalSource {
   readonly id: Id
   readonly kind: 'prometheus' | 'push' | 'otlp'
-  /** In PromQL; of `otlp` a metric with its attributes. */
+  /** A PromQL query, or a metric selector for `otlp`. */
   readonly query?: string
-  /** Services that may post; nobody else may. */
+  /** The only services that may post samples. */
   readonly posters?: readonly Id[]
-  /** It tells its samples apart by who measured them (feature level 7). */
+  /** Set if samples are kept separately for each unit (feature level 7). */
   readonly units?: SourceUnits
 }
 
-/** One process or host, by the name with which it reads the configuration. */
+/** A unit is one process or host, named as it is when it reads the configuration. */
 export interface SourceUnits {
-  /** What makes one value of the signal out of those of all units. */
+  /** How the units' values are combined into one. */
   readonly total: 'sum' | 'mean' | 'max' | 'min'
-  /** The label or attribute that names the unit; what is posted says it itself. */
+  /** The label or attribute that names the unit. Posted samples name their unit themselves. */
   readonly by?: string
 }
 
-/** What can be watched while a change bakes. */
+/** A metric that can be watched during a change's bake time. */
 export interface Signal {
   readonly name: Id
   readonly unit: string
-  /** Which way is bad. */
+  /** The direction in which a shift is bad. */
   readonly direction: 'up' | 'down' | 'either'
-  /** `yes`: to hear nothing is as bad as to hear of a failure. */
+  /** With `yes`, missing data counts as a failure. */
   readonly critical: 'yes' | 'no'
-  /** Between two samples. */
+  /** The time between two samples. */
   readonly interval: Duration
   readonly sources: readonly SignalSource[]
-  /** Beyond `milli` thousandths of the unit in `of` of the last `samples`. */
+  /** Fires if at least `of` of the last `samples` values are beyond `milli` thousandths of the unit. */
   readonly threshold?: { readonly milli: number; readonly of: number; readonly samples: number }
 }
 
-/** Closes its paths to all whom it does not name; of several, each has to name the reader. */
+/** Restricts its paths to the listed readers. If several documents match a path, each must list the reader. */
 export interface Readers {
   readonly paths: readonly Glob[]
   readonly people: readonly Id[]
@@ -238,7 +238,7 @@ export interface GenesisNode {
   readonly address: string
   readonly role: 'voter' | 'learner'
   readonly incarnation: Hex16
-  /** SPKI DER in base64, all three different and none a person's. */
+  /** SPKI DER in base64. The three keys differ from each other and from every person's key. */
   readonly nodeKey: string
   readonly logKey: string
   readonly cosignerKey: string
@@ -249,7 +249,7 @@ export interface Genesis {
   readonly name: string
   readonly createdAt: Ms
   readonly featureLevel: number
-  /** Documents by id or name, sorted by it. */
+  /** Each list is sorted by id or name. */
   readonly people: readonly Person[]
   readonly keys: readonly PersonKey[]
   readonly groups: readonly Group[]
@@ -273,7 +273,7 @@ export interface Genesis {
   }
 }
 
-/** A rule that binds a change, with the policy that holds it. */
+/** A rule that applies to a change, with the name of its policy. */
 export interface EffectiveRule {
   readonly policy: Id
   readonly rule: Rule

@@ -1,4 +1,4 @@
-/** Durations are kept as written (`8h30m`) and read here into milliseconds. */
+/** Durations are stored as written (`8h30m`) and parsed here into milliseconds. */
 import { limits } from '../limits.js'
 import type { Duration, Ms } from '../types.js'
 import { invalid, isDigit, type Check } from './shape.js'
@@ -10,7 +10,9 @@ const units = [
   { letter: 's', ms: 1000 },
 ] as const
 
-/** `<integer><unit>`, units d h m s in falling order, each at most once. Null for anything else. */
+/**
+ * Parses `<integer><unit>` parts with the units d, h, m, s in that order, each at most once. Returns null otherwise.
+ */
 export function parseDuration(text: string): Ms | null {
   let ms = 0
   let at = 0
@@ -29,14 +31,14 @@ export function parseDuration(text: string): Ms | null {
   return parts > 0 && at === text.length ? ms : null
 }
 
-/** Of a duration that a decoder has accepted; throws RangeError on other text. */
+/** Converts a duration that a decoder has accepted. Throws RangeError for other text. */
 export function durationMs(duration: Duration): Ms {
   const ms = parseDuration(duration)
   if (ms === null) throw new RangeError(`not a duration: ${duration}`)
   return ms
 }
 
-/** The other way, in whole seconds and never longer than so many milliseconds: `1d2h5s`. */
+/** Formats a duration such as `1d2h5s`, rounded down to whole seconds. */
 export function durationText(ms: Ms): Duration {
   let restMs = ms
   let text = ''
@@ -49,8 +51,8 @@ export function durationText(ms: Ms): Duration {
 }
 
 /**
- * A moment `ms` after another. It stops at the largest safe integer: a schedule in the far future
- * or a delay of 99,999 days must not give a deadline that no record can hold.
+ * Adds a duration to a time, capped at the largest safe integer. Otherwise a distant schedule or a delay of 99,999 days
+ * could give a deadline that no record can store.
  */
 export function later(at: Ms, ms: Ms): Ms {
   return Math.min(at + ms, Number.MAX_SAFE_INTEGER)
@@ -67,7 +69,7 @@ const unitsInWords = [
   ['minutes', 60_000],
 ] as const
 
-/** As a person says it, in the largest unit of which there are two: `7 minutes`. The sign does not count. */
+/** Formats a duration such as `7 minutes`, in the largest unit that fits at least twice. The sign is ignored. */
 export function lengthInWords(ms: number): string {
   const length = Math.abs(ms)
   for (const [unit, size] of unitsInWords) {

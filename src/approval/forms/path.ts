@@ -1,4 +1,6 @@
-/** Paths of the config tree. ASCII and case-sensitive, so no look-alike letters. */
+/**
+ * Paths of the configuration tree, and globs. They are ASCII and case-sensitive, which rules out look-alike letters.
+ */
 import { limits } from '../limits.js'
 import type { Glob, Path } from '../types.js'
 import { every, invalid, isDigit, isLower, type Check } from './shape.js'
@@ -17,7 +19,7 @@ export const path: Check = (value, at) =>
     ? null
     : invalid(at, 'must be a path such as /prod/payments/timeout_ms')
 
-/** Null when the text is no path by its slashes, length or number of segments. */
+/** Returns null if the text lacks the leading slash, is too long, or has too many segments. */
 function segmentsOf(text: string): readonly string[] | null {
   if (!text.startsWith('/') || text.length > limits.pathBytesMax) return null
   const segments = text.slice(1).split('/')
@@ -41,13 +43,12 @@ function isTail(c: number): boolean {
   return c === 0x5f || c === 0x7e
 }
 
-/** The path itself or one below it; `/` is above all. */
+/** Reports whether `candidate` is `ancestor` or under it. Every path is under `/`. */
 export function isAtOrBelow(candidate: Path, ancestor: string): boolean {
   const prefix = ancestor.endsWith('/') ? ancestor : `${ancestor}/`
   return candidate === ancestor || candidate.startsWith(prefix)
 }
 
-/** Whether the system's own state lies there. */
 export function isSystemPath(candidate: Path): boolean {
   return isAtOrBelow(candidate, '/sys')
 }
@@ -58,15 +59,13 @@ type Segment =
   | { readonly kind: 'star'; readonly before: string; readonly after: string }
 
 /**
- * Globs: segments as in a path; `*` stands for any run inside one segment (at most one in a segment), a whole
- * segment `**` for zero or more segments (at most two in a glob). Everything is decided in length x length steps:
- * no regular expression.
- *
- * `/prod/**` matches `/prod` too.
+ * A glob has the segments of a path. `*` matches any characters within a segment (once per segment). A whole segment
+ * `**` matches zero or more segments (twice per glob), so `/prod/**` also matches `/prod`. Matching takes quadratic
+ * time at worst, and uses no regular expression.
  */
 export type ParsedGlob = readonly Segment[]
 
-/** Null when the text is no glob. */
+/** Returns null for an invalid glob. */
 export function parseGlob(text: string): ParsedGlob | null {
   const parts = segmentsOf(text)
   if (parts === null) return null
@@ -89,12 +88,12 @@ function parseSegment(part: string): Segment | null {
   const at = part.indexOf('*')
   if (at < 0) return isSegment(part) ? { kind: 'literal', text: part } : null
   const [before, after] = [part.slice(0, at), part.slice(at + 1)]
-  // A second star stays in `after` and is no segment character. `.*` and `*.` may match names.
+  // A second star ends up in `after`, where it is invalid. `.*` and `*.` are allowed.
   if (part.length > limits.pathSegmentBytesMax) return null
   return isRun(before) && isRun(after) ? { kind: 'star', before, after } : null
 }
 
-/** Empty, or characters of a segment; `.` and `..` are fine beside a star. */
+/** Checks the text on one side of a star. It may be empty, `.` or `..`. */
 function isRun(run: string): boolean {
   return run === '' || isSegment(`${run}a`)
 }
@@ -104,21 +103,20 @@ export const glob: Check = (value, at) =>
     ? null
     : invalid(at, 'must be a glob such as /prod/** or /prod/*/limits')
 
-/** `glob` must be one; parse it once with {@link parseGlob} where it is matched often. */
+/** `pattern` must be valid. If it is matched often, parse it once with {@link parseGlob}. */
 export function globMatches(pattern: Glob | ParsedGlob, candidate: Path): boolean {
   const globSegments = typeof pattern === 'string' ? (parseGlob(pattern) ?? []) : pattern
   return globTakes(globSegments, namesOf(candidate))
 }
 
-/** The segments of a path; take them once where a path meets many globs. */
+/** Splits a path into segments. Do this once if the path is matched against many globs. */
 export function namesOf(candidate: Path): readonly string[] {
   return candidate.slice(1).split('/')
 }
 
 /**
- * One proposal of 256 paths meets thousands of globs, so this makes no table: it walks both lists
- * and goes back to the last `**` only. What an earlier `**` took can stay as it is, so this decides
- * the same, in length x length steps at worst.
+ * Matches a glob without allocating a table, because one proposal of 256 paths is tested against thousands of globs.
+ * Backtracking to the last `**` is enough, since what an earlier one matched can stay. The worst case is quadratic.
  */
 export function globTakes(pattern: ParsedGlob, names: readonly string[]): boolean {
   let at = 0
@@ -154,9 +152,9 @@ export function parsedGlobs(globs: readonly Glob[]): readonly ParsedGlob[] {
   return parsed
 }
 
-/** Whether some path matches both. Exact but for the length limits of a path. */
+/** Reports whether some path matches both globs, ignoring the length limits of paths. */
 export function globsOverlap(a: ParsedGlob, b: ParsedGlob): boolean {
-  // Row i holds which rests of b can share a path with the rest of a from i on.
+  // row[j] says whether a path can match both `a` from segment i and `b` from segment j.
   let below: boolean[] = []
   for (let i = a.length; i >= 0; i--) {
     const row: boolean[] = new Array<boolean>(b.length + 1).fill(false)
@@ -176,16 +174,16 @@ export function globsOverlap(a: ParsedGlob, b: ParsedGlob): boolean {
 }
 
 /**
- * Whether everything that `inner` matches is matched by `outer`. Errs to "no": a wildcard of
- * `inner` is covered by a wider wildcard only, never by several globs together.
+ * Reports whether `outer` matches everything that `inner` matches. It may give a false negative, because a wildcard
+ * counts as covered only by a wider wildcard.
  */
 export function globCovers(outer: ParsedGlob, inner: ParsedGlob): boolean {
   return decide(outer, inner, coversSegment, (segment) => segment.kind === 'deep')
 }
 
 /**
- * The table: can the glob be laid over the whole list? `**` takes zero or more elements, any other
- * segment exactly one that `fits`. `deepOnly` elements can be taken by `**` alone.
+ * Matches a glob against a whole list by dynamic programming. `**` consumes zero or more elements, and any other
+ * segment one that `fits`. Only `**` can consume a `deepOnly` element.
  */
 function decide<T>(
   segments: ParsedGlob,
@@ -193,7 +191,7 @@ function decide<T>(
   fits: (segment: Segment, element: T) => boolean,
   deepOnly: (element: T) => boolean = () => false,
 ): boolean {
-  // reachable[j]: the segments so far can take exactly the first j elements.
+  // reachable[j] says whether the segments so far can match exactly the first j elements.
   let reachable: boolean[] = elements.map(() => false)
   reachable.unshift(true)
   for (const segment of segments) {

@@ -1,7 +1,6 @@
 /**
- * Shapes: the typed decoder of signed JSON. A check says why a value has not the shape, or null;
- * the value itself is used as it is, never copied, so that what was signed is what is judged. The
- * first fault is named with its place (`ops[3].path`).
+ * Combinators that validate the shape of signed JSON. A check returns null, or the first error with its location
+ * (`ops[3].path`). Values are never copied or converted, so the code evaluates exactly what was signed.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
@@ -28,8 +27,8 @@ export function madeOf(inner: readonly Part[], check: Check): Check {
 }
 
 /**
- * Every field that a form takes, down to the plain values: `.ops[].sealed.ciphertext`. Tests go by it, so that no field
- * can be signed without being shown.
+ * Lists every leaf field of a shape, such as `.ops[].sealed.ciphertext`. Tests use this to ensure that every signed
+ * field is shown to the signer.
  */
 export function fieldsOf(
   check: Check,
@@ -50,7 +49,7 @@ interface OptionalField extends Field {
   readonly presence: 'optional'
 }
 
-/** One field for each member of T, optional exactly where T has `?`: the compiler holds it. */
+/** Makes the compiler require one field per member of T, optional exactly where the member is. */
 export type FieldsOf<T> = {
   readonly [K in keyof T]-?: object extends Pick<T, K> ? OptionalField : RequiredField
 }
@@ -90,7 +89,7 @@ interface CountBounds {
   readonly max: number
 }
 
-/** A list that stays as written. */
+/** A list in any order. */
 export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
   return madeOf([['[]', check]], (value, at) => {
     if (!isList(value)) return invalid(at, 'must be an array')
@@ -104,12 +103,12 @@ export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
   })
 }
 
-/** Names an element that has passed its check. */
+/** Returns the key of an element that has passed its check. */
 type KeyOf = (element: Json) => string
 
 export const itself: KeyOf = (element) => element as string
 
-/** By a field that the element's own check requires to be text. */
+/** Uses a field as the key. The element's check must require it to be a string. */
 export function by(field: string): KeyOf {
   return (element) => (element as JsonObject)[field] as string
 }
@@ -130,7 +129,7 @@ export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): C
   })
 }
 
-/** An array that is a set: sorted by code units of the key, without duplicates. NON_CANONICAL. */
+/** A set, encoded as an array sorted by key in code-unit order, without duplicates. Fails with NON_CANONICAL. */
 export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   const list = listOf(check, bounds)
   return madeOf([['', list]], (value, at) => {
@@ -165,7 +164,7 @@ export function integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): Check 
       : invalid(at, `must be an integer from ${min} to ${max}`)
 }
 
-/** One of several forms. `pick` names the one whose discriminating field fits. */
+/** A union of shapes. `pick` selects one by its discriminating field. */
 export function choose<Name extends string>(
   forms: Readonly<Record<Name, Check>>,
   pick: (value: JsonObject) => NoInfer<Name> | null,
@@ -190,7 +189,7 @@ export function within(at: string, name: string): string {
   return at === '' ? name : `${at}.${name}`
 }
 
-/** `[a-z0-9][a-z0-9-]{0,62}`. No regular expression runs in apply, so the checks of strings walk their characters. */
+/** Matches `[a-z0-9][a-z0-9-]{0,62}`. The state machine runs no regular expressions, so these checks use loops. */
 export function isId(text: string): boolean {
   if (text.length < 1 || text.length > limits.idLengthMax || text.startsWith('-')) return false
   return every(text, (c) => isLower(c) || isDigit(c) || c === hyphen)
@@ -201,7 +200,7 @@ export const id: Check = (value, at) =>
     ? null
     : invalid(at, `must be an id: a-z, 0-9 and -, at most ${limits.idLengthMax}, not - first`)
 
-/** Of a cluster; the longest DNS name has 253 characters. */
+/** The longest DNS name has 253 characters. */
 export const clusterName: Check = (value, at) =>
   typeof value === 'string' && value.length <= 253 && value.split('.').every(isId)
     ? null
@@ -212,7 +211,7 @@ export const hex32 = hexOf(32)
 
 export function isHex(text: string, bytes: number): boolean {
   if (text.length !== 2 * bytes) return false
-  // Not by `every`: a body has hundreds of these characters, and a call for each costs more than the test.
+  // This avoids `every`, because a body has hundreds of hex digits and a call costs more than the test.
   for (let i = 0; i < text.length; i++) {
     const c = text.charCodeAt(i)
     if (c < 0x30 || c > 0x66 || (c > 0x39 && c < 0x61)) return false

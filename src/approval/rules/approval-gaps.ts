@@ -1,8 +1,7 @@
 /**
- * What a change of people, keys or policies does to the approvals of later changes, and for how long. No
- * state that nobody could ever get out of is entered (satisfiable.ts); but with a cool-off for new keys a
- * rule can be out of reach for a while, since an approval counts only in changes that were opened after
- * its key came of age. Nothing is decided by it: people are told before they sign.
+ * Warns signers if a change of people, keys or policies would make later changes hard to approve. satisfiable.ts
+ * refuses permanent deadlocks. But a rule can be unsatisfiable for a while, because a new key counts only in changes
+ * opened after its cool-off. The result is advisory.
  */
 import {
   isActiveHuman,
@@ -21,18 +20,18 @@ import { isGlobal, linesAt, seatsOf } from './quorum.js'
 
 interface GapInput {
   readonly before: Governed
-  /** {@link overlay} of the change. */
+  /** The state after the change (see {@link overlay}). */
   readonly after: Governed
-  /** Log time; undefined for a key that is new with the change, or not stamped yet. */
+  /** Returns a log time, or undefined for a key that the change adds or that has no registration time yet. */
   readonly registeredAt: (keyId: Hex32) => Ms | undefined
   readonly coolOffMs: Ms
-  /** When the change is looked at; it takes effect at the earliest now. */
+  /** The time of this check, which is the earliest time at which the change can take effect. */
   readonly now: Ms
 }
 
 export interface WaitingApprover {
   readonly person: Id
-  /** Absent: a cool-off after the change took effect. */
+  /** If absent, the key counts one cool-off after the change takes effect. */
   readonly countsFrom?: Ms
 }
 
@@ -41,27 +40,24 @@ export interface ApprovalGap {
   readonly rule: Id
   readonly paths: readonly Glob[]
   readonly need: readonly Line[]
-  /**
-   * `blocked`: for a while changes cannot be approved. `tight`: from then on they can, but only while none of
-   * the approvers is away.
-   */
+  /** `blocked`: changes cannot be approved for a while. `tight`: they can, but only if every approver is available. */
   readonly kind: 'blocked' | 'tight'
-  /** Whose changes; `everybody` when it does not matter who proposes. */
+  /** The authors whose changes are affected, or `everybody`. */
   readonly authors: readonly Id[] | 'everybody'
-  /** Whose changes can be approved all the same. */
+  /** The authors whose changes can still be approved. */
   readonly free: readonly Id[]
-  /** Who can approve meanwhile. */
+  /** The people who can approve in the meantime. */
   readonly approvers: readonly Id[]
   readonly waiting: readonly WaitingApprover[]
-  /** The end of it. Absent: a cool-off after the change took effect; of `tight`: none. */
+  /** When a `blocked` gap ends. If absent, it ends one cool-off after the change takes effect. */
   readonly until?: Ms
 }
 
-/** Those of `after` that `before` did not have, by policy and rule as written. */
+/** Returns the gaps that the change introduces, ordered by policy name and then as the rules are written. */
 export function findApprovalGaps(input: GapInput): readonly ApprovalGap[] {
   const before = momentsByRule(input.before, input)
   const after = momentsByRule(input.after, input)
-  // Whether somebody comes of age changes nothing at any other moment.
+  // The result can change only when a key's cool-off ends.
   const steps = [...new Set([0, ...before.waits, ...after.waits])].sort((a, b) => a - b)
   return rulesOf(input.after).flatMap((effective) => {
     const old = input.before
@@ -77,7 +73,7 @@ export function findApprovalGaps(input: GapInput): readonly ApprovalGap[] {
   })
 }
 
-/** People of one state, and for how long the approvals of each do not count yet. */
+/** The people of one state, and how long each must wait until their approvals count. */
 interface Moments {
   readonly governed: Governed
   readonly rules: readonly EffectiveRule[]
@@ -92,7 +88,7 @@ interface Both {
   readonly then: Moments
 }
 
-/** Where a rule may bind together with one that asks for device-bound keys, only those keys are looked at. */
+/** Only device-bound keys count for a rule that overlaps one that requires them. */
 function momentsByRule(governed: Governed, input: GapInput) {
   const keys = [...governed.keys()]
   const any = momentsOf(governed, keys, input)
@@ -144,14 +140,14 @@ function blockedFor(
   { now, then, steps, input }: Both & { readonly steps: readonly Ms[]; readonly input: GapInput },
 ): ApprovalGap | undefined {
   const atOnce = stuckAuthors(then, effective, 0)
-  // Waiting times only shrink: what can be approved now can be approved later.
+  // Waiting times only shrink, so what can be approved now can be approved later.
   if (atOnce.length === 0) return undefined
   const lastWorse = steps.findLastIndex((wait) => {
     const before = new Set(was === undefined ? [] : stuckAuthors(now, was, wait))
     return stuckAuthors(then, effective, wait).some((author) => !before.has(author))
   })
   const end = steps[lastWorse + 1]
-  // Without an end the change is refused anyway.
+  // A gap without an end gets the change refused anyway.
   if (lastWorse < 0 || end === undefined) return undefined
   const free = authorsOf(then, effective.rule).filter((author) => !atOnce.includes(author))
   const isCounted = [...then.newcomers].some((person) => then.waits.get(person) === end)
@@ -173,7 +169,7 @@ function blockedFor(
   }
 }
 
-/** Once all keys count: everybody who is left has to approve each change. */
+/** Finds a rule that, after all cool-offs, needs every remaining approver for each change. */
 function tightFor(
   effective: EffectiveRule,
   was: EffectiveRule | undefined,
@@ -193,10 +189,10 @@ function aboutRule({
   return { policy, rule: rule.id, paths: rule.paths, need: linesAt(rule, 'high') }
 }
 
-/** Stands for a change whose author could fill no seat. No id is empty. */
+/** A placeholder for an author who is not an approver. Real ids are never empty. */
 const nobody: Id = ''
 
-/** Whose changes cannot be approved once this time has gone by, sorted; with `nobody` when no change can. */
+/** Returns the sorted authors whose changes cannot be approved after `wait`. Includes `nobody` if no change can. */
 function stuckAuthors(moments: Moments, effective: EffectiveRule, wait: Ms): readonly Id[] {
   const together = boundWith(moments, effective)
   const seats = together.flatMap((one) => seatsOf(one, 'high'))
@@ -207,7 +203,7 @@ function stuckAuthors(moments: Moments, effective: EffectiveRule, wait: Ms): rea
   return authors.filter((author) => filling.emptyWithout(author) !== null)
 }
 
-/** With `distinct: global` nobody fills two seats of all the rules that bind a change. */
+/** With `distinct: global`, a person counts only once across all rules of a change. */
 function boundWith({ rules }: Moments, effective: EffectiveRule): readonly EffectiveRule[] {
   if (!isGlobal([effective])) return [effective]
   return rules.filter(({ rule }) => mayBindTogether(rule, effective.rule))
@@ -236,7 +232,7 @@ function approversOf(moments: Moments, rule: Rule, wait: Ms): readonly Id[] {
   return sortedIds(new Set(groups))
 }
 
-/** How many may be away while somebody who could approve proposes; of the scarcest line. */
+/** Returns how many approvers of the scarcest line may be absent if one of them is the author. */
 function spareOf(moments: Moments, rule: Rule): number {
   const spare = linesAt(rule, 'high').map(
     ({ count, group }) => ableIn(moments, group, Infinity).length - count - 1,

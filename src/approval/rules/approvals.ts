@@ -1,6 +1,6 @@
 /**
- * When a decision counts (docs/protocol.md#approval-model). Checked again every time, because people, keys and
- * rules move.
+ * Checks whether a decision counts (docs/protocol.md#approval-model). This runs at every evaluation, because people,
+ * keys and rules can change.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { later } from '../forms/duration.js'
@@ -14,29 +14,29 @@ interface Current {
   readonly riskDigest: Hex32 | 'none'
 }
 
-/** The key as registered; `registeredAt` is absent until the first Tick after its registration. */
+/** A registered key. `registeredAt` is absent until the first Tick after its registration. */
 export interface ApproverKey {
   readonly key: PersonKey
   readonly registeredAt?: Ms
-  /** It has acknowledged the log. */
+  /** The key has signed an `ack` of the log. */
   readonly acknowledged: boolean
 }
 
 export interface ApprovalInput {
-  /** What the decision names. */
+  /** The digests that the decision names. */
   readonly named: Current
   readonly current: Current
   readonly person: Person | undefined
   readonly key: ApproverKey | undefined
-  /** Log time at the entry of revision 1. */
+  /** The log time at which revision 1 was opened. */
   readonly openedAt: Ms
   readonly coolOffMs: Ms
   readonly authorSet: ReadonlySet<Id>
-  /** That bind the change. */
+  /** The rules that apply to the change. */
   readonly rules: readonly EffectiveRule[]
 }
 
-/** Why an approval does not count, in the order of the checks at apply; null when it does. */
+/** Returns the first reason why an approval does not count, or null if it counts. */
 export function whyNotCounted(input: ApprovalInput): Refusal | null {
   const { named, current } = input
   return (
@@ -49,7 +49,7 @@ export function whyNotCounted(input: ApprovalInput): Refusal | null {
   )
 }
 
-/** A "no" is not voided by changed rules, nor by the cool-off. */
+/** Unlike an approval, a rejection counts despite changed rules or a cool-off. */
 export function whyRejectNotCounted(
   input: Pick<ApprovalInput, 'person' | 'key'> & {
     readonly named: Pick<Current, 'contentDigest'>
@@ -63,7 +63,7 @@ export function whyRejectNotCounted(
   )
 }
 
-/** An active human with an active, acknowledged key that has the use `approve`. */
+/** Requires an active human with an active, acknowledged key that has the use `approve`. */
 export function whyNotEntitled({
   person,
   key,
@@ -89,7 +89,7 @@ export function whyNotEntitled({
   return refusal('KEY_PENDING', `the key of ${id} has not acknowledged the log`, { keyId })
 }
 
-/** Author set and cool-off: a key registered after the change was opened is a sock puppet's. */
+/** Excludes authors, and keys that are too new for this change, which could belong to a sock puppet. */
 function whyExcluded({
   person,
   key,
@@ -111,7 +111,7 @@ function whyExcluded({
   })
 }
 
-/** Whether the key is of the kind that the rules ask for. One rule that asks is enough for the whole change. */
+/** Checks the key's kind against the rules. If one rule requires device-bound keys, the whole change does. */
 export function isKeyAdmitted(
   key: Pick<PersonKey, 'authenticator'>,
   rules: readonly EffectiveRule[],

@@ -1,4 +1,4 @@
-/** Who may propose, and who therefore fills no seat. */
+/** Decides who may propose a change, and who counts as its author and so cannot approve it. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { globTakes, namesOf, parsedGlobs } from '../forms/path.js'
 import { isActiveHuman, isMember, type Governed } from '../governed.js'
@@ -12,14 +12,14 @@ interface AuthorInput {
   readonly author: Person
   /** The sponsor named in the body. */
   readonly sponsor?: Id
-  /** Another cluster proves what is proposed. */
+  /** The proposal carries proof from another cluster. */
   readonly isProven?: boolean
   readonly governed: Governed
 }
 
 /**
- * AUTHOR_NOT_ALLOWED unless each path has a rule with `propose` and every such rule admits the
- * author on every path it matches. The quota of an agent is counted by the machine.
+ * Fails with AUTHOR_NOT_ALLOWED unless each path has a rule with `propose`, and all such rules admit the author. The
+ * state machine checks an agent's quota.
  */
 export function checkAuthor(input: AuthorInput): Refusal | null {
   for (const path of input.paths) {
@@ -71,8 +71,8 @@ function notAllowed({ policy, rule }: EffectiveRule, path: Path, why: string, pe
 }
 
 /**
- * The author, the sponsor named in the body and the sponsor registered for the agent. Those of all
- * earlier revisions join: callers keep the union. Nobody in it fills a seat, admins neither.
+ * Returns the author, the sponsor named in the body, and the agent's registered sponsor. Callers add those of earlier
+ * revisions. None of them may approve, even as an admin.
  */
 export function authorSetOf(author: Person, sponsor: Id | undefined): ReadonlySet<Id> {
   const people = new Set<Id>([author.id])

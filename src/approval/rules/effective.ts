@@ -1,6 +1,6 @@
 /**
- * Which rules bind a change: every rule of its rule kind with a glob that matches any touched path,
- * and all must pass. A wide rule is a floor, a narrow one can only add.
+ * Finds the rules that apply to a change: all rules of the matching kind with a glob that matches one of its paths. All
+ * of them must pass, so a narrow rule can only add to a broad one.
  */
 import { canonicalText, compareCodeUnits, messageDigest, payloadType } from '../../signing/index.js'
 import { durationMs } from '../forms/duration.js'
@@ -28,8 +28,8 @@ export function effectiveRules(
 }
 
 /**
- * By policy name, the rules that match a path of the scope; a policy without any is absent. Kept,
- * so that after a write only the written policy meets the paths again ({@link matchPolicy}).
+ * The matching rules, by policy name. Callers cache this, so that after a policy changes only that policy is matched
+ * again ({@link matchPolicy}).
  */
 export type MatchedPolicies = ReadonlyMap<Id, readonly EffectiveRule[]>
 
@@ -43,12 +43,12 @@ export function matchPolicies(governed: PoliciesInForce, scope: ChangeScope): Ma
   return matched
 }
 
-/** Rules of one policy, of every rule kind that the change may come under, in written order. */
+/** Returns one policy's matching rules of every applicable rule kind, in written order. */
 export function matchPolicy(policy: NamedPolicy, scope: ChangeScope): readonly EffectiveRule[] {
   return rulesMatching(policy, scope.kind, scope.paths.map(namesOf))
 }
 
-/** Sorted by policy name and rule id: the order of `matched` says nothing. */
+/** Returns the rules sorted by policy name and rule id, whatever the order of `matched`. */
 export function rulesThatBind(
   kind: ChangeKind,
   matched: MatchedPolicies,
@@ -82,7 +82,7 @@ function rulesMatching(
   return found
 }
 
-/** A rollback comes under the ordinary rules where no rule is written for rollbacks. */
+/** A rollback falls under the ordinary rules if no rollback rule matches. */
 function ruleKindsOf(kind: ChangeKind): readonly RuleKind[] {
   if (kind === 'emergency') return ['emergency']
   return kind === 'rollback' ? ['rollback', 'ordinary'] : ['ordinary']
@@ -104,15 +104,14 @@ export function globsOf(rule: Rule): readonly ParsedGlob[] {
 const signedTexts = new WeakMap<Rule, string>()
 
 /**
- * Names the text of the rules that an approver saw: SHA-256 of the PAE, under the type `rules`, of
- * the canonical array of `{policy, rule}` without notes. Group membership is judged live and is no
- * part of it.
+ * Identifies the rules that an approver saw: the SHA-256 of the PAE (type `rules`) of the canonical array of `{policy,
+ * rule}` without notes. Group membership is not included, because the current membership always applies.
  */
 export function rulesDigest(effective: readonly EffectiveRule[]): Hex32 {
   return messageDigest(payloadType('rules'), new TextEncoder().encode(rulesText(effective)))
 }
 
-/** What {@link rulesDigest} names. */
+/** Returns the text that {@link rulesDigest} hashes. */
 export function rulesText(effective: readonly EffectiveRule[]): string {
   const parts = effective.map(
     ({ policy, rule }) => `{"policy":${canonicalText(policy)},"rule":${signedText(rule)}}`,
@@ -131,9 +130,8 @@ function signedText(rule: Rule): string {
 }
 
 /**
- * The rule as it binds a change that another cluster proves. Only its own `need` gives way: rules without
- * `origins`, lines of `risk`, vetoes, windows and the floor stay as for any change. Its text, and so its digest,
- * names the line that counts.
+ * Returns the rule as it applies to a change with proof from another cluster. Only `need` is replaced. Other rules,
+ * `risk` lines, vetoes, windows and the minimum approvals apply as usual. The result's digest identifies the origin.
  */
 export function boundBy(
   effective: EffectiveRule,
@@ -146,7 +144,7 @@ export function boundBy(
   return found === undefined ? effective : { policy, rule: ruleByOrigin(rule, found) }
 }
 
-/** By the line of the origin, which belongs to one rule. What is worked out of a rule is remembered by it. */
+/** Derived rules are cached by origin, because other caches are keyed by a rule's identity. */
 const rulesByOrigin = new WeakMap<RuleOrigin, Rule>()
 
 export function ruleByOrigin(rule: Rule, origin: RuleOrigin): Rule {
@@ -159,8 +157,8 @@ export function ruleByOrigin(rule: Rule, origin: RuleOrigin): Rule {
 }
 
 /**
- * Whether the freeze stops the change at log time `at`. A freeze begins at `from` and has ended at
- * `until`. Changes of kind `freeze` are never stopped: somebody must be able to lift one.
+ * Reports whether the freeze, which covers [from, until), blocks the change at log time `at`. Changes of kind `freeze`
+ * are never blocked, so that a freeze can be lifted.
  */
 export function isFrozenBy(freeze: Freeze, change: ChangeScope, at: Ms): boolean {
   if (change.kind === 'freeze' || at < freeze.from || at >= freeze.until) return false

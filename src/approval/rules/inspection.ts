@@ -1,4 +1,4 @@
-/** What the judges of a state share: the state, its rules in a fixed order, and what each worked out already. */
+/** Shared input and caches for the satisfiability checks of one state (satisfiable.ts). */
 import { refusal, type ErrorCode, type ErrorDetails, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { hasFeature } from '../bodies/features.js'
@@ -16,7 +16,7 @@ import type { Id } from '../types.js'
 import { globsOf, ruleKindOf } from './effective.js'
 import type { Floor, Seat } from './quorum.js'
 
-/** What is being judged; it only chooses the code. */
+/** What is being checked. It selects only the error code. */
 export type AfterWhat = 'policy' | 'identity' | 'genesis'
 
 const codeFor: Readonly<Record<AfterWhat, ErrorCode>> = {
@@ -31,17 +31,17 @@ export interface Inspection {
   readonly after: Governed
   readonly floor: Floor
   readonly code: ErrorCode
-  /** Emergencies are there, and have to be ratified. */
+  /** The feature level has emergency changes, which need ratification. */
   readonly hasEmergencies: boolean
-  /** Directories under `/sys/` in which somebody must be able to propose. */
+  /** The folders under `/sys/` in which proposing must stay possible. */
   readonly families: readonly string[]
-  /** By policy name, in each as written: the first fault is recorded, so the order is fixed. */
+  /** Ordered by policy name, then as written. The first error is recorded, so the order must be deterministic. */
   readonly rules: readonly EffectiveRule[]
   readonly approvers: ReadonlySet<Id>
   /** Sorted. */
   readonly authors: readonly Id[]
   readonly sponsors: ReadonlySet<Id>
-  /** What is worked out for one rule and asked for again by others. */
+  /** Results cached across rules. */
   readonly found: {
     readonly candidates: Map<Id, readonly Id[]>
     readonly fillings: Map<string, Filling>
@@ -80,7 +80,7 @@ export function inspectionOf(
   }
 }
 
-/** The same state, where only those approve who have a device-bound key. */
+/** Returns the same state with only the approvers who have a device-bound key. */
 export function withDeviceBoundKeys(inspection: Inspection): Inspection {
   return {
     ...inspection,
@@ -95,7 +95,7 @@ export function mayBindSystem(rule: Rule): boolean {
   return ruleKindOf(rule) === 'ordinary' && globsOf(rule).some((g) => globsOverlap(g, underSystem))
 }
 
-/** Whether one path may come under both. */
+/** Reports whether both rules can apply to one path. */
 export function mayBindTogether(a: Rule, b: Rule): boolean {
   if (ruleKindOf(a) !== ruleKindOf(b)) return false
   return globsOf(a).some((x) => globsOf(b).some((y) => globsOverlap(x, y)))
@@ -128,16 +128,16 @@ export function refuse(
   return refusal(code, `rule ${policy}/${rule.id} ${why}`, { policy, rule: rule.id, ...details })
 }
 
-/** Who may sit on a seat of the group, sorted. */
+/** Returns the possible approvers in a group, sorted. */
 type CandidatesOf = (group: Id) => readonly Id[]
 
 /**
- * Whether seats can be filled at all, by anybody. Unlike the matching that is recorded (there the order of persons
- * counts), this only says yes or no and which seat stays empty, so it takes a person who is free before it moves
- * others: a thousand rules are judged at one index.
+ * Decides whether the required approvals can be given at all. Unlike the recorded matching in quorum.ts, it only
+ * reports the first one that cannot. It can therefore prefer unassigned people to reassignment, which matters when one
+ * log entry checks a thousand rules.
  */
 export class Filling {
-  /** The first seat for which nobody is left; null when all are filled. */
+  /** The first required approval that no person is left for, or null. */
   readonly empty: Seat | null
   private readonly seats: readonly Seat[]
   private readonly candidatesOf: CandidatesOf
@@ -151,12 +151,12 @@ export class Filling {
     this.empty = seats[unfilled] ?? null
   }
 
-  /** Who was found, sorted by nothing. */
+  /** The assigned people, in no particular order. */
   get persons(): Iterable<Id> {
     return this.seatOf.keys()
   }
 
-  /** The seat that stays empty when `person` is taken out; all were filled before. */
+  /** Returns the required approval that fails without `person`, or null. The full matching must have succeeded. */
   emptyWithout(person: Id): Seat | null {
     const seat = this.seatOf.get(person)
     if (seat === undefined || this.hasSpare((this.seats[seat] as Seat).group)) return null
@@ -184,7 +184,7 @@ interface Room {
   readonly candidatesOf: CandidatesOf
 }
 
-/** Augments by one seat: somebody free, else somebody who can move to another seat. */
+/** Assigns one required approval to a free person, or else to one whose current assignment another can take. */
 function fill(room: Room, seat: number, held: Map<Id, number>, tried: Set<Id>): boolean {
   const candidates = room.candidatesOf((room.seats[seat] as Seat).group)
   const free = candidates.find((person) => !held.has(person) && !tried.has(person))

@@ -1,4 +1,4 @@
-/** Whose rights a change takes away. Those people must not be able to stop it, or to undo it alone. */
+/** Finds the people whose rights a change removes. They must not be able to block it or undo it alone. */
 import { canonicalText, type Json } from '../../signing/index.js'
 import { decodeDocument } from '../documents/registry.js'
 import type { Group, Person, PersonKey } from '../documents/types.js'
@@ -9,7 +9,7 @@ type Documents = Pick<Governed, 'person' | 'key' | 'group'>
 
 interface Loss {
   readonly people: readonly Id[]
-  /** The op does nothing but take these rights away. */
+  /** The op does nothing except remove these rights. */
   readonly isAll: boolean
 }
 
@@ -20,14 +20,14 @@ export function whoLosesRights(before: Documents, op: Op): readonly Id[] {
   return lossBy(before, op).people
 }
 
-/** Everybody who loses rights, if the ops do nothing else; otherwise nobody. */
+/** Returns the people who lose rights if the ops do nothing else, and otherwise an empty list. */
 export function removedBy(before: Documents, ops: readonly Op[]): readonly Id[] {
   const losses = ops.map((op) => lossBy(before, op))
   if (!losses.every(({ isAll }) => isAll)) return []
   return [...new Set(losses.flatMap(({ people }) => people))]
 }
 
-/** A proposal is asked about before its documents are checked, so a malformed one takes nothing away. */
+/** This runs before the documents are validated, so a malformed one counts as removing nothing. */
 function lossBy(before: Documents, op: Op): Loss {
   const [, top, folder, name = ''] = op.path.split('/')
   if (top !== 'sys' || decodeDocument(op).kind === 'refused') return noLoss

@@ -1,7 +1,7 @@
 /**
- * The approver quorum: seats of every rule, and the floor of genesis beside them, which nobody can
- * edit. Callers hand in the persons whose approvals count; authors, sponsors and agents are not
- * among them.
+ * Evaluates the approver quorum: the approvals that each rule requires (`seats` in stored data), and the immutable
+ * minimum from genesis (`floor`). Callers pass only the people whose approvals count, so no authors, sponsors or
+ * agents.
  */
 import { durationMs } from '../forms/duration.js'
 import { globCovers, globTakes, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
@@ -12,12 +12,12 @@ import type { ChangeScope } from './effective.js'
 
 export type Floor = Genesis['floor']
 
-/** An emergency takes two humans, the author among them. */
+/** An emergency needs two humans, including the author. */
 const emergencyFloor = 1
-/** On low-risk paths one human beside a human author; never none. */
+/** On low-risk paths, a human author needs one approval. */
 const lowRiskFloor = 1
 
-/** Approvals of different humans beside the author that a change takes, whatever its rules say. */
+/** Returns how many humans besides the author must approve a change, whatever its rules say. */
 export function floorOf(floor: Floor, change: ChangeScope, authorKind: PersonKind): number {
   if (change.kind === 'emergency') return emergencyFloor
   if (change.paths.some(isSystemPath)) return floor.sys
@@ -30,7 +30,7 @@ export function floorOf(floor: Floor, change: ChangeScope, authorKind: PersonKin
   return isLowRisk ? lowRiskFloor : floor.config
 }
 
-/** The highest floor of any path that the rule opens: as many seats it must have itself. */
+/** Returns the highest minimum of any path that the rule opens. The rule must require at least that many approvals. */
 export function floorOfRule(floor: Floor, rule: Rule): number {
   if (rule.kind === 'emergency') return emergencyFloor
   const sponsored = rule.propose?.agents === 'sponsored'
@@ -47,10 +47,10 @@ export function floorOfRule(floor: Floor, rule: Rule): number {
 }
 
 export interface Quorum {
-  /** Every seat filled and the floor reached. */
+  /** All required approvals are given, and the minimum is reached. */
   readonly reached: boolean
   readonly seats: readonly FilledSeat[]
-  /** The floor counts different humans who hold the group of at least one seat. */
+  /** The minimum counts distinct humans who are in at least one required group. */
   readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
 }
 
@@ -60,7 +60,7 @@ interface QuorumInput {
   readonly governed: Pick<Governed, 'group'>
   /** Humans whose approvals count, in any order. */
   readonly approvers: Iterable<Id>
-  /** {@link floorOf} of this change. */
+  /** The result of {@link floorOf} for this change. */
   readonly floorNeed: number
 }
 
@@ -79,7 +79,7 @@ export function evaluateQuorum(input: QuorumInput): Quorum {
   }
 }
 
-/** Groups of at least one seat; who holds none of them has nothing to approve (NOT_IN_GROUP). */
+/** Returns the required groups. A person in none of them cannot approve (NOT_IN_GROUP). */
 export function seatGroups(rules: readonly EffectiveRule[], tier: Tier): readonly Id[] {
   const groups = new Set<Id>()
   for (const { rule } of rules) {
@@ -88,7 +88,10 @@ export function seatGroups(rules: readonly EffectiveRule[], tier: Tier): readonl
   return sortedIds(groups)
 }
 
-/** Any filled veto line of any rule ends the revision. `rejecters`: persons whose reject counts. */
+/**
+ * Reports whether any rule's veto line is met, which ends the revision. `rejecters` are the people whose rejection
+ * counts.
+ */
 export function isVetoed(
   rules: readonly EffectiveRule[],
   governed: Pick<Governed, 'group'>,
@@ -110,14 +113,12 @@ interface FilledSeat extends Seat {
 type Holds = (person: Id, group: Id) => boolean
 
 /**
- * Matching of seats to persons: a rule passes if its seats can be filled by different persons. Filling greedily is
- * wrong: with seats {platform, security}, Ana in both groups and Ben in platform only, Ana put on platform first
- * gives a false "no". So seats are filled along augmenting paths (H. W. Kuhn 1955; the bipartite case without
- * weights).
+ * Assigns a different person to each required approval. A greedy assignment would be wrong: if platform and security
+ * must approve, Ana is in both and Ben only in platform, then assigning Ana to platform fails. So this uses augmenting
+ * paths (H. W. Kuhn 1955, the unweighted bipartite case).
  *
- * Whether all seats can be filled depends on no order. Which matching is found does, and it is recorded: seats in
- * rule order and line order, persons by code units. One person fills at most one seat. `persons` sorted by code
- * units.
+ * Success does not depend on order, but the assignment does, and it is recorded. Required approvals must therefore be
+ * in rule and line order, and `persons` sorted by code units.
  */
 export function matchSeats(
   seats: readonly Seat[],
@@ -132,7 +133,7 @@ export function matchSeats(
     return filledBy === undefined ? seat : { ...seat, filledBy }
   })
 
-  /** Finds somebody for the seat, moving others to other seats where that makes room. */
+  /** Finds a person for one required approval, reassigning others if necessary. */
   function augment(seat: number, tried: Set<Id>): boolean {
     const group = (seats[seat] as Seat).group
     for (const person of persons) {
@@ -149,8 +150,7 @@ export function matchSeats(
 }
 
 /**
- * All seats of all rules, each rule matched by itself; together, each person once, when one of the
- * rules says `distinct: global`.
+ * Matches each rule separately. If any rule has `distinct: global`, all are matched together and a person counts once.
  */
 export function matchRules(
   rules: readonly EffectiveRule[],
@@ -172,11 +172,11 @@ export function allFilled(seats: readonly FilledSeat[]): boolean {
   return seats.every((seat) => seat.filledBy !== undefined)
 }
 
-/** Seats: what a rule asks for at a tier. A line with count c makes c seats of its group. */
+/** One approval that a rule requires. A line with count c gives c of these for its group. */
 export interface Seat {
   readonly policy: Id
   readonly rule: Id
-  /** Place of the line among {@link linesAt}. */
+  /** The line's index in {@link linesAt}. */
   readonly line: number
   readonly group: Id
 }
@@ -188,8 +188,8 @@ const tiersUpTo: Readonly<Record<Tier, readonly ('medium' | 'high')[]>> = {
 }
 
 /**
- * For each group the largest count among `need` and the `risk` lines of all tiers up to `tier`.
- * Lines of `need` first and as written, then groups that only a tier names.
+ * Returns each group's largest count among `need` and the `risk` lines up to `tier`. The groups of `need` come first,
+ * as written.
  */
 export function linesAt(rule: Rule, tier: Tier): readonly Line[] {
   const known = linesByTier.get(rule)
@@ -199,7 +199,7 @@ export function linesAt(rule: Rule, tier: Tier): readonly Line[] {
   return lines
 }
 
-/** Rules of decoded documents never change, and each judgement asks for their lines. */
+/** A cache. Decoded rules are immutable, and every evaluation needs their lines. */
 const linesByTier = new WeakMap<Rule, Partial<Record<Tier, readonly Line[]>>>()
 
 function mergeLines(rule: Rule, tier: Tier): readonly Line[] {
@@ -225,9 +225,8 @@ export function seatsOfLines(
 }
 
 /**
- * What people still have to say to an active emergency: its rules with the lines of `ratify` as what they need,
- * each matched by itself. The floor of an ordinary change has to be reached, too: what two hurried people did is
- * either approved as everything else, or undone.
+ * Returns the rules for ratifying an emergency: each rule's `ratify` lines become its `need`, matched separately. The
+ * ordinary minimum applies too, so an emergency is either approved like any other change or undone.
  */
 export function ratifyingRules(rules: readonly EffectiveRule[]): readonly EffectiveRule[] {
   return rules.flatMap(({ policy, rule: { id, paths, ratify, keys } }) =>
@@ -237,7 +236,7 @@ export function ratifyingRules(rules: readonly EffectiveRule[]): readonly Effect
   )
 }
 
-/** The shortest one counts. */
+/** Returns the shortest ratification deadline of the rules. */
 export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
   return Math.min(
     ...rules.flatMap(({ rule: { ratify } }) =>
@@ -246,12 +245,15 @@ export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
   )
 }
 
-/** Different humans beside the author; an emergency always has a human one. */
+/** Returns the minimum number of ratifiers. An emergency's author is always human. */
 export function ratifyFloorOf(floor: Floor, paths: readonly Path[]): number {
   return floorOf(floor, { kind: 'config', paths }, 'human')
 }
 
-/** As many seats the rule must have in `ratify`. No emergency writes below `/sys/`, whatever its globs say. */
+/**
+ * Returns the fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs
+ * say.
+ */
 export function ratifyFloorOfRule(floor: Floor, { id, paths }: Rule): number {
   return floorOfRule({ ...floor, sys: 0 }, { id, paths })
 }

@@ -1,12 +1,12 @@
 /**
- * The system never strands itself: a state in which no change could pass any more is refused before
- * it is entered. Judged over the state after a change of people or policies, and over genesis.
+ * Refuses any state in which changes could no longer be approved. This checks genesis, and the state after a change of
+ * people or policies.
  *
- * For every rule, at every tier, with nobody and with any one possible author or sponsor taken out,
- * the seats must be fillable by active humans with an approve key; and on each kind of path under
- * `/sys/` somebody must be able to propose, within deadlines and windows in which it can be done.
+ * Active humans with an approve key must be able to satisfy every rule at every tier, even without any one possible
+ * author or sponsor. For each kind of path under `/sys/`, a person must be able to propose, with feasible deadlines and
+ * windows.
  *
- * One author makes every node judge this, so its size is bounded: see the limits on rules and globs.
+ * One proposal makes every node run this check, so the limits on rules and globs bound its cost.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { durationMs } from '../forms/duration.js'
@@ -43,7 +43,7 @@ import { nextOpening } from './terms.js'
 
 const tiers: readonly Tier[] = ['low', 'medium', 'high']
 
-/** POLICY_BELOW_FLOOR, or the code of `what` with the rule and the missing seat. */
+/** Fails with POLICY_BELOW_FLOOR, or with the code for `what`, naming the rule and the missing approval. */
 export function checkAfterState(
   after: Governed,
   floor: Floor,
@@ -67,8 +67,8 @@ export function checkAfterState(
 }
 
 /**
- * A rule that asks for device-bound keys asks them of every approver of its changes. So each rule that may bind the
- * same path must be satisfiable by the people who have such a key.
+ * If one rule requires device-bound keys, all approvers of its changes need them. Each overlapping rule must therefore
+ * be satisfiable by people with such a key.
  */
 function checkDeviceBound(inspection: Inspection): Refusal | null {
   const asking = inspection.rules.filter(asksForDeviceBound)
@@ -87,7 +87,7 @@ function checkDeviceBound(inspection: Inspection): Refusal | null {
   return null
 }
 
-/** Bounds what one index may cost, and that a change under `/sys/` is never over a limit. */
+/** Bounds the cost of one log entry, and ensures that a change under `/sys/` never exceeds a limit. */
 function checkSize(rules: readonly EffectiveRule[]): Refusal | null {
   const system = rules.filter(({ rule }) => mayBindSystem(rule))
   const bounds = [
@@ -141,7 +141,7 @@ function namedGroups(rule: Rule): readonly Id[] {
   return [...(rule.propose?.groups ?? []), ...lines.map((line) => line.group)]
 }
 
-/** A rule with `propose` opens paths, so it must have the seats that their floor asks for. */
+/** A rule with `propose` opens paths, so it must require at least their minimum number of approvals. */
 function checkSeatCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { rule } = effective
   const most = countSeats(rule, 'high')
@@ -159,7 +159,7 @@ function checkSeatCount(inspection: Inspection, effective: EffectiveRule): Refus
   })
 }
 
-/** What is asked of a change from another cluster has to be possible, and reach the floor, too. */
+/** The requirements for changes from another cluster must also be satisfiable and reach the minimum. */
 function checkOrigins(inspection: Inspection, { policy, rule }: EffectiveRule): Refusal | null {
   for (const origin of rule.origins ?? []) {
     const other = { policy, rule: ruleByOrigin(rule, origin) }
@@ -172,7 +172,7 @@ function checkOrigins(inspection: Inspection, { policy, rule }: EffectiveRule): 
   return null
 }
 
-/** With fewer seats than the floor asks for, an emergency might never be ratified. */
+/** If `ratify` required fewer approvals than the minimum, an emergency might never be ratified. */
 function checkRatifySeats(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { ratify } = effective.rule
   if (ratify === undefined || !inspection.hasEmergencies) return null
@@ -191,8 +191,8 @@ function countSeats(rule: Rule, tier: Tier): number {
 }
 
 /**
- * Each line of `rollback.by` holds either humans or services; one of services counts at least two,
- * and there is always one of humans: enough silent detectors must not block the rollback.
+ * Each line of `rollback.by` has only humans or only services, and a line of services needs at least two. One line must
+ * be of humans, so that silent detectors cannot block a rollback.
  */
 function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { rule } = effective
@@ -214,7 +214,7 @@ function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): R
   return refuse(inspection, effective, 'has no line of humans in rollback.by', {})
 }
 
-/** Seats at every tier, and those of `ratify`. */
+/** Checks the required approvals at every tier, and those of `ratify`. */
 function checkSeats(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const together = rulesFilledWith(inspection, effective)
   const out = mayBeOut(inspection, effective)
@@ -231,7 +231,7 @@ function checkSeats(inspection: Inspection, effective: EffectiveRule): Refusal |
   return checkFillable(inspection, ratify, out, 'to ratify')
 }
 
-/** With nobody taken out, and with each of `out`; who fills no seat is not missed. */
+/** Checks with all approvers, and then without each assigned person for whom `out` is true. */
 function checkFillable(
   inspection: Inspection,
   seats: readonly Seat[],
@@ -247,9 +247,9 @@ function checkFillable(
   return null
 }
 
-/** Rules with the same lines are filled alike; those judged together are the same list each time. */
+/** Caches matchings, because rules that are checked together produce the same list each time. */
 function fillingOf(inspection: Inspection, seats: readonly Seat[]): Filling {
-  // One seat more than there are people: the rest need not be tried to find one empty.
+  // With one more required approval than there are people, the matching already fails.
   const tried = seats.slice(0, inspection.approvers.size + 1)
   const places = tried.map(({ policy, rule, group }) => `${policy}/${rule}/${group}`).join()
   let filling = inspection.found.fillings.get(places)
@@ -269,12 +269,12 @@ function rulesFilledWith(
   return inspection.rules.filter(({ rule }) => mayBindTogether(rule, effective.rule))
 }
 
-/** Tiers that change nothing need not be tried again. */
+/** Only one tier needs checking if no rule depends on the risk. */
 function tiersOf(rules: readonly EffectiveRule[]): readonly Tier[] {
   return rules.some(({ rule }) => rule.risk !== undefined) ? tiers : ['low']
 }
 
-/** Possible authors and sponsors; for a rule without `propose` any member of its groups. */
+/** Returns a test for possible authors and sponsors. Without `propose`, that is any member of the rule's groups. */
 function mayBeOut(inspection: Inspection, { rule }: EffectiveRule): (person: Id) => boolean {
   const groups = rule.propose?.groups ?? linesAt(rule, 'high').map((line) => line.group)
   const agents = rule.propose?.agents === 'sponsored'
@@ -291,13 +291,13 @@ function missingSeat(inspection: Inspection, seat: Seat, when: string, out?: Id)
   return refusal(inspection.code, message, { policy, rule, group, ...without })
 }
 
-/** Stands for a name that no rule spells out: only wildcards match it. */
+/** A placeholder for a name that only wildcards match. */
 const anyName = '\u0000'
 
 /**
- * Whether somebody may still propose changes under `/sys/`, and has the time. Default deny would shut it for ever
- * if the last rule that opens it went, or if its authors went. Tried on a nameless path of each family and on each
- * name that an opening rule spells out.
+ * Checks that changes under `/sys/` can still be proposed and activated in time. Access is denied by default, so losing
+ * the last rule or author would lock it forever. It tries a placeholder path in each folder, and each literal name in
+ * the rules.
  */
 function checkSystemPaths(inspection: Inspection): Refusal | null {
   const binding = inspection.rules.filter(({ rule }) => mayBindSystem(rule))
@@ -314,7 +314,7 @@ function checkSystemPaths(inspection: Inspection): Refusal | null {
   return null
 }
 
-/** Deadlines that are over at once, and windows that never meet, shut a path as well. */
+/** Deadlines of zero, and windows that never overlap, also lock a path. */
 function checkTimes(
   inspection: Inspection,
   path: Path,
@@ -338,7 +338,7 @@ function checkTimes(
   })
 }
 
-/** One path for each family in which the glob spells out a name. */
+/** Returns a sample path in each folder where the glob matches a name. */
 function samplePaths(text: string, families: readonly string[]): readonly Path[] {
   const glob = parseGlob(text) ?? []
   const last = glob.at(-1)

@@ -1,6 +1,6 @@
 /**
- * What the effective rules say together about time: deadlines, delay, bake, and who may use the
- * rollback grant. Pure functions of log time; durations are milliseconds here.
+ * Combines the timing of a change's rules: deadlines, delay, bake time, windows and the rollback grant. All are pure
+ * functions of log time, in milliseconds.
  */
 import { durationMs, later } from '../forms/duration.js'
 import { sortedIds } from '../governed.js'
@@ -8,24 +8,24 @@ import type { EffectiveRule, Genesis, Line, Window } from '../documents/types.js
 import type { Duration, Id, Ms, ProposeBody } from '../types.js'
 
 export interface Terms {
-  /** To collect approvals; an emergency's `ttl` replaces both. */
+  /** The time to collect approvals. An emergency's `ttl` replaces this and `useMs`. */
   readonly openMs: Ms
-  /** To activate, once activation is possible. */
+  /** The time to activate, once activation is possible. */
   readonly useMs: Ms
-  /** Wait after the quorum, if the change loosens. */
+  /** The wait after the quorum, if the change weakens anything. */
   readonly weakeningDelayMs: Ms
-  /** Of a change with stages that of its last one, where that is longer. */
+  /** The bake time. For a staged change, it is at least that of the last stage. */
   readonly bakeMs: Ms
-  /** Sorted. */
+  /** The watched signals, sorted. */
   readonly watch: readonly Id[]
-  /** A matching rule has `risk`: the tier must be known, or `riskTimeout` over. */
+  /** A rule has `risk`, so the change waits for a risk tier or for `riskTimeout`. */
   readonly asksRisk: boolean
-  /** One list for each rule that has `by`; a line of each must be filled. Null: no grant. */
+  /** The `by` lines of each rule. A rollback needs one line of each list. Null if there is no grant. */
   readonly grantBy: readonly (readonly Line[])[] | null
   readonly freezeMs: Ms | null
 }
 
-/** The shortest `open` and `use` count, the author's own included; the longest delay and bake. */
+/** Uses the shortest `open` and `use`, including the author's, and the longest delay and bake time. */
 export function termsOf(
   rules: readonly EffectiveRule[],
   defaults: Genesis['defaults'],
@@ -69,13 +69,13 @@ const dayMs = 86_400_000
 const weekMs = 7 * dayMs
 const daysOfWeek = ['thu', 'fri', 'sat', 'sun', 'mon', 'tue', 'wed'] as const
 
-/** A time of the week, in milliseconds since its Thursday; up to, but not at, `to`. */
+/** The range [from, to) within a week, in milliseconds since Thursday 00:00 UTC. */
 interface Span {
   readonly from: number
   readonly to: number
 }
 
-/** The first moment from `from` on at which every rule is open; null when there is none. */
+/** Returns the first time at or after `from` when all rules' windows are open, or null if there is none. */
 export function nextOpening(rules: readonly EffectiveRule[], from: Ms): Ms | null {
   const open = openSpans(rules)
   if (open === 'always') return from
@@ -88,7 +88,7 @@ export function nextOpening(rules: readonly EffectiveRule[], from: Ms): Ms | nul
   return later(week, at)
 }
 
-/** The end of the window that is open at this moment; null when none is, or it never ends. */
+/** Returns the end of the window that is open at `at`, or null if none is open or it never ends. */
 export function windowEnd(rules: readonly EffectiveRule[], at: Ms): Ms | null {
   const open = openSpans(rules)
   if (open === 'always') return null
@@ -96,7 +96,7 @@ export function windowEnd(rules: readonly EffectiveRule[], at: Ms): Ms | null {
   const span = open.find(({ from, to }) => from <= inWeek && inWeek < to)
   const [first] = open
   if (span === undefined || first === undefined) return null
-  // One that runs over Wednesday midnight is two spans.
+  // A window that crosses Wednesday midnight is two spans.
   if (span.to < weekMs || first.from > 0) return later(at - inWeek, span.to)
   return span === first ? null : later(at - inWeek, weekMs + first.to)
 }
@@ -104,12 +104,11 @@ export function windowEnd(rules: readonly EffectiveRule[], at: Ms): Ms | null {
 const spansOfRules = new WeakMap<readonly EffectiveRule[], readonly Span[] | 'always'>()
 
 /**
- * When all rules are open, sorted and disjoint. Worked out once for a list of rules: 32 rules with 16 windows on 7
- * days are too many to be walked for each change at each Tick.
+ * Returns the sorted, disjoint spans in which a change may be activated: the union of each rule's windows, intersected
+ * across rules. A rule without windows is always open. Integer arithmetic is enough, because the epoch began on a
+ * Thursday and every UTC day has 86,400 seconds.
  *
- * Windows: times of the week, in UTC, in which a change may be activated. Union within a rule, intersection
- * between rules; a rule without windows is always open. Calendar arithmetic is done on integers: the epoch began
- * on a Thursday, and UTC days all have 86,400 seconds.
+ * The result is cached, because 32 rules with 16 windows on 7 days are too many to process at each Tick.
  */
 function openSpans(rules: readonly EffectiveRule[]): readonly Span[] | 'always' {
   let spans = spansOfRules.get(rules)
@@ -125,7 +124,7 @@ function openSpans(rules: readonly EffectiveRule[]): readonly Span[] | 'always' 
   return spans
 }
 
-/** Of one rule: a window is open from its `from` up to, but not at, its `to`. */
+/** Merges one rule's windows. Each covers [from, to). */
 function unionOf(windows: readonly Window[]): readonly Span[] {
   const spans: Span[] = []
   for (const { days, from, to } of windows) {
@@ -156,7 +155,7 @@ function intersectionOf(a: readonly Span[], b: readonly Span[]): readonly Span[]
   return common
 }
 
-/** Who may roll a change back: a line of each of these rules has to be filled. */
+/** One rule's requirement for a rollback. One of its lines must be met. */
 export interface GrantRule {
   readonly policy: Id
   readonly rule: Id
@@ -164,30 +163,30 @@ export interface GrantRule {
 }
 
 /**
- * The rollback that approvers sign with a change: what its rules and its author say of it. The paths that it
- * covers, and the values that stood there, are known to the state machine.
+ * The rollback that approvers grant with a change, as set by its rules and its author. The state machine adds the paths
+ * and their previous values.
  */
 export interface GrantTerms {
-  /** `inverse`: to the values from before. `ops`: to what the change itself names. */
+  /** `inverse` restores the previous values. `ops` writes the values that the change names. */
   readonly plan: 'inverse' | 'ops'
-  /** From the beginning of the bake on. */
+  /** How long the grant lasts, from the start of the bake time. */
   readonly forMs: Ms
   readonly by: readonly GrantRule[]
-  /** Signals that may fire it; sorted. */
+  /** The signals that may trigger the rollback, sorted. */
   readonly triggers: readonly Id[]
 }
 
-/** `author`: the change itself wants none. `node`: members of the cluster come and go by changes only. */
+/** `author`: the proposal declines a rollback. `node`: membership changes are never rolled back by a grant. */
 export type WhyNoGrant = 'rules' | 'bake' | 'author' | 'node'
 
 type GrantVerdict =
   | { readonly kind: 'granted'; readonly terms: GrantTerms }
   | { readonly kind: 'none'; readonly why: WhyNoGrant }
 
-/** Deadlines are none of a grant's business. */
+/** A grant does not depend on the deadlines. */
 const noDeadlines = { open: '0s', use: '0s' }
 
-/** The last parameter is for a caller who has the terms of these rules and stages already. */
+/** The last parameter lets a caller pass terms that it has already computed. */
 export function grantTermsOf(
   rules: readonly EffectiveRule[],
   { rollback, stages }: Pick<ProposeBody, 'rollback' | 'stages'>,

@@ -1,6 +1,6 @@
 /**
- * Is a policy at least as tight as the one before? Anything not provably tightening counts as weakening, and then
- * the `weakeningDelay` of the rules in force before applies.
+ * Decides whether a policy is at least as strict as the previous one. Anything not provably so counts as weakening, and
+ * the previous rules' `weakeningDelay` applies.
  */
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Deadlines } from '../documents/document-kind.js'
@@ -22,9 +22,8 @@ export function tightensPolicy(before: Rules, after: Rules, defaults: Deadlines)
 }
 
 /**
- * An ordinary rule without `propose` asks for more and opens nothing. One that gives a rollback
- * grant hands out power of its own, and one with a longer deadline than the default replaces that
- * where no other rule says one: neither is provably tightening.
+ * An ordinary rule without `propose` only adds requirements, with two exceptions. A rollback grant gives new power, and
+ * a deadline above the default replaces the default where no other rule sets one.
  */
 function onlyAdds(rule: Rule, defaults: Deadlines): boolean {
   return (
@@ -40,7 +39,7 @@ function isOrdinary(rule: Rule): boolean {
   return (rule.kind ?? 'ordinary') === 'ordinary'
 }
 
-/** Row by row; an absent field counts as its default. `note` says nothing. */
+/** Compares field by field. An absent field counts as its default, and `note` is ignored. */
 function tightensRule(before: Rule, after: Rule, defaults: Deadlines): boolean {
   return (
     (before.kind ?? 'ordinary') === (after.kind ?? 'ordinary') &&
@@ -79,12 +78,12 @@ function tightensPropose(before: Rule['propose'], after: Rule['propose']): boole
   return !opensToAgents && isSubset(after.groups, before.groups)
 }
 
-/** Every old line stands there with the same or a larger count. */
+/** Checks that every old line remains, with the same or a larger count. */
 function keepsLines(before: readonly Line[] = [], after: readonly Line[] = []): boolean {
   return before.every((line) => countOf(after, line.group) >= line.count)
 }
 
-/** Every old line stands there with the same or a smaller count: as easy to veto as before. */
+/** Checks that every old line remains, with the same or a smaller count, so that a veto is no harder. */
 function keepsVetoes(before: readonly Line[] = [], after: readonly Line[] = []): boolean {
   return before.every((line) => {
     const count = countOf(after, line.group)
@@ -108,7 +107,7 @@ const alwaysOpen: readonly Window[] = [
   { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'], from: '0h', to: '24h' },
 ]
 
-/** Each new window lies inside an old one. */
+/** Checks that each new window is inside an old one. */
 function tightensWindows(before = alwaysOpen, after = alwaysOpen): boolean {
   return after.every((inner) =>
     before.some(

@@ -1,4 +1,4 @@
-/** Values of the configuration beside the schemas that are in force over their paths. */
+/** Validates configuration values against the schemas that apply to their paths. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { globTakes, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
@@ -9,10 +9,10 @@ import { validateAgainst, type Work } from './check-value.js'
 
 type Schemas = ReadonlyMap<Id, SchemaDocument>
 
-/** What one entry of the log may cost. */
+/** Returns the validation budget of one log entry. */
 export const workOfEntry = (): Work => ({ left: limits.schemaStepsMax })
 
-/** The names of the schemas over a path, sorted. Documents below `/sys/` have forms of their own. */
+/** Returns the sorted names of the schemas for a path. Documents under `/sys/` have built-in shapes instead. */
 export function schemasOver(schemas: Schemas, path: Path, work: Work): readonly Id[] {
   if (schemas.size === 0 || isSystemPath(path)) return []
   const names = namesOf(path)
@@ -24,7 +24,7 @@ export function schemasOver(schemas: Schemas, path: Path, work: Work): readonly 
   return found.sort(compareCodeUnits)
 }
 
-/** SCHEMA_INVALID with the first faults, TOO_LARGE when the work does not do. */
+/** Fails with SCHEMA_INVALID and the first errors, or with TOO_LARGE if the budget runs out. */
 export function validateEntry(
   schemas: Schemas,
   {
@@ -39,7 +39,7 @@ export function validateEntry(
     const { faults } = validateAgainst(schema, value, work, { faultsMax: saidMax })
     if (work.left < 0) return tooMuchWork(path)
     if (faults.length === 0) continue
-    // A detached value can be deleted one day; the names in it must not stay behind in the log.
+    // A detached value may be deleted later, so its member names must not end up in the log.
     const findings = faults.map(({ place, barePlace, why }) => ({
       place: isDetached ? barePlace : place,
       why,
@@ -54,7 +54,7 @@ export function validateEntry(
   return work.left < 0 ? tooMuchWork(path) : null
 }
 
-/** A misspelled name is two faults, the one that is missing and the one that is not known. */
+/** Errors per message. A misspelled name alone gives two: one name is missing and one is unknown. */
 const saidMax = 3
 
 export function tooMuchWork(path: Path): Refusal {

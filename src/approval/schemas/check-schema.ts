@@ -1,4 +1,4 @@
-/** Is this a schema that every node can judge by? Its keywords, and what they refer to. */
+/** Validates a schema itself: its keywords and its references. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import {
@@ -28,8 +28,8 @@ import type { SchemaDocument, ValueSchema } from '../documents/types.js'
 import type { Glob } from '../types.js'
 
 /**
- * The explicit list of what a schema may say, with the form of each keyword. What could cost more than
- * linear time, or differ between two libraries or builds, is not in it.
+ * The supported keywords. Any that could take more than linear time, or differ between libraries or builds, are left
+ * out.
  */
 export type SchemaKeywords = Exclude<ValueSchema, boolean>
 
@@ -118,7 +118,7 @@ const formOf = new Map<string, Check>(Object.entries(forms))
 
 const noExpressions = 'is not judged: use enum, const, minLength and maxLength'
 
-/** Words of JSON Schema that people will miss, and what to write for them. */
+/** Common JSON Schema keywords that are not supported, with advice for each. */
 const instead = new Map<string, string>([
   ['pattern', noExpressions],
   ['format', noExpressions],
@@ -127,25 +127,25 @@ const instead = new Map<string, string>([
   ['$id', 'is not read: a schema is named by its path'],
 ])
 
-/** Of one keyword; schemas in it are judged by themselves. */
+/** Checks one keyword's value. Nested schemas are checked separately. */
 function checkKeyword(name: string, value: Json, at: string): Refusal | null {
   const form = formOf.get(name)
   if (form !== undefined) return form(value, at)
   return invalid(at, instead.get(name) ?? 'is not a known keyword')
 }
 
-/** The name in a `$ref`; null when it means something else than a definition of the document. */
+/** Returns the name in a `$ref`, or null unless it refers to a definition in this document. */
 function referredName(text: string): string | null {
   for (const start of ['#/$defs/', '#/definitions/']) {
     const name = text.slice(start.length)
-    // `~` and `%` would escape other characters.
+    // `~` and `%` start escape sequences, which are not supported.
     const isPlain = name !== '' && !['/', '~', '%'].some((sign) => name.includes(sign))
     if (text.startsWith(start) && isPlain) return name
   }
   return null
 }
 
-/** The definition that a `$ref` means. */
+/** Resolves a `$ref`. */
 export function referred(root: ValueSchema, reference: string): ValueSchema | undefined {
   const name = referredName(reference)
   if (name === null || typeof root === 'boolean') return undefined
@@ -159,7 +159,7 @@ const holdsOne = ['items', 'additionalProperties', 'propertyNames', 'not', 'if',
 const holdsSeveral = ['allOf', 'anyOf', 'oneOf']
 const holdsNamed = ['properties', '$defs', 'definitions']
 
-/** The schemas directly in a keyword whose form is good, each with its place. */
+/** Returns the schemas directly inside a valid keyword, each with its location. */
 function schemasIn(name: string, value: Json): readonly (readonly [string, Json])[] {
   if (holdsOne.includes(name)) return [[name, value]]
   if (holdsSeveral.includes(name)) {
@@ -174,7 +174,7 @@ function schemasIn(name: string, value: Json): readonly (readonly [string, Json]
   return []
 }
 
-/** Every fault of a schema, in the order in which it is written; for people. */
+/** Returns all errors of a schema, in written order. */
 export function schemaFaultsOf(schema: Json, at: string): readonly Refusal[] {
   if (depthOf(schema) > valueDepthMax) return [invalid(at, 'is nested too deep')]
   const faults = [...keywordFaults(schema, at)]
@@ -220,8 +220,8 @@ function* keywordFaults(schema: Json, at: string): Iterable<Refusal> {
 }
 
 /**
- * Each `$ref` has its definition, and following them ends soon: how deep a judgement goes is bounded here,
- * so that no node runs out of stack where another does not.
+ * Checks that every `$ref` resolves, and bounds the depth of validation, so that no node overflows its stack where
+ * another does not.
  */
 function checkReach(root: ValueSchema, at: string): Refusal | null {
   const heights = new Map<ValueSchema, number>()

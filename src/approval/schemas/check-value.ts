@@ -1,7 +1,7 @@
 /**
- * Does a value pass a schema? Judged at apply by every node, so it is our own code over an explicit list of
- * keywords (docs/policies.md#schemas), and its work is counted: a schema can ask for more
- * than its size and that of the value let one expect.
+ * Validates a value against a schema. Every node must get the same result, so this is our own code for a fixed list of
+ * keywords (docs/policies.md#schemas). Steps are counted, because a small schema and a small value can still be
+ * expensive.
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { isObject } from '../../base/unknown-json.js'
@@ -21,23 +21,23 @@ import {
 import { referred, type SchemaKeywords } from './check-schema.js'
 
 /**
- * Steps that may still be taken: one for each schema that meets a value, and for each member, item and choice
- * that is looked at. Below 0 the check was given up and says nothing.
+ * The remaining step budget. Each schema applied, and each member, item or choice examined, costs one. Below 0,
+ * validation was abandoned and its result is meaningless.
  */
 export interface Work {
   left: number
 }
 
-/** Never says what the value is, only what it must be: refusals stand in the log for ever. */
+/** An error says what the value must be and never what it is, because refusals stay in the log forever. */
 interface SchemaFault {
-  /** `limits.retries[0]`; empty: the value itself. */
+  /** The location, such as `limits.retries[0]`. Empty for the value itself. */
   readonly place: string
-  /** The same with `*` for each name that only the value tells. */
+  /** The location with `*` for each name that is not in the schema. */
   readonly barePlace: string
   readonly why: string
 }
 
-/** A deprecated name that stands in a value. */
+/** A deprecated name used in a value. */
 interface Deprecated {
   readonly place: string
   readonly value: Json
@@ -49,7 +49,7 @@ interface SchemaReport {
   readonly deprecated: readonly Deprecated[]
 }
 
-/** `faultsMax`: the check stops after so many. */
+/** Validation stops after `faultsMax` errors. */
 export function validateAgainst(
   schema: ValueSchema,
   value: Json,
@@ -64,7 +64,7 @@ export function validateAgainst(
       barePlace: barePlaceText(at),
       why: cut(say(), whyMax),
     })),
-    // Apply never asks for them.
+    // This is lazy, because the state machine never reads it.
     get deprecated() {
       return checking.deprecated.map(({ at, value: found, replacedBy }) => ({
         place: placeText(at),
@@ -77,11 +77,11 @@ export function validateAgainst(
 
 const whyMax = 600
 
-/** Most faults are found in forms that need not fit, and never told: so words are made last. */
+/** Messages are built lazily, because most errors occur in alternatives and are never shown. */
 interface Found {
   readonly at: Place
   readonly say: () => string
-  /** None of several forms fits; inside another such fault that is enough to say. */
+  /** No alternative matched. If this is nested in another such error, its details are omitted. */
   readonly isOfForms: boolean
 }
 
@@ -108,7 +108,7 @@ function checkOne(schema: ValueSchema, value: Json, at: Place, checking: Checkin
   }
   const before = checking.faults.length
   checkType(schema, value, at, checking)
-  // What is of another type needs no further word.
+  // After a type error, further errors would be noise.
   if (checking.faults.length > before) return
   checkChoices(schema, value, at, checking)
   if (typeof value === 'number') validateNumber(schema, value, at, checking)
@@ -208,21 +208,21 @@ function validateText(schema: SchemaKeywords, value: string, at: Place, checking
   checkCount(length, [minLength, maxLength], 'character', at, checking)
 }
 
-/** Code points, as JSON Schema counts. */
+/** Counts code points, as JSON Schema does. */
 function charactersOf(text: string, work: Work): number {
   work.left -= Math.floor(text.length / textPerStep)
   let pairs = 0
   for (let i = 0; i < text.length; i++) {
     const unit = text.charCodeAt(i)
-    // Canonical JSON has no half of a pair alone.
+    // Canonical JSON has no lone surrogates.
     if (unit >= 0xd800 && unit < 0xdc00) pairs++
   }
   return text.length - pairs
 }
 
-/** So many characters are gone through in the time of a step. */
+/** Characters scanned per step. */
 const textPerStep = 32
-/** And so many written down. */
+/** Characters serialized per step. */
 const writtenPerStep = 8
 
 function checkCount(
@@ -308,7 +308,7 @@ function checkName(schema: ValueSchema, name: string, at: Place, checking: Check
     fail(checking, at, () => `has a name that does not fit: it ${fault.say()}`)
 }
 
-/** The keywords that put schemas together. */
+/** Applies the keywords that combine schemas. */
 const checkCombined: KeywordCheck = (schema, value, at, checking) => {
   if (schema.$ref !== undefined) {
     checkOne(referred(checking.root, schema.$ref) ?? false, value, at, checking)
@@ -346,7 +346,7 @@ function checkForms(
   }
 }
 
-/** Why a form does not fit, with the place below the value that has the forms. */
+/** Describes why an alternative failed, with a location relative to `at`. */
 function why(fault: Found | undefined, at: Place): string {
   if (fault === undefined) return ''
   const place = barePlaceText(fault.at).slice(barePlaceText(at).length)
@@ -354,7 +354,7 @@ function why(fault: Found | undefined, at: Place): string {
   return `${place.startsWith('.') ? place.slice(1) : place} ${said}`.trim()
 }
 
-/** The first fault by a schema that need not fit. What it calls deprecated counts only if it does. */
+/** Returns the first error of a schema that is allowed to fail. Its deprecations count only if it passes. */
 function faultApart(
   schema: ValueSchema,
   value: Json,

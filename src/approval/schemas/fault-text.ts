@@ -1,22 +1,22 @@
-/** How faults are put into words: short, since refusals stand in a leaf of the log, which has little room. */
+/** Formats validation errors. They are kept short, because refusals go into an audit leaf of limited size. */
 import { isObject } from '../../base/unknown-json.js'
 import { isList } from '../forms/shape.js'
 import type { Json } from '../../signing/index.js'
 
-/** A place in a value, as the way there from above. */
+/** A location in a value, linked to its parent. */
 export interface Place {
   readonly above: Place | null
   readonly name: string | number
-  /** The schema spells the name out, or it is a number. */
+  /** The name appears in the schema, or is an array index. */
   readonly isKnown: boolean
 }
 
 export const top: Place = { above: null, name: '', isKnown: true }
 
-/** `limits.retries[0]`; empty for the whole value. */
+/** Formats a location such as `limits.retries[0]`. It is empty for the whole value. */
 export const placeText = (at: Place): string => textOf(at, ({ name }) => cut(String(name)))
 
-/** The same with `*` for each name that only the value tells. */
+/** Like {@link placeText}, with `*` for each name that is not in the schema. */
 export const barePlaceText = (at: Place): string =>
   textOf(at, ({ name, isKnown }) => (isKnown ? cut(String(name)) : '*'))
 
@@ -27,7 +27,7 @@ function textOf(at: Place, nameOf: (place: Place) => string): string {
   return above === '' ? nameOf(at) : `${above}.${nameOf(at)}`
 }
 
-/** Values of a schema that are shown in one fault. */
+/** The most schema values shown in one error. */
 export const shownMax = 10
 
 export function shownList(values: readonly Json[]): string {
@@ -35,7 +35,7 @@ export function shownList(values: readonly Json[]): string {
   return values.length > shownMax ? `${some} and ${values.length - shownMax} more` : some
 }
 
-/** In constant time, however large the value is. */
+/** Describes a value in constant time, however large it is. */
 export function shown(value: Json): string {
   if (typeof value === 'string') return JSON.stringify(cut(value))
   if (isList(value)) return value.length === 0 ? '[]' : 'a certain list'
@@ -45,7 +45,7 @@ export function shown(value: Json): string {
 
 export function cut(text: string, lengthMax = 60): string {
   if (text.length <= lengthMax) return text
-  // Half of a pair could not be written down.
+  // Do not split a surrogate pair, since canonical JSON cannot encode half of one.
   const last = text.charCodeAt(lengthMax - 1)
   const isHalf = last >= 0xd800 && last < 0xdc00
   return `${text.slice(0, isHalf ? lengthMax - 1 : lengthMax)}…`
