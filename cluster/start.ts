@@ -1,7 +1,6 @@
 /** `npm start`: runs three nodes on this machine. The first run creates the example cluster. */
 import path from 'node:path'
-import { readClusterFile } from '../src/provisioning/launcher/cluster-file.js'
-import { runCluster } from '../src/provisioning/launcher/launch.js'
+import { readClusterFile, runCluster } from '../src/provisioning/launcher/index.js'
 import { runProgram } from './harness/program.js'
 
 const program = path.resolve(import.meta.dirname, '../src/cli/main.js')

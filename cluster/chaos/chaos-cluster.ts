@@ -2,8 +2,12 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
-import type { NodeProcess, OtherBuild } from '../../src/provisioning/launcher/node-process.js'
+import {
+  launch,
+  type NodeProcess,
+  type OtherBuild,
+  type RunningCluster,
+} from '../../src/provisioning/launcher/index.js'
 import { runProgram } from '../harness/program.js'
 import type { Journal } from './journal.js'
 import { Links, type PeerAddress } from './links.js'

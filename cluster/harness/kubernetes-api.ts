@@ -21,7 +21,7 @@ import {
   issueNodeCertificate,
   makeAuthority,
   type Authority,
-} from '../../src/provisioning/authority.js'
+} from '../../src/provisioning/index.js'
 
 const host = '127.0.0.1'
 const readyWithinMs = 120_000

@@ -15,7 +15,7 @@ import {
 } from '../../src/client/index.js'
 import type { Json, Signer } from '../../src/signing/index.js'
 import { readKeyFile } from '../../src/signing/key-file.js'
-import { launch, type RunningCluster } from '../../src/provisioning/launcher/launch.js'
+import { launch, type RunningCluster } from '../../src/provisioning/launcher/index.js'
 import { loopbackHosts } from './loopback.js'
 import { runProgram } from './program.js'
 

@@ -21,3 +21,11 @@ function withNext(next: string | undefined): { details?: { next: string } } {
 export function toExitCode(error: CountersignError): number {
   return errorTable[error.code].exit
 }
+
+export function readFailure(file: string, error: unknown): CountersignError {
+  const reason = error instanceof Error ? error.message : String(error)
+  return new CountersignError('INPUT_INVALID', `${file} cannot be read: ${reason}`, {
+    cause: error,
+    details: { next: 'Check the path and the permissions.' },
+  })
+}

@@ -1,4 +1,4 @@
-import type { Duration } from '../approval/index.js'
+/** Formats times and durations for people, and parses durations. */
 import { normalizeSigns } from './text.js'
 import { usage } from './failures.js'
 
@@ -62,7 +62,7 @@ const partForm = /(\d{1,6})\s*([a-z]+)(?:\s+and\s+|,\s*|\s+(?=\d)|(?=\d)|$)/g
 /**
  * Converts a duration to the form of signed documents: `3 days` becomes `3d`. Text already in that form is unchanged.
  */
-export function parseDurationText(text: string): Duration {
+export function parseDurationText(text: string): string {
   if (/^(\d{1,5}d)?(\d{1,5}h)?(\d{1,5}m)?(\d{1,5}s)?$/.test(text) && text !== '') return text
   let rest = parseTime(text)
   const parts: string[] = []

@@ -11,11 +11,11 @@ import {
   readKeyFile,
   type Passphrase,
 } from '../signing/key-file.js'
-import { readClusterDirectory, readFailure, type ClusterDirectory } from '../client/index.js'
-import { readBytes, readTextFile } from '../formats/documents/read-text.js'
+import { readClusterDirectory, type ClusterDirectory } from '../client/index.js'
+import { badInput, cancelled, readFailure } from '../base/failures.js'
+import { readBytes, readTextFile } from '../formats/index.js'
 import type { CliEnvironment } from './environment.js'
 import { escapeLine, shellWord, shortPath } from './terminal-text.js'
-import { badInput, cancelled } from '../base/failures.js'
 
 export async function readMaterial(
   environment: CliEnvironment,

@@ -16,6 +16,7 @@ import type { OwnKey } from './people/own-key.js'
 import { lengthText, parseTime } from '../base/time-text.js'
 import type { SharedOptions } from './shared-options.js'
 import type { CliEnvironment } from './environment.js'
+import type { Author } from '../client/changes/index.js'
 
 export interface Session {
   readonly environment: CliEnvironment
@@ -50,12 +51,6 @@ export interface Session {
   /** A path as typed, relative to the working directory. */
   readonly resolve: (file: string) => string
   readonly close: () => void
-}
-
-export interface Author {
-  readonly clusterId: string
-  readonly person: string
-  readonly keyId: string
 }
 
 /** Unless `--timeout` says how long. */
@@ -112,7 +107,7 @@ export function createSession(
       // Without a cluster there is nothing to sign for: say that first.
       const folder = await session.cluster()
       const { person, signer } = await (await ownKey()).signatory()
-      const { signerFor } = await import('./drill.js')
+      const { signerFor } = await import('../client/changes/drill.js')
       return { person, signer: signerFor(folder, signer) }
     },
     async author() {

@@ -12,6 +12,7 @@ import {
 import { certificatesIn } from '../base/certificates.js'
 import { CountersignError } from '../base/errors.js'
 import { jsonBytes, textIn } from '../base/text.js'
+import { badInput, readFailure } from '../base/failures.js'
 
 export interface ClusterNode {
   readonly id: string
@@ -134,22 +135,6 @@ function isClusterNode(value: unknown): value is ClusterNode {
   if (typeof value !== 'object' || value === null) return false
   const node = value as Partial<Record<keyof ClusterNode, unknown>>
   return [node.id, node.client, node.status].every((field) => typeof field === 'string')
-}
-
-export function readFailure(file: string, error: unknown): CountersignError {
-  const reason = error instanceof Error ? error.message : String(error)
-  return new CountersignError('INPUT_INVALID', `${file} cannot be read: ${reason}`, {
-    cause: error,
-    details: { next: 'Check the path and the permissions.' },
-  })
-}
-
-function badInput(message: string, next?: string): CountersignError {
-  return new CountersignError(
-    'INPUT_INVALID',
-    message,
-    next === undefined ? {} : { details: { next } },
-  )
 }
 
 /** Returns a function that rereads the CA file for each new connection. A missing or half-written file is ignored. */

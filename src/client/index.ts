@@ -2,7 +2,6 @@ export { connect, outcomeOfRejection, type SubmitOutcome } from './client.js'
 export {
   currentCa,
   readClusterDirectory,
-  readFailure,
   type ClusterDirectory,
   type ClusterFile,
   type ClusterNode,
@@ -91,3 +90,4 @@ export type {
   StatusView,
   UnitsComparisonView,
 } from '../wire/index.js'
+export { readFailure } from '../base/failures.js'

@@ -9,9 +9,9 @@ import { jsonBytes, textIn } from '../base/text.js'
 import type { Json, Signer } from '../signing/index.js'
 import type { ClusterDirectory } from '../client/index.js'
 import { badInput } from '../base/failures.js'
-import { Fields } from '../formats/documents/fields.js'
+import { Fields } from '../formats/index.js'
 import { generateSigner } from '../signing/key-file.js'
-import { makeKeyRequest } from '../cli/people/key-request-file.js'
+import { makeKeyRequest } from './key-request.js'
 import { authorityOf } from './authority.js'
 import {
   draftBeside,
@@ -25,7 +25,7 @@ import { detectorOf, detectorsGroup } from './genesis.js'
 import {
   certifyRequest,
   jsonText,
-  namesOf,
+  certificateNames,
   newNodeKeys,
   nodeDocument,
   writeNodeFolder,
@@ -69,7 +69,7 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
       clusterId: cluster.clusterId,
       id: place.id,
       keys,
-      names: namesOf(place, request),
+      names: certificateNames(place, request),
       configuration: joiningNodeFile(request, document),
       ...(request.dataLater && { dataLater: true }),
     })

@@ -25,8 +25,8 @@ import {
 } from '@peculiar/x509'
 import { certificatesIn } from '../base/certificates.js'
 import { textIn } from '../base/text.js'
-import { readFailure, type ClusterDirectory } from '../client/index.js'
-import { badInput } from '../base/failures.js'
+import { badInput, readFailure } from '../base/failures.js'
+import type { ClusterDirectory } from '../client/index.js'
 
 export interface Authority {
   readonly certificate: X509Certificate

@@ -140,7 +140,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
         clusterId,
         id: node.place.id,
         keys: node.keys,
-        names: namesOf(node.place, request),
+        names: certificateNames(node.place, request),
         configuration: nodeFile(node.place, request.listen),
       })
     }
@@ -183,7 +183,7 @@ export function certifyRequest(
   alsoNames: readonly string[],
 ): Promise<string> {
   const { place, tlsKey } = request
-  const names = namesOf(place, { ...request, alsoNames })
+  const names = certificateNames(place, { ...request, alsoNames })
   return certifyNodeKey(authority, { id: place.id, names }, tlsKey)
 }
 
@@ -318,7 +318,7 @@ async function writeClusterFolder(folder: string, material: ClusterFolderContent
 }
 
 /** Returns the names that clients may dial. A node that binds 0.0.0.0 also answers on its host's loopback. */
-export function namesOf(
+export function certificateNames(
   place: Pick<NodeEndpoints, 'host'>,
   request: Pick<CreateClusterRequest, 'listen' | 'alsoNames'>,
 ): string[] {

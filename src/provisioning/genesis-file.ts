@@ -11,13 +11,10 @@ import {
   type Json,
   type KeyDescription,
 } from '../signing/index.js'
-import { Fields } from '../formats/documents/fields.js'
-import { windowsInUtc } from '../formats/documents/policy-windows.js'
-import { readDocument } from '../formats/documents/read-document.js'
-import { readTextFile } from '../formats/documents/read-text.js'
+import { Fields, readDocument, readTextFile, windowsInUtc } from '../formats/index.js'
 import { badInput } from '../base/failures.js'
-import { withAccounts } from '../cli/people/accounts.js'
-import { decodeKeyRequest, descriptionIn, type KeyRequest } from '../cli/people/key-request-file.js'
+import { withAccounts } from './accounts.js'
+import { decodeKeyRequest, descriptionIn, type KeyRequest } from './key-request.js'
 import type { GenesisPlan } from './genesis.js'
 
 export async function readGenesisPlan(file: string): Promise<GenesisPlan> {

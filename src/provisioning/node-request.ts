@@ -17,8 +17,7 @@ import {
   type JsonObject,
   type Signer,
 } from '../signing/index.js'
-import { Fields } from '../formats/documents/fields.js'
-import { readDocument } from '../formats/documents/read-document.js'
+import { Fields, readDocument } from '../formats/index.js'
 import { badInput } from '../base/failures.js'
 import {
   checkNodeEndpoints,

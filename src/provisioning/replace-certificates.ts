@@ -7,82 +7,16 @@ import { connect } from 'node:tls'
 import { splitAddress } from '../base/address.js'
 import { certificatesIn, summaryOf } from '../base/certificates.js'
 import { textIn } from '../base/text.js'
-import {
-  readFailure,
-  type StatusView,
-  type ClusterDirectory,
-  type ClusterNode,
-} from '../client/index.js'
+import { readFailure } from '../base/failures.js'
+import type { ClusterNode, StatusView } from '../client/index.js'
 import { syncFolder, writeFileSynced } from '../base/durable-files.js'
 import type { Certified } from './enrolment.js'
-import { askEveryNode } from '../cli/nodes/ask-every-node.js'
-import type { Session } from '../cli/session.js'
-import { escapeLine } from '../cli/terminal-text.js'
-
-interface CaDistribution {
-  readonly nodes: readonly {
-    readonly id: string
-    readonly state: 'done' | 'behind' | 'no answer'
-  }[]
-  /** One line for each node that needs the operator's attention. */
-  readonly lines: readonly string[]
-}
-
-export async function distributeCa(
-  session: Session,
-  { nodes, directory }: ClusterDirectory,
-  trusted: string,
-  /** Returns whether a node has loaded the new CAs, or null if the node cannot report that. */
-  isDone: (answer: NodeCertificates) => boolean | null,
-): Promise<CaDistribution> {
-  const file = path.join(directory, 'ca.pem')
-  const places = await nodeCertificateFiles(directory)
-  for (const { ca } of places.values()) {
-    if (ca !== null) await replaceFile(ca, trusted)
-  }
-  // Write the cluster folder's ca.pem last, so that clients change only after the nodes can.
-  await replaceFile(file, trusted)
-  session.output.progress('waiting for the nodes to load ca.pem ...')
-  // Do not wait if all nodes are on other machines, where the operator has to copy the file first.
-  const endAtMs = performance.now() + (places.size === 0 ? 0 : loadedWithinMs)
-  for (;;) {
-    const answers = await askNodes(session)
-    const states = nodes.map(({ id }) => {
-      const answer = answers.get(id)
-      const state = answer === undefined ? 'no answer' : isDone(answer) === true ? 'done' : 'behind'
-      return { id, state } as const
-    })
-    const open = nodes.filter((_, at) => states[at]?.state !== 'done')
-    const shown = await Promise.all(
-      open.map((node) => presentedCertificate(node, session.eachNodeMs)),
-    )
-    if (shown.every((one) => one === 'refused') || performance.now() > endAtMs) {
-      return { nodes: states, lines: states.flatMap((one) => lineFor(one, file)) }
-    }
-    await delay(askEveryMs)
-  }
-}
-
-function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): readonly string[] {
-  if (state === 'done') return []
-  const why = state === 'behind' ? 'has not loaded the new ca.pem' : 'does not answer'
-  return [
-    `  ${escapeLine(id)} ${why}. If it runs on another machine, copy ${escapeLine(file)} into its folder there.`,
-  ]
-}
 
 /** A node checks its certificate files every few seconds. */
-const loadedWithinMs = 10_000
-const askEveryMs = 500
+export const loadedWithinMs = 10_000
+export const askEveryMs = 500
 
-type NodeCertificates = Pick<StatusView, 'nodeId' | 'certificates'>
-
-/** Returns the certificates that each running node uses and trusts. Nodes that do not answer are left out. */
-export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
-  const client = await session.client({ proven: false, asNobody: true })
-  const statuses = await askEveryNode(client, session.eachNodeMs)
-  return new Map(statuses.map((status) => [status.nodeId, status]))
-}
+export type NodeCertificates = Pick<StatusView, 'nodeId' | 'certificates'>
 
 /** Returns null for a node of an older build, which does not report its CAs. */
 export function trusts({ certificates }: NodeCertificates, authority: string): boolean | null {
@@ -197,14 +131,14 @@ export async function namesIn(file: string): Promise<readonly string[] | null> {
     .catch(() => null)
   if (text === null) return null
   try {
-    return namesOf(certificatesIn(text)[0]?.subjectAltName)
+    return subjectAltNames(certificatesIn(text)[0]?.subjectAltName)
   } catch {
     return null
   }
 }
 
 /** Parses `DNS:a, IP Address:b`. Our names have no special characters, which Node would quote. */
-export function namesOf(subjectAltName: string | undefined): readonly string[] | null {
+export function subjectAltNames(subjectAltName: string | undefined): readonly string[] | null {
   if (subjectAltName === undefined) return null
   return subjectAltName.split(', ').map((name) => name.replace(/^(DNS|IP Address):/, ''))
 }
@@ -213,7 +147,11 @@ export function namesOf(subjectAltName: string | undefined): readonly string[] |
  * Replaces a file atomically and keeps its owner, because the node may run as another user. The previous content stays
  * in `<file>.old` until the next replacement.
  */
-export async function replaceFile(file: string, content: string, mode = 0o644): Promise<void> {
+export async function replaceKeepingOld(
+  file: string,
+  content: string,
+  mode = 0o644,
+): Promise<void> {
   const before = await stat(file).catch(() => null)
   const draft = `${file}.new`
   await rm(draft, { force: true })

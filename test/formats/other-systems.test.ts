@@ -2,7 +2,7 @@
 import t from 'tap'
 import { readConfiguration } from '../../src/formats/settings/configuration-file.js'
 import { parseValues } from '../../src/formats/settings/read-values.js'
-import { valueAt } from '../../src/formats/settings/scalars.js'
+import { valueAt } from '../../src/formats/settings/raw-value.js'
 import { readSeries } from '../../src/formats/series/read-series.js'
 import { mismatchOf } from '../../src/risk/values/forms.js'
 import { run } from '../cli/terminal.js'

@@ -7,7 +7,7 @@ import {
   toBase64,
   type JsonObject,
 } from '../../../src/signing/index.js'
-import { launch } from '../../../src/provisioning/launcher/launch.js'
+import { launch } from '../../../src/provisioning/launcher/index.js'
 import { loopbackHosts } from '../../harness/loopback.js'
 import { countersignIn } from '../../harness/process-cluster.js'
 import type { AttackRecord } from '../attack-record.js'

@@ -2,7 +2,7 @@
 import { open, readdir, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { NodeProcess } from '../../../src/provisioning/launcher/node-process.js'
+import type { NodeProcess } from '../../../src/provisioning/launcher/index.js'
 import { nodeFolder } from '../chaos-cluster.js'
 import { pause, type Nemesis } from '../nemesis.js'
 import type { SeededRandom } from '../seeded-random.js'

@@ -7,7 +7,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { connect, type WatchEvent } from '../../../src/client/index.js'
-import { readClusterFile } from '../../../src/provisioning/launcher/cluster-file.js'
+import { readClusterFile } from '../../../src/provisioning/launcher/index.js'
 
 export interface ServiceOptions {
   readonly name: string

@@ -6,9 +6,9 @@ import {
   checkExport,
   exportedLeaves,
   ExportFile,
-} from '../../client/audit-log/export-log.js'
+  openLogSource,
+} from '../../client/audit-log/index.js'
 import { servedLogOf } from './trust.js'
-import { openLogSource } from '../../client/audit-log/log-source.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'

@@ -8,8 +8,8 @@ import {
   cosignatureJson,
   cosignatureLine,
   findingLine,
-} from '../../client/audit-log/checkpoint.js'
-import { openMirror } from '../../client/audit-log/mirror.js'
+  openMirror,
+} from '../../client/audit-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 

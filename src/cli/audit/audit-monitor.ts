@@ -5,10 +5,14 @@ import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
 import { LogMirror } from '../../storage/index.js'
 import { mirrorOr, policyOr, servedLogOf } from './trust.js'
-import { followOnce, type Round } from '../../client/audit-log/follow-log.js'
-import { everySecondsMax } from '../../client/audit-log/limits.js'
-import { logAddress, LogClient } from '../../client/audit-log/log-client.js'
-import { progressLine } from '../../client/audit-log/log-source.js'
+import {
+  everySecondsMax,
+  followOnce,
+  logAddress,
+  LogClient,
+  type Round,
+} from '../../client/audit-log/index.js'
+import { progressLine } from './progress.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'

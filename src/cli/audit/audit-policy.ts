@@ -13,7 +13,7 @@ import { CountersignError } from '../../base/errors.js'
 import { genesisOr } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
-import { readRestoreFile } from '../../provisioning/restore/restore-file.js'
+import { readRestoreFile } from '../../provisioning/index.js'
 import { gather } from '../shared-options.js'
 
 interface Options {

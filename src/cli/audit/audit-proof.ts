@@ -11,11 +11,11 @@ import { genesisOr, mirrorOr } from './trust.js'
 import {
   consistencyIn,
   inclusionIn,
+  mirroredLog,
   openMirror,
+  proveState,
   type Mirror,
-} from '../../client/audit-log/mirror.js'
-import { mirroredLog } from '../../client/audit-log/log-source.js'
-import { proveState } from '../../client/audit-log/replay-log.js'
+} from '../../client/audit-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'

@@ -5,10 +5,13 @@ import { CountersignError } from '../../base/errors.js'
 import type { LogReplay } from '../../state-machine/index.js'
 import { toHex } from '../../signing/index.js'
 import { genesisOr, servedLogOf } from './trust.js'
-import { openLogSource, type LogSource } from '../../client/audit-log/log-source.js'
-import { replayLog } from '../../client/audit-log/replay-log.js'
+import {
+  openLogSource,
+  replayLog,
+  restoreNames,
+  type LogSource,
+} from '../../client/audit-log/index.js'
 import type { OpenSession } from '../command-module.js'
-import { restoreNames } from '../receipt/check-file.js'
 import { restoreOption } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'

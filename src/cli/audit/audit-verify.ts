@@ -14,24 +14,22 @@ import { looksLikeReceipt, receiptBytesMax, type ReceiptLevel } from '../../audi
 import { toHex } from '../../signing/index.js'
 import { plainReason } from '../../client/review/index.js'
 import {
+  checkDivergence,
+  checkNamedFile,
+  checkStateFile,
   cosignatureJson,
   cosignatureLine,
   findingLine,
-  reasonOf,
-} from '../../client/audit-log/checkpoint.js'
-import {
-  checkDivergence,
-  checkStateFile,
   looksLikeDivergence,
   looksLikeStateProof,
   provenStateLine,
-} from '../../client/audit-log/verify-file.js'
+  reasonOf,
+} from '../../client/audit-log/index.js'
 import { genesisOr, policyOr, trustOr } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
-import { readBytes, readJsonBytes } from '../../formats/documents/read-text.js'
-import { checkNamedFile } from '../receipt/check-file.js'
+import { readBytes, readJsonBytes } from '../../formats/index.js'
 import { levelOption } from '../receipt/options.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'

@@ -7,13 +7,17 @@ import { policyOfNodes, type Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent, type ClusterDirectory, type CountersignClient } from '../../client/index.js'
 import { readNodes } from '../governed-documents.js'
-import { readBytes, readJsonBytes } from '../../formats/documents/read-text.js'
+import { readBytes, readJsonBytes } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'
-import { trustInGenesis, withRestores } from '../receipt/check-file.js'
+import {
+  checkpointIn,
+  LogClient,
+  trustInFolder,
+  trustInGenesis,
+  withRestores,
+} from '../../client/audit-log/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { checkpointIn } from '../../client/audit-log/checkpoint.js'
-import { LogClient } from '../../client/audit-log/log-client.js'
 
 /** The founding document that is trusted: `--genesis`, else that of the folder. */
 export async function genesisOr(session: Session, file: string | undefined): Promise<Uint8Array> {
@@ -21,11 +25,6 @@ export async function genesisOr(session: Session, file: string | undefined): Pro
   const { genesisBytes } = await folderFor(session, '--genesis <file>')
   session.output.note(`Trusting ${escapeLine(path.join(session.directory, 'genesis.json'))}`)
   return genesisBytes
-}
-
-/** The cluster of a folder, with the restores that its cluster.json names. */
-export function trustInFolder({ clusterId, restores }: ClusterDirectory): Trust {
-  return { kind: 'genesis', clusterId, restores, namedIn: 'file' }
 }
 
 export interface TrustFlags {

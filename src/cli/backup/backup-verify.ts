@@ -1,9 +1,8 @@
 import type { Command } from 'commander'
 import { isDrillName } from '../../approval/index.js'
 import { toHex } from '../../signing/index.js'
-import { progressLine } from '../../client/audit-log/log-source.js'
-import { checkBackup } from '../../provisioning/restore/ended-cluster.js'
-import { refuseUnnamed } from '../../provisioning/restore/verify-source.js'
+import { progressLine } from '../audit/progress.js'
+import { checkBackup, refuseUnnamed } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 

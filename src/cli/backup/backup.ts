@@ -3,15 +3,15 @@ import type { Command } from 'commander'
 import { decodeLeaf } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
-import { logAddress } from '../../client/audit-log/log-client.js'
+import { logAddress } from '../../client/audit-log/index.js'
 import { readTrustPolicy, type TrustedLog } from '../audit/trust.js'
-import { writeClusterFiles, logFolder } from '../../provisioning/restore/backup-folder.js'
-import { askNodes, type BackupTarget } from './backup-target.js'
-import { copyLog, type CopiedLog } from '../../provisioning/restore/copy-log.js'
+import { copyLog, logFolder, writeClusterFiles, type CopiedLog } from '../../provisioning/index.js'
+import { askNodes, dialNode, type BackupTarget } from './backup-target.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled } from '../../base/failures.js'
-import { distanceText, timeText } from '../../base/time-text.js'
+import { distanceText, parseTime, timeText } from '../../base/time-text.js'
 import type { Session } from '../session.js'
+import { progressLine } from '../audit/progress.js'
 
 interface Options {
   readonly from?: string
@@ -71,7 +71,13 @@ async function backUp(
   const nodes = cluster.nodes.toSorted((a, b) => order.indexOf(b.id) - order.indexOf(a.id))
   await mkdir(backup, { recursive: true, mode: 0o700 })
   await writeClusterFiles(backup, cluster)
-  const copied = await copyLog(session, {
+  const timeout = session.isTimeoutGiven ? session.options.timeout : undefined
+  const copied = await copyLog({
+    cluster,
+    timeoutMs: timeout === undefined ? undefined : parseTime(timeout),
+    dial: (address) => dialNode(session, address),
+    wallMs: () => session.environment.wallMs(),
+    onProgress: progressLine(session),
     folder: logFolder(backup, log.epoch),
     policy: log.policy,
     signal,

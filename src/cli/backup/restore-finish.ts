@@ -7,20 +7,17 @@ import { verifyStrict, withSignatures } from '../../signing/index.js'
 import { endDataDirectory } from '../../storage/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
+import { addSourceOptions, loadSource } from './source-options.js'
 import {
-  addSourceOptions,
-  endedCluster,
   createRestoredNodes,
   livingNodes,
   livingText,
-  type SourceOptions,
-} from '../../provisioning/restore/ended-cluster.js'
-import {
   readRestoreFile,
   restoreFileOf,
   restoreJson,
   writeRestoreFile,
-} from '../../provisioning/restore/restore-file.js'
+  type SourceOptions,
+} from '../../provisioning/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   addSourceOptions(command)
@@ -43,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       await writeRestoreFile(file, signed)
       const places = body.nodes.map(({ id, address }) => `${id} at ${address}`)
-      const ended = await endedCluster(session, options, {
+      const ended = await loadSource(session, options, {
         successor: { epoch: body.epoch, nodes: places },
       })
       const begun = beginEpoch(ended, signed, verifyStrict)

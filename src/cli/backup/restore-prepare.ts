@@ -10,32 +10,32 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { planEpoch } from '../../state-machine/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { writeClusterFiles } from '../../provisioning/restore/backup-folder.js'
-import { readClusterDirectory } from '../../client/index.js'
-import type { OpenSession } from '../command-module.js'
-import { badInput, usage } from '../../base/failures.js'
-import { addedNode, enrolledNode, type AddedNodeRequest } from '../../provisioning/added-node.js'
-import { defaultCaKeyFile } from '../../provisioning/authority.js'
-import { exists } from '../../base/durable-files.js'
-import { planNodes, requestLine } from '../../provisioning/node-request.js'
-import type { NodeAt } from '../../provisioning/node-certificate.js'
 import {
-  addSourceOptions,
-  endedCluster,
+  addedNode,
+  defaultCaKeyFile,
+  enrolledNode,
   livingNodes,
   livingText,
-  type SourceOptions,
-} from '../../provisioning/restore/ended-cluster.js'
-import { momentText } from '../../formats/parse-moment.js'
-import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
-import {
+  noteSource,
+  planNodes,
+  requestLine,
   restoreFileOf,
   restoreJson,
   restoreLines,
   unsigned,
+  writeClusterFiles,
   writeRestoreFile,
-} from '../../provisioning/restore/restore-file.js'
-import { noteSource } from '../../provisioning/restore/restore-source.js'
+  type AddedNodeRequest,
+  type NodeAt,
+  type SourceOptions,
+} from '../../provisioning/index.js'
+import { readClusterDirectory } from '../../client/index.js'
+import type { OpenSession } from '../command-module.js'
+import { badInput, usage } from '../../base/failures.js'
+import { exists } from '../../base/durable-files.js'
+import { addSourceOptions, loadSource } from './source-options.js'
+import { momentText } from '../../formats/index.js'
+import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
 import { gather } from '../shared-options.js'
 
 interface Options extends SourceOptions {
@@ -99,7 +99,7 @@ export function define(command: Command, open: OpenSession): void {
         await writeClusterFiles(directory, await readClusterDirectory(session.resolve(backup)))
       }
       const cluster = await session.cluster()
-      const ended = await endedCluster(session, options)
+      const ended = await loadSource(session, options)
       const used = new Set([...ended.records].map(([key]) => key))
       const again = places.find(({ id }) => used.has(`node/${id}`))
       if (again !== undefined) {

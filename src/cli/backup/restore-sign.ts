@@ -5,24 +5,25 @@ import { planEpoch, restoreMachine } from '../../state-machine/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { messageDigest, pae, shortCode, withSignatures } from '../../signing/index.js'
-import { codeOption, isCodeOf } from '../changes/open-change.js'
+import { codeOption, isCodeOf } from '../changes/short-codes.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { clocksDifferMs } from '../nodes/read-clocks.js'
-import { endedCluster, type SourceOptions } from '../../provisioning/restore/ended-cluster.js'
 import {
+  notedSource,
   readRestoreFile,
   restoreFileOf,
   restoreJson,
   restoreLines,
   unsigned,
   writeRestoreFile,
-} from '../../provisioning/restore/restore-file.js'
-import { notedSource } from '../../provisioning/restore/restore-source.js'
+  type SourceOptions,
+} from '../../provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
+import { loadSource } from './source-options.js'
 
 interface Options extends SourceOptions {
   readonly unverified?: true
@@ -129,7 +130,7 @@ async function verifyState(
       'Add --backup <folder> or --survivor <node.json>, with a copy of what it was prepared from.',
     )
   }
-  const ended = await endedCluster(session, source, { withLeaves: true })
+  const ended = await loadSource(session, source, { withLeaves: true })
   const from = escapeLine(ended.from)
   const planned = planEpoch(ended, { ...body, term: Math.max(body.term, ended.term + 1) })
   if (Buffer.compare(unsigned(planned).body, signed.body) !== 0) {

@@ -2,11 +2,11 @@ import { rename } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
-import { askNodes, issuerUsedBy, distributeCa } from '../../provisioning/replace-certificates.js'
+import { askNodes, distributeCa } from './distribute-ca.js'
+import { issuerUsedBy, newCaKeyName } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
-import { newCaKeyName } from '../../provisioning/authority.js'
 import { exists } from '../../base/durable-files.js'
 
 interface Options {

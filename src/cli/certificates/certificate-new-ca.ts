@@ -2,11 +2,11 @@ import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, summaryOf } from '../../base/certificates.js'
-import { distributeCa, trusts } from '../../provisioning/replace-certificates.js'
+import { distributeCa } from './distribute-ca.js'
+import { authorityPem, makeAuthority, newCaKeyName, trusts } from '../../provisioning/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
-import { authorityPem, newCaKeyName, makeAuthority } from '../../provisioning/authority.js'
 import { refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 
 interface Options {

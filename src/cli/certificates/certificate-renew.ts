@@ -3,34 +3,32 @@ import path from 'node:path'
 import type { Command } from 'commander'
 import { certificatesIn, dayMs, summaryOf } from '../../base/certificates.js'
 import { textIn } from '../../base/text.js'
+import { askNodes } from './distribute-ca.js'
 import {
-  askNodes,
-  hostOf,
-  namesIn,
-  namesOf,
-  nodeCertificateFiles,
+  authorityOf,
   certificateFilesIn,
-  replaceFile,
+  certifiedFor,
+  certifyNodeKey,
+  defaultCaKeyFile,
+  hostOf,
+  issueNodeCertificate,
+  issueServerCertificate,
+  namesIn,
+  nodeCertificateFiles,
   presentedCertificate,
+  replaceKeepingOld,
+  subjectAltNames,
   trusts,
   useOf,
+  type Authority,
   type CertificateFiles,
   type Use,
-} from '../../provisioning/replace-certificates.js'
+  type Validity,
+} from '../../provisioning/index.js'
 import type { ClusterDirectory } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
-import {
-  authorityOf,
-  certifyNodeKey,
-  issueNodeCertificate,
-  issueServerCertificate,
-  defaultCaKeyFile,
-  type Authority,
-  type Validity,
-} from '../../provisioning/authority.js'
-import { certifiedFor } from '../../provisioning/enrolment.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 
@@ -196,9 +194,9 @@ async function namesFor(
     )
   }
   const shown = await presentedCertificate(node, waitMs)
-  const names = shown === null || shown === 'refused' ? null : namesOf(shown.subjectAltName)
+  const names = shown === null || shown === 'refused' ? null : subjectAltNames(shown.subjectAltName)
   // A node that keeps its keys does not choose its names, and anybody can answer in its place.
-  return [...(namesOf(kept?.subjectAltName) ?? names ?? []), hostOf(node)]
+  return [...(subjectAltNames(kept?.subjectAltName) ?? names ?? []), hostOf(node)]
 }
 
 /** Without `privateKey`, the node keeps the key that it has. */
@@ -233,10 +231,10 @@ async function put(place: CertificateFiles, pair: Renewed, ca: string): Promise<
       : await readFile(caFile)
           .then(textIn)
           .catch(() => null)
-  if (caFile !== null && trusted !== ca) await replaceFile(caFile, ca)
+  if (caFile !== null && trusted !== ca) await replaceKeepingOld(caFile, ca)
   // A node takes them only together, so it does not matter that one comes first.
-  if (pair.privateKey !== undefined) await replaceFile(place.key, pair.privateKey, 0o600)
-  await replaceFile(place.certificate, pair.certificate)
+  if (pair.privateKey !== undefined) await replaceKeepingOld(place.key, pair.privateKey, 0o600)
+  await replaceKeepingOld(place.certificate, pair.certificate)
 }
 
 function fingerprintOf({ certificate }: Renewed): { readonly fingerprint: string } {

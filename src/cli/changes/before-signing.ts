@@ -1,17 +1,10 @@
-import { CountersignError } from '../../base/errors.js'
+import { reviewLines, signatoryLines } from '../present/review.js'
 import {
-  signAsync,
-  type Composed,
-  type CountersignClient,
-  type Preview,
-  type Read,
-} from '../../client/index.js'
-import type { ShownDiff } from '../../client/review/index.js'
-import type { AsyncSigner } from '../../signing/index.js'
-import { badInput } from '../../base/failures.js'
-import { unchangedPaths } from '../present/diff.js'
-import { reviewLines, signatoryLines, type Reviewed } from '../present/review.js'
-import { isDrillFolder, refuseProductionChange } from '../drill.js'
+  isDrillFolder,
+  refuseProductionChange,
+  refuseUnchanged,
+  type Reviewed,
+} from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 
 /** Shows what the signature will cover, then `remarks` on it, and waits for a yes. */
@@ -32,48 +25,4 @@ export async function reviewBeforeSigning(
   )
   if (remarks.length > 0) output.note(...remarks, '')
   await session.confirm(question)
-}
-
-/** People are not asked to look at a change that changes nothing. */
-export function refuseUnchanged(diff: readonly ShownDiff[]): void {
-  const unchanged = unchangedPaths(diff)
-  if (unchanged.length === diff.length && unchanged.length > 0) {
-    const why = diff.find(({ unverified }) => unverified !== undefined)?.unverified
-    const doubt = why === undefined ? '' : ` That is the word of one node: ${why}.`
-    throw badInput('Every path already has this value.', `There is nothing to propose.${doubt}`)
-  }
-}
-
-/**
- * What the nodes would say to a message that nobody has agreed to yet. Undefined from nodes that are older
- * than this program: they take no signature that is good for a preview only.
- */
-export async function previewMessage(
-  client: CountersignClient,
-  message: Composed<{ readonly keyId: string }>,
-  signer: AsyncSigner,
-): Promise<Preview | undefined> {
-  const { value } = await client.preview(await signAsync(message, signer, { forPreview: true }))
-  return isOfOlderNode(value) ? undefined : value
-}
-
-/** The same, but throws when the nodes are too old to answer. */
-export async function needPreview(
-  client: CountersignClient,
-  message: Composed<{ readonly keyId: string }>,
-  signer: AsyncSigner,
-): Promise<Read<Preview>> {
-  const read = await client.preview(await signAsync(message, signer, { forPreview: true }))
-  if (!isOfOlderNode(read.value)) return read
-  throw new CountersignError(
-    'BAD_SIGNATURE',
-    'The leader runs an older version than this program.',
-    {
-      details: { next: 'Upgrade the nodes, or run `preview` with the version that they run.' },
-    },
-  )
-}
-
-function isOfOlderNode({ result }: Preview): boolean {
-  return result.kind === 'refused' && result.refusal.code === 'BAD_SIGNATURE'
 }

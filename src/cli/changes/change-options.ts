@@ -6,29 +6,33 @@ import { definedFields } from '../../base/defined-fields.js'
 import type { ProposedOp } from '../../client/index.js'
 import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
-import { readDeployment, type Deployment } from './deployment.js'
-import { Fields } from '../../formats/documents/fields.js'
-import { windowsInUtc } from '../../formats/documents/policy-windows.js'
-import { readDocument } from '../../formats/documents/read-document.js'
-import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
-import { parseTyped, readValues } from '../../formats/settings/read-values.js'
+import { readDeployment } from './deployment.js'
+import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
 import {
+  Fields,
   inFormat,
   isRawMap,
+  momentText,
   ParseError,
+  parseMoment,
+  parseMomentInFile,
+  parseTyped,
+  readBytes,
+  readDocument,
+  readTextFile,
+  readValues,
   remarksOn,
-  shortened,
   valueAt,
+  windowsInUtc,
   type RawValue,
-} from '../../formats/settings/scalars.js'
+} from '../../formats/index.js'
+import { shortened } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
-import { momentText, parseMoment, parseMomentInFile } from '../../formats/parse-moment.js'
 import { sealOps } from '../sealing/seal-ops.js'
-import { maskedValue } from '../../client/import/secrets.js'
+import { maskedValue } from '../../client/import/index.js'
 import type { Session } from '../session.js'
 import { gather, parseStage } from '../shared-options.js'
 import { parseDurationText } from '../../base/time-text.js'
-import { mergeRequests, type ChangeRequest } from './change-request.js'
 
 export interface ChangeOptions {
   readonly emergency?: true

@@ -21,13 +21,16 @@ import {
 import { movedSince, plainWords, refuseUnread } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
+import { checkCodes, codeOption } from './short-codes.js'
 import {
-  checkCodes,
-  codeOption,
   findChangeIds,
+  isDrillFolder,
   openChange,
+  previewMessage,
+  refuseProductionChange,
+  type Author,
   type OpenChange,
-} from './open-change.js'
+} from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { decisionSheet } from '../present/change-sheet.js'
@@ -39,7 +42,6 @@ import {
 } from '../present/review.js'
 import { worstFinding } from '../present/risk.js'
 import { whoLines } from '../present/rollout.js'
-import { previewMessage } from './before-signing.js'
 import {
   explainClosed,
   explainRefused,
@@ -48,9 +50,8 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
-import { isDrillFolder, refuseProductionChange } from '../drill.js'
 import { readRollbackWrites } from './rollback-writes.js'
-import type { Author, Session } from '../session.js'
+import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 

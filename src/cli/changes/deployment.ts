@@ -4,28 +4,18 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import path from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import type { ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import {
   assessDeployment,
   ChangeMemory,
   type ChangeFeature,
-  type DeploymentAssessment,
   type Features,
   type PastTouch,
   type TouchedFile,
 } from '../../risk/models/index.js'
 import type { CliEnvironment } from '../environment.js'
 import { badInput, usage } from '../../base/failures.js'
-
-export interface Deployment {
-  readonly body: NonNullable<ProposeBody['deploy']>
-  /** Absent when the change was read back: assessing it needs the clone. */
-  readonly risk?: DeploymentAssessment & {
-    /** The clone lacks older commits, so the history looks shorter than it is. */
-    readonly isShallow: boolean
-  }
-}
+import type { Deployment } from '../../client/changes/index.js'
 
 interface DeploymentOptions {
   /** A local clone. */

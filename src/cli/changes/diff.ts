@@ -1,12 +1,12 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
-import { openChange } from './open-change.js'
+import { openChange } from '../../client/changes/index.js'
 import { countOption } from '../shared-options.js'
 import { movedText } from '../present/change-sheet.js'
 import { changeLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { shortCode } from '../../signing/index.js'
-import { isOpenState } from '../present/state.js'
+import { isOpenState } from '../../client/review/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

@@ -5,7 +5,7 @@ import type { CountersignClient, SubmitResult } from '../../client/index.js'
 import { movedSince, plainWords } from '../../client/review/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import type { OpenChange } from './open-change.js'
+import type { OpenChange } from '../../client/changes/index.js'
 import { failureJson } from '../output.js'
 import { staleText } from '../present/change-sheet.js'
 import {

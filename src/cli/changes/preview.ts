@@ -10,15 +10,13 @@ import {
 import { needText, plainWords } from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
-import { composeChange } from './compose-change.js'
-import { verifiedSheet } from './old-values.js'
+import { composeChange, needPreview, tierIn, verifiedSheet } from '../../client/changes/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { reviewLines } from '../present/review.js'
-import { previewLines, tierIn } from '../present/risk.js'
+import { previewLines } from '../present/risk.js'
 import { rollbackLines } from '../present/rollout.js'
-import { needPreview } from './before-signing.js'
-import { maskSecrets, pathsWithSecrets } from '../../client/import/secrets.js'
+import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
 import { shortCode } from '../../signing/index.js'
 
 export function define(command: Command, open: OpenSession): void {

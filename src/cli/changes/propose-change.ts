@@ -14,15 +14,19 @@ import {
 } from '../../client/index.js'
 import { compareRevisions, differenceText } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
-import type { ComposedChange } from './compose-change.js'
+import {
+  previewMessage,
+  refuseUnchanged,
+  verifiedSheet,
+  type ComposedChange,
+} from '../../client/changes/index.js'
 import { contentLine, type Content } from '../present/content.js'
 import { proposalQuestion } from '../present/review.js'
 import { previewLines, worstIn } from '../present/risk.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { previewMessage, refuseUnchanged, reviewBeforeSigning } from './before-signing.js'
-import { verifiedSheet } from './old-values.js'
+import { reviewBeforeSigning } from './before-signing.js'
 import { reportSubmitted } from './outcome.js'
 
 /** `compose` is called again when something has moved, with what was typed and read the first time. */

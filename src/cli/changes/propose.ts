@@ -6,12 +6,15 @@ import {
   readRequest,
   type ChangeOptions,
 } from './change-options.js'
-import { mergeRequests, type ChangeRequest } from './change-request.js'
-import { openChange } from './open-change.js'
+import {
+  composeChange,
+  mergeRequests,
+  openChange,
+  type ChangeRequest,
+} from '../../client/changes/index.js'
 import { proposeChange } from './propose-change.js'
 import type { Session } from '../session.js'
 import type { OpenSession } from '../command-module.js'
-import { composeChange } from './compose-change.js'
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)

@@ -9,7 +9,7 @@ import { plainWords } from '../../client/review/index.js'
 import { ciRunOf } from '../deployments/ci-run.js'
 import { readGovernance } from '../governed-documents.js'
 import { usage } from '../../base/failures.js'
-import { readAccounts, spellAccount } from '../people/accounts.js'
+import { readAccounts, spellAccount } from '../../provisioning/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 

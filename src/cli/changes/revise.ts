@@ -1,13 +1,19 @@
 import type { Command } from 'commander'
 import { nextRevisionOf, requestOf } from '../../client/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
-import { mergeRequests } from './change-request.js'
+import {
+  composeChange,
+  findChangeId,
+  mergeRequests,
+  openChange,
+  type ComposedChange,
+} from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
-import { checkCodes, codeOption, findChangeId, openChange } from './open-change.js'
-import { composeChange, type ComposedChange } from './compose-change.js'
+import { checkCodes, codeOption } from './short-codes.js'
 import { proposeChange } from './propose-change.js'
-import { isOpenState, proposeAgainText } from '../present/state.js'
+import { isOpenState } from '../../client/review/index.js'
+import { proposeAgainText } from '../present/state.js'
 
 type Options = ChangeOptions & { readonly auto?: true; readonly code?: readonly string[] }
 

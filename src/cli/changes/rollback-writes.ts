@@ -2,8 +2,7 @@
 import type { CountersignClient } from '../../client/index.js'
 import { rollbackWrites, type RollbackWrites, type ShownDiff } from '../../client/review/index.js'
 import type { Session } from '../session.js'
-import { verifiedDiff } from './old-values.js'
-import type { OpenChange } from './open-change.js'
+import { verifiedDiff, type OpenChange } from '../../client/changes/index.js'
 
 export async function readRollbackWrites(
   session: Session,

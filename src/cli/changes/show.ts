@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
-import { openChange } from './open-change.js'
+import { openChange } from '../../client/changes/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { sinceDecision, wholeChangeLines } from '../present/change-sheet.js'

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { lengthInWords } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
-import { readDocument } from '../../formats/documents/read-document.js'
+import { readDocument } from '../../formats/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 const whenStale = {

@@ -3,15 +3,18 @@ import type { WatchEvent } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { follow, openValues, readConfiguration } from '../../daemons/file-agent/follow.js'
-import { Memory, type Configuration } from '../../daemons/file-agent/memory.js'
 import {
+  follow,
+  Memory,
+  openValues,
   putBack,
   putInPlace,
+  readConfiguration,
+  readPlan,
   runReload,
+  type Configuration,
   type InstallOptions,
-} from '../../daemons/file-agent/put-in-place.js'
-import { readPlan } from '../../daemons/file-agent/read-plan.js'
+} from '../../daemons/file-agent/index.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'

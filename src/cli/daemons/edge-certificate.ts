@@ -1,10 +1,6 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
-import {
-  authorityOf,
-  issueServerCertificate,
-  defaultCaKeyFile,
-} from '../../provisioning/authority.js'
+import { authorityOf, defaultCaKeyFile, issueServerCertificate } from '../../provisioning/index.js'
 import { refuseExisting, writeFileSynced } from '../../base/durable-files.js'
 
 interface Options {

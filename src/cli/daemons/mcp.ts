@@ -4,14 +4,22 @@ import type { CountersignClient } from '../../client/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
 import { explain } from '../failure-text.js'
-import { escapeLine } from '../terminal-text.js'
-import { proposingTools, readAgent, type Agent } from '../../daemons/mcp/proposing-tools.js'
-import { configurationResources } from '../../daemons/mcp/resources.js'
-import { serve } from '../../daemons/mcp/server.js'
-import { SeenRevisions } from '../../daemons/mcp/views.js'
-import { evidenceTools, readingTools } from '../../daemons/mcp/reading-tools.js'
+import { escapeLine, plainStyle } from '../terminal-text.js'
+import {
+  configurationResources,
+  evidenceTools,
+  proposingTools,
+  readAgent,
+  readingTools,
+  SeenRevisions,
+  serve,
+  type Agent,
+  type Wording,
+} from '../../daemons/mcp/index.js'
 import type { Session } from '../session.js'
 import { version } from '../../base/version.js'
+import { termLines } from '../present/review.js'
+import { rollbackLines } from '../present/rollout.js'
 
 interface Options {
   readonly model?: string
@@ -32,21 +40,35 @@ export function define(command: Command, open: OpenSession): void {
         agent === null ? 'serving, read only' : `serving the agent ${escapeLine(agent.person)}`,
       )
       const shown = new SeenRevisions()
+      const wording = wordingAt(() => environment.wallMs())
       const offer = {
         version: version(),
         instructions: agent === null ? reading : `${reading} ${proposing}`,
         tools: [
-          ...readingTools(session, client, shown),
+          ...readingTools(session, client, shown, wording),
           ...evidenceTools(session, client),
-          ...(agent === null ? [] : proposingTools(session, client, agent, shown)),
+          ...(agent === null ? [] : proposingTools(session, client, agent, shown, wording)),
         ],
         resources: configurationResources(client),
+        explain,
       }
       const write = (line: string): void => {
         environment.stdout.write(line)
       }
       await serve({ input: environment.stdin, write }, offer)
     })
+}
+
+export function wordingAt(wallMs: () => number): Wording {
+  return {
+    terms: termLines,
+    rollback: ({ wayBack, rollout }) =>
+      rollbackLines(wayBack, {
+        style: plainStyle,
+        nowMs: wallMs(),
+        isStaged: rollout !== undefined,
+      }),
+  }
 }
 
 async function agentOf(

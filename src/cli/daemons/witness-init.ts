@@ -16,8 +16,7 @@ import {
 import { badInput } from '../../base/failures.js'
 import { readPassphrase } from '../read-material.js'
 import { gather } from '../shared-options.js'
-import { readLogKeys } from '../../daemons/witness/cluster-log-keys.js'
-import { listenOf, logKeyOf } from '../../daemons/witness/config.js'
+import { listenOf, logKeyOf, readLogKeys } from '../../daemons/witness/index.js'
 
 interface Options {
   readonly name: string

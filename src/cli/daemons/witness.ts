@@ -16,8 +16,11 @@ import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
 import { readKey } from '../read-material.js'
 import type { Session } from '../session.js'
-import { readWitnessConfig } from '../../daemons/witness/config.js'
-import { createWitnessServer, WitnessService } from '../../daemons/witness/server.js'
+import {
+  createWitnessServer,
+  readWitnessConfig,
+  WitnessService,
+} from '../../daemons/witness/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

@@ -10,7 +10,7 @@ import {
   type DeploymentKey,
 } from '../../client/deployments/index.js'
 import { fact } from '../present/review.js'
-import { checkNamedFile } from '../receipt/check-file.js'
+import { checkNamedFile } from '../../client/audit-log/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
 

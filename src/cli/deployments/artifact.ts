@@ -12,8 +12,7 @@ import {
   readReference,
   type Digest,
 } from '../../client/deployments/index.js'
-import { readFailure } from '../../client/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, readFailure } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { shellWord } from '../terminal-text.js'
 

@@ -10,7 +10,7 @@ import {
 } from '../../client/deployments/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { ChangeView, EntryView } from '../../state-machine/index.js'
-import { composeChange } from '../changes/compose-change.js'
+import { composeChange } from '../../client/changes/index.js'
 import { decide } from '../changes/decide.js'
 import { proposeChange } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'

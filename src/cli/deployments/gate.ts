@@ -9,7 +9,8 @@ import {
   shortDigest,
   type Deployment,
 } from '../../client/deployments/index.js'
-import { readTrustPolicy, trustInFolder } from '../audit/trust.js'
+import { readTrustPolicy } from '../audit/trust.js'
+import { trustInFolder } from '../../client/audit-log/index.js'
 import { requestedByOption, requestersOf } from '../changes/requesters.js'
 import type { OpenSession } from '../command-module.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'

@@ -1,10 +1,10 @@
 /** What a waiting gate says. Whole lines, and only news: a CI log cannot redraw a line, and is read afterwards. */
 import type { CountersignError } from '../../base/errors.js'
-import { commentLine, plainWords } from '../../client/review/index.js'
+import { commentLine, isOpenState, plainWords } from '../../client/review/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
-import { explanationLines, isOpenState } from '../present/state.js'
+import { explanationLines } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
 

@@ -6,6 +6,7 @@ import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.
 import { shortId } from '../../base/short-id.js'
 import {
   isClosedAsTwin,
+  isOpenState,
   plainWords,
   revocationIn,
   type Objection,
@@ -13,7 +14,6 @@ import {
 import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
-import { isOpenState } from '../present/state.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { parseTime } from '../../base/time-text.js'

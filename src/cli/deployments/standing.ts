@@ -12,13 +12,13 @@ import {
 import { openRevision, type CountersignClient, type OpenedRevision } from '../../client/index.js'
 import {
   isClosedAsTwin,
+  isOpenState,
   objectionIn,
   revocationIn,
   setsPath,
   type Objection,
 } from '../../client/review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
-import { isOpenState } from '../present/state.js'
 
 export type Standing =
   | { readonly kind: 'approved'; readonly changeId: Hex16 }

@@ -20,7 +20,7 @@ import {
   targetOption,
   usualReceiptFile,
 } from './artifact.js'
-import { readBytes } from '../../formats/documents/read-text.js'
+import { readBytes } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'

@@ -2,7 +2,7 @@
 import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
-import { trustInFolder } from '../audit/trust.js'
+import { trustInFolder } from '../../client/audit-log/index.js'
 
 /** `receipt`: verified against `trust`. Throws UNPROVEN. */
 export async function votersOf(

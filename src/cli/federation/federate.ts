@@ -6,17 +6,17 @@ import { plainWords } from '../../client/review/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { takeStep } from '../../client/federation/courier.js'
 import {
-  retryAfterMs,
   lookMs,
-  openRoutes,
   readFollowed,
+  retryAfterMs,
   soonMs,
   survey,
+  takeStep,
   type Followed,
   type Route,
-} from '../../client/federation/survey.js'
+} from '../../client/federation/index.js'
+import { openRoutes } from './routes.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 

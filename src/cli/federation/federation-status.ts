@@ -5,13 +5,8 @@ import type { ChangeSummary } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import {
-  openRoutes,
-  readFollowed,
-  survey,
-  type Route,
-  type Surveyed,
-} from '../../client/federation/survey.js'
+import { openRoutes } from './routes.js'
+import { readFollowed, survey, type Route, type Surveyed } from '../../client/federation/index.js'
 import { failureJson } from '../output.js'
 import { stateText } from '../present/state.js'
 import { distanceText } from '../../base/time-text.js'

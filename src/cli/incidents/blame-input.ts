@@ -2,10 +2,14 @@ import type { CountersignClient } from '../../client/index.js'
 import type { Direction, Series } from '../../incidents/index.js'
 import type { Json } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { Fields } from '../../formats/documents/fields.js'
+import {
+  Fields,
+  looksLikeTime,
+  readSamplesText,
+  readSeries,
+  readTimes,
+} from '../../formats/index.js'
 import { badInput } from '../../base/failures.js'
-import { readSamplesText, readSeries } from '../../formats/series/read-series.js'
-import { looksLikeTime, readTimes } from '../../formats/series/sample-times.js'
 
 /** Each of them is asked for by a call of its own. */
 export const changesMax = 200

@@ -9,7 +9,7 @@ import {
 } from './blame-input.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
-import { parseMoment } from '../../formats/parse-moment.js'
+import { parseMoment } from '../../formats/index.js'
 import { parseTime, timeText } from '../../base/time-text.js'
 import { blame } from '../../incidents/index.js'
 import { readServices } from '../../risk/index.js'

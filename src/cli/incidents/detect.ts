@@ -12,7 +12,7 @@ import {
   type Verdict,
 } from '../../incidents/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readSamples } from '../../formats/series/read-series.js'
+import { readSamples } from '../../formats/index.js'
 import { escapeLine } from '../terminal-text.js'
 
 interface Options {

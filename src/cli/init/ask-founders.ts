@@ -8,19 +8,18 @@ import { descriptionOf, shortCode, type Json, type KeyDescription } from '../../
 import { badInput, cancelled } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { analyserId, detectorOf } from '../../provisioning/genesis.js'
-import { readPublicKeyFile } from '../../provisioning/genesis-file.js'
 import {
-  isRequestFile,
-  nodeRequestSuffix,
-  planNodes,
-  type PlannedNode,
-} from '../../provisioning/node-request.js'
-import {
-  loopbackNodes,
-  parseNodeEndpoints,
+  analyserId,
+  detectorOf,
   endpointsText,
-} from '../../provisioning/node-addresses.js'
+  isRequestFile,
+  loopbackNodes,
+  nodeRequestSuffix,
+  parseNodeEndpoints,
+  planNodes,
+  readPublicKeyFile,
+  type PlannedNode,
+} from '../../provisioning/index.js'
 
 export interface Asked extends Answers {
   readonly places: readonly PlannedNode[]

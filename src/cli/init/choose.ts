@@ -26,9 +26,14 @@ import {
   type Asked,
   type Founder,
 } from './ask-founders.js'
-import type { CreatedCluster } from '../../provisioning/cluster-folder.js'
-import { requestLine, type PlannedNode } from '../../provisioning/node-request.js'
-import { hostPort, loopbackNodes, endpointsText } from '../../provisioning/node-addresses.js'
+import {
+  endpointsText,
+  hostPort,
+  loopbackNodes,
+  requestLine,
+  type CreatedCluster,
+  type PlannedNode,
+} from '../../provisioning/index.js'
 
 export interface Choices {
   readonly name?: string

@@ -4,7 +4,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
 import { genesisLines } from '../present/genesis-sheet.js'
-import { readJsonBytes } from '../../formats/documents/read-text.js'
+import { readJsonBytes } from '../../formats/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command

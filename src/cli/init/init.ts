@@ -6,28 +6,27 @@ import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { addChoices, choose, nextSteps, type Choices } from './choose.js'
 import {
+  createCluster,
   exampleGenesisPlan,
   examplePeople,
+  genesisKey,
+  genesisPlanIn,
+  hostPort,
+  loopbackNodes,
+  parseBasePort,
   pipelineId,
+  planNodes,
+  readGenesisPlan,
+  requestCode,
+  requestLine,
   warningsOf,
   withDeployments,
   withExampleAccounts,
-  type GenesisPlan,
-} from '../../provisioning/genesis.js'
-import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
-import { genesisPlanIn, readGenesisPlan } from '../../provisioning/genesis-file.js'
-import {
-  createCluster,
-  genesisKey,
   type CreatedCluster,
-} from '../../provisioning/cluster-folder.js'
-import {
-  planNodes,
-  requestCode,
-  requestLine,
+  type GenesisPlan,
   type PlannedNode,
-} from '../../provisioning/node-request.js'
-import { hostPort, loopbackNodes, parseBasePort } from '../../provisioning/node-addresses.js'
+} from '../../provisioning/index.js'
+import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
 import type { Session } from '../session.js'
 import { countOption, gather } from '../shared-options.js'
 import { shortCode, type Signer } from '../../signing/index.js'

@@ -10,17 +10,20 @@ import { shortCode } from '../../signing/index.js'
 import { readKeyFile } from '../../signing/key-file.js'
 import { initialiseDataDirectory } from '../../storage/index.js'
 import { badInput } from '../../base/failures.js'
-import { joiningNodeFile, serviceRequests, serviceSteps } from '../../provisioning/added-node.js'
-import { exists } from '../../base/durable-files.js'
-import { readEnrolment } from '../../provisioning/enrolment.js'
-import { detectorOf } from '../../provisioning/genesis.js'
-import { jsonText, nodeDocument } from '../../provisioning/cluster-folder.js'
 import {
+  detectorOf,
+  joiningNodeFile,
+  jsonText,
+  nodeDocument,
+  nodeFile,
   nodeRequestSuffix,
+  readEnrolment,
   readNodeRequest,
+  serviceRequests,
+  serviceSteps,
   type NodeRequest,
-} from '../../provisioning/node-request.js'
-import { nodeFile } from '../../provisioning/node-addresses.js'
+} from '../../provisioning/index.js'
+import { exists } from '../../base/durable-files.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'

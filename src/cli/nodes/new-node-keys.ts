@@ -12,13 +12,14 @@ import {
 } from '../../base/durable-files.js'
 import {
   eachNodeKey,
+  isHost,
   nodeKeyNames,
   nodeRequestSuffix,
+  parseNodeEndpoints,
   requestCode,
   signNodeRequest,
   type NodeRequest,
-} from '../../provisioning/node-request.js'
-import { isHost, parseNodeEndpoints } from '../../provisioning/node-addresses.js'
+} from '../../provisioning/index.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 

@@ -9,19 +9,22 @@ import { textIn } from '../../base/text.js'
 import type { ClusterFile, ClusterNode, CountersignClient, ProposedOp } from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
-import { composeChange } from '../changes/compose-change.js'
+import { composeChange } from '../../client/changes/index.js'
 import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
-import { addedNode, enrolledNode, serviceSteps } from '../../provisioning/added-node.js'
-import { defaultCaKeyFile } from '../../provisioning/authority.js'
-import { enrolmentFileOf } from '../../provisioning/enrolment.js'
 import {
+  addedNode,
+  defaultCaKeyFile,
+  enrolledNode,
+  enrolmentFileOf,
+  hostPort,
   readNodeRequest,
   requestCode,
   requestLine,
+  serviceSteps,
+  type NodeEndpoints,
   type NodeRequest,
-} from '../../provisioning/node-request.js'
-import { hostPort, type NodeEndpoints } from '../../provisioning/node-addresses.js'
+} from '../../provisioning/index.js'
 import { proposeChange } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'

@@ -2,7 +2,7 @@
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
 import { badInput } from '../../base/failures.js'
-import { momentText } from '../../formats/parse-moment.js'
+import { momentText } from '../../formats/index.js'
 import { lengthText } from '../../base/time-text.js'
 import { askEveryNode } from './ask-every-node.js'
 

@@ -5,7 +5,7 @@ import { nearest } from '../../node/config/index.js'
 import type { Governance } from '../governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
-import type { KeyRequest } from './key-request-file.js'
+import type { KeyRequest } from '../../provisioning/index.js'
 
 export function findPerson({ people, governed }: Governance, text: string): Person {
   const byId = governed.person(text)

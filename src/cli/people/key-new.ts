@@ -6,15 +6,16 @@ import { generateSigner, writeKeyFile } from '../../signing/key-file.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
 import { exists } from '../../base/durable-files.js'
-import { accountOption, readAccounts } from './accounts.js'
 import {
+  accountOption,
   clusterFor,
   defaultUses,
   keyFolder,
-  writeKeyRequest,
   ownerOf,
   usesOf,
+  writeKeyRequest,
 } from './key-request-file.js'
+import { readAccounts } from '../../provisioning/index.js'
 import { openNamedKey } from './own-key.js'
 import { agentPrefix } from './ssh-keys.js'
 import { readPassphrase } from '../read-material.js'

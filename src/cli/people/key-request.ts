@@ -1,7 +1,14 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
-import { accountOption, readAccounts } from './accounts.js'
-import { clusterFor, defaultUses, writeKeyRequest, ownerOf, usesOf } from './key-request-file.js'
+import {
+  accountOption,
+  clusterFor,
+  defaultUses,
+  ownerOf,
+  usesOf,
+  writeKeyRequest,
+} from './key-request-file.js'
+import { readAccounts } from '../../provisioning/index.js'
 import { openNamedKey, defaultCaKeyFile } from './own-key.js'
 
 interface Options {

@@ -3,20 +3,19 @@ import path from 'node:path'
 import type { Person, PersonKey, PersonKind } from '../../approval/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { Governance } from '../governed-documents.js'
-import { readDocument } from '../../formats/documents/read-document.js'
-import { readTextFile } from '../../formats/documents/read-text.js'
+import { readDocument, readTextFile } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readSigner } from '../read-material.js'
 import type { Session } from '../session.js'
-import { withAccounts } from './accounts.js'
-import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import {
   decodeKeyRequest,
   keyDocument,
   makeKeyRequest,
   refuseOtherCluster,
+  withAccounts,
   type KeyRequest,
-} from './key-request-file.js'
+} from '../../provisioning/index.js'
+import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { putKey, putPerson, revokeKey, type IdentityPlan } from './propose-identity.js'
 
 /** A further key of somebody; those that `instead` names are revoked in the same change. */

@@ -22,11 +22,11 @@ import {
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { evaluateOpenChange, plainWords } from '../../client/review/index.js'
 import { nearest } from '../../node/config/index.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
-import { composeChange } from '../changes/compose-change.js'
+import { composeChange } from '../../client/changes/index.js'
 import { proposeChange } from '../changes/propose-change.js'
 import { readGovernance, type Governance } from '../governed-documents.js'
 import { badInput } from '../../base/failures.js'
@@ -35,10 +35,9 @@ import type { TextOptions } from '../shared-options.js'
 import {
   affectedJson,
   affectedRows,
-  evaluateOpenChange,
   readChanges,
   type AffectedChange,
-} from '../../client/review/what-if.js'
+} from '../policies/affected-changes.js'
 
 export interface IdentityPlan {
   readonly ops: readonly ProposedOp[]

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
-import { composeChange } from '../changes/compose-change.js'
+import { composeChange } from '../../client/changes/index.js'
 import { badInput } from '../../base/failures.js'
 import { proposeChange } from '../changes/propose-change.js'
 import { freezePrefix, readFreezes } from '../governed-documents.js'

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { momentText } from '../../formats/parse-moment.js'
+import { momentText } from '../../formats/index.js'
 import { distanceText } from '../../base/time-text.js'
 import { readFreezes, type NamedFreeze } from '../governed-documents.js'
 

@@ -7,23 +7,20 @@ import {
   type GovernedDocument,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { plainWords } from '../../client/review/index.js'
+import {
+  evaluateOpenChange,
+  plainWords,
+  whyNotPassed,
+  type GovernanceSnapshot,
+} from '../../client/review/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
 import { readGovernance } from '../governed-documents.js'
 import { countOption, gather } from '../shared-options.js'
-import { policyName, policyNameOf, readPolicy } from '../../formats/documents/read-policy.js'
+import { policyName, policyNameOf, readPolicy } from './read-policy.js'
 import type { Session } from '../session.js'
-import {
-  affectedJson,
-  affectedRows,
-  evaluateOpenChange,
-  readChanges,
-  whyNotPassed,
-  type AffectedChange,
-  type GovernanceSnapshot,
-} from '../../client/review/what-if.js'
+import { affectedJson, affectedRows, readChanges, type AffectedChange } from './affected-changes.js'
 
 interface Options {
   readonly delete?: readonly string[]

@@ -5,16 +5,17 @@ import { openComment, openRevision } from '../../client/index.js'
 import {
   compareRevisions,
   earlierDecision,
+  isOpenState,
   isSameContent,
   rulesText,
   whyNotCounted,
   type RevisionDifference,
 } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
-import type { OpenChange } from '../changes/open-change.js'
+import type { OpenChange } from '../../client/changes/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
-import { explanationLines, ratificationLines, stateText, isOpenState } from './state.js'
+import { explanationLines, ratificationLines, stateText } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
 import { diffLines, namesOf, revisionDifferenceLines } from './diff.js'
 import { riskLines } from './risk.js'

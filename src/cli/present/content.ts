@@ -3,6 +3,7 @@ import { beginningOf } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
+import { escapeLine } from '../terminal-text.js'
 
 export type Content = EntryContent | { readonly kind: 'deleted' }
 
@@ -25,3 +26,12 @@ export function writerText({
   if (changeId === '') return 'genesis'
   return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${shortId(changeId)}`
 }
+
+/** Keeps the first few warnings and counts the rest. */
+export function shortened(remarks: readonly string[]): readonly string[] {
+  const more = remarks.length - remarksMax
+  const shown = remarks.slice(0, remarksMax).map(escapeLine)
+  return more > 0 ? [...shown, `${more} more strings look like numbers or booleans.`] : shown
+}
+
+const remarksMax = 5

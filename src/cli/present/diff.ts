@@ -5,7 +5,9 @@ import {
   compareContents,
   compareLines,
   exactLine,
+  isOpenState,
   isSameWritten,
+  isShownAsDiff,
   keyFacts,
   unverifiedText,
   wholeContent,
@@ -17,15 +19,9 @@ import {
 } from '../../client/review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, contentLines, type Content } from './content.js'
-import { isOpenState } from './state.js'
 
 export function diffLines(diff: readonly ShownDiff[], style: Style): string[] {
   return diff.flatMap((item) => itemLines(item, style))
-}
-
-/** Whether people still have to judge what it changes. An emergency is ratified after it took effect. */
-export function isShownAsDiff(state: ChangeState, kind?: ChangeKind): boolean {
-  return isOpenState(state) || (kind === 'emergency' && state === 'ACTIVE')
 }
 
 /** The difference against its base, or of a closed change all that it wrote or would have written. */
@@ -62,13 +58,6 @@ const namesMax = 10
 export function namesOf(paths: readonly string[]): string {
   const more = paths.length > namesMax ? ` and ${paths.length - namesMax} more` : ''
   return paths.slice(0, namesMax).map(escapeLine).join(', ') + more
-}
-
-/** Paths whose value would stay exactly as it is. */
-export function unchangedPaths(diff: readonly ShownDiff[]): string[] {
-  return diff
-    .filter(({ before, after }) => after !== undefined && isSameWritten(before, after))
-    .map(({ path }) => path)
 }
 
 function itemLines(item: ShownDiff, style: Style): string[] {

@@ -1,45 +1,26 @@
 /** The sheet that a person reads before signing: everything that the signature will cover. */
 import { clockPath, kindOfPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
 import {
+  isOpenState,
   newKeyCheck,
   newNodeCheck,
   requestersText,
   sealedTexts,
   signatoryText,
   stageText,
-  type ShownDiff,
-  type ShownSignatory,
   type questions,
+  type ShownSignatory,
 } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
-import type { Deployment } from '../changes/deployment.js'
-import { momentText } from '../../formats/parse-moment.js'
+import type { Deployment, Reviewed } from '../../client/changes/index.js'
+import { momentText } from '../../formats/index.js'
 import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { changeLines, writtenLines } from './diff.js'
 import { shortHashes } from './risk.js'
-import { isOpenState } from './state.js'
-
-export interface Reviewed {
-  readonly body: ProposeBody
-  /** Computed here, from the exact bytes. */
-  readonly contentDigest: string
-  readonly diff: readonly ShownDiff[]
-  /** The change that wrote each path, while a proposal's old values are still to be verified. */
-  readonly writers?: ReadonlyMap<string, string>
-  /** What the change names for its own rollback. */
-  readonly rollbackDiff: readonly DiffView[]
-  readonly rationale?: string
-  /** The title of the change that a rollback undoes, from its signed bytes. */
-  readonly targetTitle?: string
-  /** Of the code that goes live with it, where the clone is at hand. */
-  readonly deploymentRisk?: NonNullable<Deployment['risk']>
-  /** Digests of values that nobody handed over. */
-  readonly missing: readonly string[]
-}
 
 export function reviewLines(
   reviewed: Reviewed,

@@ -1,12 +1,10 @@
 /** A risk report for people: how risky, why, what to do about it, and what a rollback would restore. */
-import type { Tier } from '../../approval/index.js'
 import { openReport } from '../../client/index.js'
-import { shownReport } from '../../client/review/index.js'
+import { isOpenState, shownReport } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { readReport, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { isOpenState } from './state.js'
 
 export function riskLines(change: ChangeView, style: Style): string[] {
   const isOpen = isOpenState(change.state)
@@ -53,11 +51,6 @@ export function worstFinding(change: ChangeView): Finding | undefined {
 /** The most severe finding of a report, which lists it first. */
 export function worstIn(json: Json | undefined): Finding | undefined {
   return readReport(json)?.findings[0]
-}
-
-/** Undefined when there is no report. */
-export function tierIn(json: Json): Tier | undefined {
-  return readReport(json)?.tier
 }
 
 function reportLines(report: RiskReport, style: Style): string[] {

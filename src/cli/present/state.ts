@@ -3,6 +3,7 @@ import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   groupApprovals,
+  isOpenState,
   lacksApprovals,
   plainWords,
   rejectersOf,
@@ -29,27 +30,6 @@ export function stateText(state: ChangeState, style: Style): string {
     case 'VOIDED':
       return style.dim(state)
   }
-}
-
-/** Every state of the life cycle, in its order. The type check below holds it complete. */
-const inOrder = {
-  OPEN: 0,
-  APPROVED: 1,
-  ACTIVE: 2,
-  ROLLED_BACK: 3,
-  REJECTED: 4,
-  WITHDRAWN: 5,
-  EXPIRED: 6,
-  STALE: 7,
-  SUPERSEDED: 8,
-  VOIDED: 9,
-} as const satisfies Record<ChangeState, number>
-
-export const changeStates = Object.keys(inOrder) as readonly ChangeState[]
-
-/** Still to be decided about, or to be activated. */
-export function isOpenState(state: ChangeState): boolean {
-  return state === 'OPEN' || state === 'APPROVED'
 }
 
 /** Why a change is blocked or closed, who can help, and what happens next. */

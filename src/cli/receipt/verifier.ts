@@ -8,7 +8,12 @@ import { CountersignError, errorTable } from '../../base/errors.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import type { ReceiptLevel, Trust } from '../../audit/receipt/index.js'
 import { escapeLines } from '../../client/review/index.js'
-import { checkNamedFile, trustInGenesis, trustInPolicy, withRestores } from './check-file.js'
+import {
+  checkNamedFile,
+  trustInGenesis,
+  trustInPolicy,
+  withRestores,
+} from '../../client/audit-log/index.js'
 
 const help = `Usage: node verify.mjs RECEIPT (--genesis genesis.json | --policy FILE)
                        [--level promised|certified|witnessed] [--json]

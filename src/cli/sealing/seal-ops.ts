@@ -2,9 +2,10 @@
 import { CountersignError } from '../../base/errors.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
-import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
+import { readBytes, readTextFile } from '../../formats/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
+import { secretBytesMax } from '../../client/import/index.js'
 
 interface SealOptions {
   readonly seal?: readonly string[]
@@ -37,9 +38,6 @@ export async function sealOps(
   }
   return ops
 }
-
-/** In base64 and with its header it has to fit a signed body of 40 KiB, beside the rest of the change. */
-export const secretBytesMax = 24 * 1024
 
 /**
  * A secret never comes from the command line. `from`: a file, `-` for stdin, undefined: asked for at the terminal,

@@ -4,13 +4,13 @@ import { checkSettings, type Finding, type Severity } from '../../risk/index.js'
 import {
   readConfiguration,
   readKnownGood,
+  readTextFile,
   type ConfigurationFile,
   type KnownGood,
-} from '../../formats/settings/configuration-file.js'
+} from '../../formats/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { badInput } from '../../base/failures.js'
-import { readTextFile } from '../../formats/documents/read-text.js'
 
 interface Options {
   readonly valid?: string

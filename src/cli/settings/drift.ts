@@ -5,15 +5,14 @@ import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { provenOption } from '../receipt/options.js'
-import { leftOutLines, type LeftOut } from '../../client/import/read-folder.js'
 import {
-  addPlacingOptions,
   compareSettings,
-  placingOf,
+  leftOutLines,
+  maskSecrets,
   readSettings,
-  type PlacingOptions,
-} from '../../client/import/read-settings.js'
-import { maskSecrets } from '../../client/import/secrets.js'
+  type LeftOut,
+} from '../../client/import/index.js'
+import { addPlacingOptions, placingOf, type PlacingOptions } from './placing-options.js'
 
 export function define(command: Command, open: OpenSession): void {
   addPlacingOptions(command)

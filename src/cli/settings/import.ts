@@ -15,17 +15,25 @@ import type { OpenSession } from '../command-module.js'
 import { usage } from '../../base/failures.js'
 import { explain } from '../failure-text.js'
 import { countOption, gather } from '../shared-options.js'
-import { verifiedDiff } from '../changes/old-values.js'
+import { refuseProductionChange, verifiedDiff } from '../../client/changes/index.js'
 import { diffLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/review.js'
-import { refuseProductionChange } from '../drill.js'
 import type { Session } from '../session.js'
 import {
+  leftOutLines,
+  maskSecrets,
+  pathsWithSecrets,
+  planImport,
+  readSettings,
+  secretLines,
   sourceOf,
-  withdrawOutdated,
   type EarlierChange,
-} from '../../client/import/earlier-imports.js'
+  type ImportPlan,
+  type ImportRequest,
+  type LeftOut,
+} from '../../client/import/index.js'
+import { withdrawOutdated } from './withdraw-outdated.js'
 import {
   quotaLines,
   quotaNext,
@@ -34,21 +42,9 @@ import {
   resumeNext,
   type Quota,
 } from './import-quota.js'
-import {
-  planImport,
-  planLines,
-  type ImportPlan,
-  type ImportRequest,
-} from '../../client/import/plan-import.js'
-import { leftOutLines, type LeftOut } from '../../client/import/read-folder.js'
-import {
-  addPlacingOptions,
-  placingOf,
-  readSettings,
-  type PlacingOptions,
-} from '../../client/import/read-settings.js'
+import { planLines } from './plan-lines.js'
+import { addPlacingOptions, placingOf, type PlacingOptions } from './placing-options.js'
 import { onBaseOf, prepareChanges, splitDifferences, type Prepared } from './prepare-changes.js'
-import { maskSecrets, pathsWithSecrets, secretLines } from '../../client/import/secrets.js'
 import { escapeLine } from '../terminal-text.js'
 
 interface Options extends PlacingOptions {

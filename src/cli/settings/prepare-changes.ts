@@ -4,14 +4,13 @@ import { CountersignError } from '../../base/errors.js'
 import type { Composed, CountersignClient, ProposedOp } from '../../client/index.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
-import { previewMessage } from '../changes/before-signing.js'
-import { composeChange } from '../changes/compose-change.js'
+import { composeChange, previewMessage, tierIn } from '../../client/changes/index.js'
 import type { Questioned } from '../present/review.js'
-import { previewLines, tierIn, worstIn } from '../present/risk.js'
+import { previewLines, worstIn } from '../present/risk.js'
 import { needText, requestersText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { nextIdOf, type ImportOrigin } from '../../client/import/earlier-imports.js'
+import { nextIdOf, type ImportOrigin } from '../../client/import/index.js'
 
 export interface Prepared extends Questioned {
   readonly message: Composed<ProposeBody>

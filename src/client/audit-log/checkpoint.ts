@@ -12,8 +12,7 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { parseNote } from '../../signing/index.js'
 import type { SignedCheckpoint } from '../../storage/index.js'
-import { plainReason } from '../review/index.js'
-import { escapeLine } from '../../cli/terminal-text.js'
+import { escapeLine, plainReason } from '../review/index.js'
 import { timeText } from '../../base/time-text.js'
 
 /** Parses a checkpoint. `place` names its file or URL in error messages. Throws CHECKPOINT_MALFORMED. */

@@ -21,9 +21,8 @@ import {
 import { CountersignError } from '../../base/errors.js'
 import { linesOf } from '../../base/text.js'
 import { toHex } from '../../signing/index.js'
-import { readFailure } from '../index.js'
+import { badInput, readFailure } from '../../base/failures.js'
 import { plainReason } from '../review/index.js'
-import { badInput } from '../../base/failures.js'
 import { exportedLineBytesMax } from './limits.js'
 import type { LogSource } from './log-source.js'
 

@@ -17,7 +17,7 @@ import { CountersignError } from '../../base/errors.js'
 import { version } from '../../base/version.js'
 import { withTimeout } from '../../base/with-timeout.js'
 import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
-import { documentBytesMax } from '../../formats/documents/read-text.js'
+import { documentBytesMax } from '../../formats/index.js'
 import { usage } from '../../base/failures.js'
 import {
   answerTimeoutMs,

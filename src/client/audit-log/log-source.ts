@@ -3,9 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { tileAt, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readMirroredPart, type SignedCheckpoint } from '../../storage/index.js'
-import type { Session } from '../../cli/session.js'
 import { checkpointIn } from './checkpoint.js'
-import { progressMs } from './limits.js'
 import { fetchParts, LogClient } from './log-client.js'
 import { openMirror, type Mirror } from './mirror.js'
 
@@ -67,28 +65,5 @@ async function* bundlesOf(
   for (let index = from; index * BigInt(tileWidthMax) < size; index += 1n) {
     const tile = tileAt(0, index, size)
     if (tile !== null) yield await read(index, tile.width)
-  }
-}
-
-interface Fetched {
-  readonly entries: string
-  readonly size: string
-}
-
-/**
- * Returns a callback that prints progress at a readable rate. Commands that print one JSON event per line pass
- * `onFetched` to report progress there too.
- */
-export function progressLine(
-  { output, environment }: Session,
-  onFetched?: (fetched: Fetched) => void,
-): (entries: bigint | number, size: bigint) => void {
-  let lastMs = environment.wallMs()
-  return (entries, size) => {
-    if (environment.wallMs() - lastMs < progressMs) return
-    lastMs = environment.wallMs()
-    const fetched = { entries: String(entries), size: String(size) }
-    output.progress(`${fetched.entries} of ${fetched.size} entries`)
-    onFetched?.(fetched)
   }
 }

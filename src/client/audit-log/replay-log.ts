@@ -12,7 +12,7 @@ import {
   type StateProof,
 } from '../../state-machine/index.js'
 import { plainReason } from '../review/index.js'
-import { documentBytesMax } from '../../formats/documents/read-text.js'
+import { documentBytesMax } from '../../formats/index.js'
 import { badInput } from '../../base/failures.js'
 import type { LogSource } from './log-source.js'
 import { inclusionIn, type Mirror } from './mirror.js'

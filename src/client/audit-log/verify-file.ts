@@ -26,8 +26,7 @@ import {
   stateProofFormat,
   type StateProof,
 } from '../../state-machine/index.js'
-import { plainReason } from '../review/index.js'
-import { escapeJson, escapeLine } from '../../cli/terminal-text.js'
+import { escapeJson, escapeLine, plainReason } from '../review/index.js'
 
 interface StateCheck {
   readonly proof: StateProof

@@ -7,13 +7,11 @@ import {
   type Hex16,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent, readClusterDirectory, type CountersignClient } from '../index.js'
+import { readCurrent, type CountersignClient } from '../index.js'
 import { sha256Hex } from '../../signing/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
-import { badInput, usage } from '../../base/failures.js'
-import type { Session } from '../../cli/session.js'
-import { parseTime } from '../../base/time-text.js'
-import { isOpenState } from '../../cli/present/state.js'
+import { badInput } from '../../base/failures.js'
+import { isOpenState } from '../review/index.js'
 
 export interface Surveyed {
   readonly there: ChangeSummary
@@ -152,32 +150,6 @@ export interface Followed {
   readonly cluster: FederatedCluster
   /** The revision of the federation document. Proposals assert it. */
   readonly modRevision: number
-}
-
-/** Connects to the followed clusters. `eu=../eu/.countersign` names a federation document and a cluster folder. */
-export async function openRoutes(
-  session: Session,
-  texts: readonly string[],
-): Promise<readonly Route[]> {
-  const here = await session.client()
-  const { clusterId } = await session.cluster()
-  return Promise.all(
-    texts.map(async (text) => {
-      const at = text.indexOf('=')
-      if (at < 1)
-        throw usage(
-          `"${text}" is not of the form NAME=FOLDER.`,
-          'Write it like eu=../eu/.countersign.',
-        )
-      const known = await readClusterDirectory(session.resolve(text.slice(at + 1)))
-      const there = await session.environment.connect({
-        addresses: known.nodes.map(({ client }) => client),
-        ca: known.caNow,
-        deadlineMs: parseTime(session.options.timeout ?? '10s'),
-      })
-      return { name: text.slice(0, at), clusterId, here, there }
-    }),
-  )
 }
 
 export async function readFollowed({ here, name }: Route): Promise<Followed> {

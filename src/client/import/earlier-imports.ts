@@ -7,20 +7,10 @@ import path from 'node:path'
 import { existsSync } from 'node:fs'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  composeAction,
-  diffOps,
-  openRevision,
-  signAsync,
-  type CountersignClient,
-  type OpenedRevision,
-} from '../index.js'
+import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { ChangeView, DiffView } from '../../state-machine/index.js'
-import { contentLine } from '../../cli/present/content.js'
-import { isOpenState } from '../../cli/present/state.js'
-import { isDrillFolder, refuseProductionChange } from '../../cli/drill.js'
-import type { Session } from '../../cli/session.js'
+import { contentLine, isOpenState } from '../review/index.js'
 
 /** Identifies an import: the same prefix and source mean the same import. */
 export interface ImportOrigin {
@@ -106,31 +96,6 @@ export function isSameOrSealed(line: string, wanted: string): boolean {
 export const isSealed = (line: string): boolean => line.startsWith('(sealed for ')
 
 const deleted = contentLine({ kind: 'deleted' })
-
-export async function withdrawOutdated(
-  session: Session,
-  client: CountersignClient,
-  { change, opened }: EarlierChange,
-): Promise<void> {
-  const { value: now } = await client.getChange(change.changeId)
-  if (isOpenState(now.state) && !isUntouched(now)) {
-    throw new CountersignError(
-      'WRONG_REVISION',
-      `Change ${shortId(change.changeId)} has approvals now.`,
-    )
-  }
-  if (isDrillFolder(await session.cluster())) refuseProductionChange(opened.body)
-  const { signer } = await session.signer()
-  const message = composeAction({
-    ...(await session.author()),
-    notAfter: await client.notAfter(),
-    action: 'withdraw',
-    change,
-    contentDigest: opened.contentDigest,
-    comment: 'The imported files have changed since.',
-  })
-  await client.withdraw(await signAsync(message, signer))
-}
 
 /** How often the same content can be withdrawn or rejected and then imported again on the same base. */
 const timesMax = 200

@@ -1,15 +1,11 @@
 /** Plans an import by comparing the files with the active values and with the changes that wait for approval. */
 import { groupedBy } from '../../base/grouped-by.js'
-import { shortId } from '../../base/short-id.js'
 import { sealValue, type CountersignClient, type SealTarget } from '../index.js'
 import { canonicalText } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
-import { shortened } from '../../formats/settings/scalars.js'
 import { badInput } from '../../base/failures.js'
-import { namesOf } from '../../cli/present/diff.js'
-import { secretBytesMax } from '../../cli/sealing/seal-ops.js'
-import type { Author } from '../../cli/session.js'
-import { escapeLine } from '../../cli/terminal-text.js'
+import { pathsWithSecrets, secretBytesMax } from './secrets.js'
+import type { Author } from '../changes/index.js'
 import {
   earlierChanges,
   isOutdated,
@@ -22,7 +18,6 @@ import {
 } from './earlier-imports.js'
 import { mayHold, type LeftOut } from './read-folder.js'
 import { compareSettings, plainOf, type Setting } from './read-settings.js'
-import { pathsWithSecrets } from './secrets.js'
 
 export interface ImportRequest {
   readonly settings: readonly Setting[]
@@ -161,42 +156,4 @@ async function sealedContent(
     )
   }
   return { kind: 'sealed', ...(await sealValue(path, text, sealFor)) }
-}
-
-/** Returns the notes that are shown with the differences. */
-export function planLines({
-  overtaken,
-  rivals,
-  sealed,
-  sealedWaiting,
-  kept,
-  remarks,
-}: ImportPlan): readonly string[] {
-  return [
-    ...shortened(remarks),
-    ...overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
-    ...rivals.map(
-      (each) =>
-        `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
-    ),
-    ...(sealed.length === 0
-      ? []
-      : [
-          `already sealed, so not compared with the files: ${namesOf(sealed)}`,
-          '  to change a secret: countersign propose --seal <path> --for <service>',
-        ]),
-    ...(sealedWaiting.length === 0
-      ? []
-      : [
-          `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
-          '  if a secret has changed since, withdraw the change and import again',
-        ]),
-    ...(kept.length === 0
-      ? []
-      : [`not deleted, because they may be in files that were left out: ${namesOf(kept)}`]),
-  ]
-}
-
-function nameOf({ change: { changeId, title } }: EarlierChange): string {
-  return `change ${shortId(changeId)} "${escapeLine(title)}"`
 }

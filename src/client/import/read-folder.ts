@@ -5,10 +5,9 @@
 import type { Stats } from 'node:fs'
 import { lstat, readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { readFailure } from '../index.js'
+import { badInput, readFailure } from '../../base/failures.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { badInput } from '../../base/failures.js'
-import { escapeLine } from '../../cli/terminal-text.js'
+import { escapeLine } from '../review/index.js'
 
 interface SettingsFile {
   readonly file: string

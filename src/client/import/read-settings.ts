@@ -5,15 +5,19 @@
  */
 import { stat } from 'node:fs/promises'
 import path from 'node:path'
-import { Option, type Command } from 'commander'
 import { isPath } from '../../approval/index.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { DiffView, EntryContent, EntryView } from '../../state-machine/index.js'
-import { readFailure } from '../index.js'
-import { formatOf, readValues } from '../../formats/settings/read-values.js'
-import { isRawMap, remarksOn, valueAt, type RawValue } from '../../formats/settings/scalars.js'
-import { badInput, usage } from '../../base/failures.js'
-import { contentLine } from '../../cli/present/content.js'
+import { badInput, readFailure } from '../../base/failures.js'
+import {
+  formatOf,
+  isRawMap,
+  readValues,
+  remarksOn,
+  valueAt,
+  type RawValue,
+} from '../../formats/index.js'
+import { contentLine } from '../review/index.js'
 import { filesInFolder, leftOutLines, type LeftOut } from './read-folder.js'
 import { maskedValue } from './secrets.js'
 
@@ -26,7 +30,7 @@ export interface Setting {
   readonly file: string
 }
 
-interface Placing {
+export interface Placing {
   /** The prefix for the settings. It ends in "/". */
   readonly below: string
   /** How many levels of names become path segments. Deeper names stay in the value. With 0, a file is one value. */
@@ -128,41 +132,6 @@ const isBranch = (written: RawValue): written is ReadonlyMap<string, RawValue> =
 
 const isEmpty = (written: RawValue): boolean =>
   written === null || (isRawMap(written) && written.size === 0)
-
-/** The options with which `import` and `drift` map files to paths. */
-export interface PlacingOptions {
-  readonly below: string
-  readonly levels: number
-}
-
-/** The most segments that a path can have. */
-const everyLevel = 32
-
-export function addPlacingOptions(command: Command): Command {
-  return command
-    .argument('<place>', 'a .env, JSON, YAML, .properties or INI file, or a folder of them')
-    .requiredOption('--below <prefix>', 'the prefix that the settings go under, e.g. /prod/shop/')
-    .addOption(
-      new Option(
-        '--levels <n>',
-        'how many levels of names become paths; deeper ones stay in the value',
-      )
-        .argParser(levelsOf)
-        .default(everyLevel, 'all'),
-    )
-}
-
-export function placingOf({ below, levels }: PlacingOptions): Placing {
-  const prefix = below.endsWith('/') ? below : `${below}/`
-  if (prefix === '/' || isPath(prefix.slice(0, -1))) return { below: prefix, levels }
-  throw badInput(`"${below}" is not a prefix.`, 'A prefix looks like /prod/shop/.')
-}
-
-function levelsOf(text: string): number {
-  const levels = Number(text)
-  if (/^\d{1,2}$/.test(text) && levels <= everyLevel) return levels
-  throw usage(`--levels must be a whole number from 0 to ${everyLevel}, not "${text}".`)
-}
 
 interface Comparison {
   /** The differences, sorted by path. `before` is the active value and `after` the value in the files. */

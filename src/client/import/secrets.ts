@@ -143,3 +143,6 @@ const wellKnown = [
   /\b(AKIA|ASIA)[0-9A-Z]{16}\b/,
   /\beyJ[\w-]{10,}\.eyJ[\w-]{10,}\./,
 ]
+
+/** In base64 and with its header it has to fit a signed body of 40 KiB, beside the rest of the change. */
+export const secretBytesMax = 24 * 1024

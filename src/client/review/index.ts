@@ -68,3 +68,10 @@ export {
   setsPath,
   type Objection,
 } from './objections.js'
+export { changeStates, isOpenState, isShownAsDiff } from './change-state.js'
+export {
+  evaluateOpenChange,
+  whyNotPassed,
+  type GovernanceSnapshot,
+  type Outlook,
+} from './what-if.js'

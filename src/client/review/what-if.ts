@@ -22,13 +22,7 @@ import {
 } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
-import { shortId } from '../../base/short-id.js'
-import type { ChangesQuery, CountersignClient } from '../index.js'
-import { plainWords } from './index.js'
 import type { ChangeView, KeyStanding } from '../../state-machine/index.js'
-import type { Session } from '../../cli/session.js'
-import { cut, table } from '../../cli/columns.js'
-import { escapeLine } from '../../cli/terminal-text.js'
 
 /** The people, keys and policies at one point in time. */
 export interface GovernanceSnapshot {
@@ -39,7 +33,7 @@ export interface GovernanceSnapshot {
 
 type Effect = 'voided' | 'rejected' | 'reopened' | 'approvals-lost' | 'none'
 
-interface Outlook {
+export interface Outlook {
   readonly effect: Effect
   readonly why?: Refusal
   /** The people whose approvals would stop counting. */
@@ -190,59 +184,5 @@ function eligible(
   }
   return [...withKey].filter(
     (person) => !authors.has(person) && mayApprove(person, snapshot, binding),
-  )
-}
-
-/** An open or past change that different people or policies would affect. */
-export interface AffectedChange {
-  readonly change: ChangeView
-  readonly effect: Outlook['effect'] | 'not-passed'
-  readonly why?: Refusal
-  readonly lost: readonly string[]
-}
-
-export async function readChanges(
-  { output }: Session,
-  client: CountersignClient,
-  query: ChangesQuery,
-): Promise<ChangeView[]> {
-  const { value: listed } = await client.listChanges(query)
-  const changes: ChangeView[] = []
-  // Read one change at a time, to keep the load on the cluster low.
-  for (const { changeId } of listed) {
-    output.progress(`read ${changes.length} of ${listed.length} changes`)
-    changes.push((await client.getChange(changeId)).value)
-  }
-  return changes
-}
-
-export function affectedJson({ change, effect, why, lost }: AffectedChange): object {
-  const { changeId, title, author, state, openedAt } = change
-  return { changeId, title, author, state, openedAt, effect, why: why ?? null, lost }
-}
-
-const said: Readonly<Record<AffectedChange['effect'], string>> = {
-  voided: 'VOIDED',
-  rejected: 'REJECTED',
-  reopened: 'OPEN again',
-  'approvals-lost': 'loses approvals',
-  'not-passed': 'would not pass',
-  none: 'unchanged',
-}
-
-export function affectedRows(
-  affected: readonly AffectedChange[],
-  columns: number,
-): readonly string[] {
-  return table(
-    ['CHANGE', 'NOW', 'THEN', 'TITLE', 'WHY'],
-    affected.map(({ change, effect, why, lost }) => [
-      shortId(change.changeId),
-      change.state,
-      said[effect],
-      cut(escapeLine(change.title), Math.max(20, Math.floor(columns / 4))),
-      escapeLine(plainWords(why?.message ?? `Loses the approval of ${lost.join(', ')}.`)),
-    ]),
-    { indent: 2 },
   )
 }

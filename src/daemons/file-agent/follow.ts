@@ -10,10 +10,10 @@ import {
 } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import type { Content } from '../../cli/present/content.js'
 import type { Configuration } from './memory.js'
 import type { Plan } from './read-plan.js'
 import { sealedIn } from './template.js'
+import type { WrittenPath } from '../../state-machine/index.js'
 
 /** Reads from the cluster. During an outage, returns the saved configuration together with the error. */
 export async function readConfiguration(
@@ -60,7 +60,7 @@ export async function* follow(
 }
 
 function valuesOf(
-  entries: readonly { readonly path: string; readonly content: Content }[],
+  entries: readonly { readonly path: string; readonly content: WrittenPath['content'] }[],
 ): Map<string, Json> {
   return new Map(entries.map(({ path, content }) => [path, valueOf(content) ?? null]))
 }

@@ -3,8 +3,7 @@ import { spawn } from 'node:child_process'
 import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
 import { CountersignError } from '../../base/errors.js'
-import { readFailure } from '../../client/index.js'
-import type { CliEnvironment } from '../../cli/environment.js'
+import { readFailure } from '../../base/failures.js'
 import type { Configuration, FormerFile, Memory } from './memory.js'
 import { codeOf, placeFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
@@ -120,7 +119,7 @@ function reloadFailed({ service, reload }: Plan, first: string, second: string |
  */
 export function runReload(
   { program, parameters, folder, timeoutMs }: Reload,
-  env: CliEnvironment['variables'],
+  env: Readonly<NodeJS.ProcessEnv>,
 ): Promise<string | null> {
   return new Promise((resolve) => {
     // In its own process group, the command does not get the agent's Ctrl-C, and a timeout kills its children too.

@@ -4,10 +4,8 @@ import { homedir } from 'node:os'
 import path from 'node:path'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
-import { Fields } from '../../formats/documents/fields.js'
+import { Fields, readBytes, readDocument, readTextFile } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
-import { readDocument } from '../../formats/documents/read-document.js'
-import { readBytes, readTextFile } from '../../formats/documents/read-text.js'
 import { parseTemplate, type Template } from './template.js'
 
 export interface Plan {

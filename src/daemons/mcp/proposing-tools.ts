@@ -13,20 +13,32 @@ import {
   type ProposedOp,
 } from '../../client/index.js'
 import { sha256Hex, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
-import { needPreview, refuseUnchanged } from '../../cli/changes/before-signing.js'
-import type { ChangeRequest } from '../../cli/changes/change-request.js'
-import { composeChange } from '../../cli/changes/compose-change.js'
-import { verifiedSheet } from '../../cli/changes/old-values.js'
-import { openChange } from '../../cli/changes/open-change.js'
+import {
+  composeChange,
+  isDrillFolder,
+  needPreview,
+  openChange,
+  refuseProductionChange,
+  refuseUnchanged,
+  tierIn,
+  verifiedSheet,
+  type ChangeRequest,
+  type ClusterAccess,
+} from '../../client/changes/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { tierIn } from '../../cli/present/risk.js'
 import { needText } from '../../client/review/index.js'
-import { isDrillFolder, refuseProductionChange } from '../../cli/drill.js'
-import type { Session } from '../../cli/session.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
-import { changeOf, diffOf, previewedRisk, seatsOf, summaryOf, type SeenRevisions } from './views.js'
+import {
+  changeOf,
+  diffOf,
+  previewedRisk,
+  seatsOf,
+  summaryOf,
+  type SeenRevisions,
+  type Wording,
+} from './views.js'
 
 interface ChangeArguments {
   readonly title: string
@@ -70,10 +82,11 @@ const wanted = {
 }
 
 export function proposingTools(
-  session: Session,
+  access: ClusterAccess,
   client: CountersignClient,
   agent: Agent,
   shown: SeenRevisions,
+  wording: Wording,
 ): readonly Tool[] {
   const { person, signer, model } = agent
   const provenance = {
@@ -137,9 +150,9 @@ export function proposingTools(
       signs: true,
       async run({ change, comment }, { signal }) {
         await readAgent(client, person)
-        const { clusterId } = await session.cluster()
-        const found = await openChange(session, client, change, { asker: person, showsDiff: false })
-        if (isDrillFolder(await session.cluster())) refuseProductionChange(found.opened.body)
+        const { clusterId } = await access.cluster()
+        const found = await openChange(access, client, change, { asker: person, showsDiff: false })
+        if (isDrillFolder(await access.cluster())) refuseProductionChange(found.opened.body)
         const remark = comment === undefined ? {} : { comment }
         const notAfter = await client.notAfter()
         const signatory = { clusterId, person, keyId: signer.keyId, notAfter, change: found.change }
@@ -159,11 +172,11 @@ export function proposingTools(
   }
 
   async function compose(given: ProposalArguments, caller: Caller) {
-    const { clusterId } = await session.cluster()
+    const { clusterId } = await access.cluster()
     const author = { clusterId, person, keyId: signer.keyId }
     const request = requestOf(given, caller.name, model)
     if (given.revises === undefined) return composeChange(client, request, author)
-    const { change } = await openChange(session, client, given.revises, {
+    const { change } = await openChange(access, client, given.revises, {
       asker: person,
       showsDiff: false,
     })
@@ -178,7 +191,7 @@ export function proposingTools(
     shown.previewed(message.body)
     return {
       verdict: 'would be accepted',
-      diff: diffOf((await verifiedSheet(session, reviewed)).diff),
+      diff: diffOf((await verifiedSheet(access, reviewed)).diff),
       needs: rules.map(
         ({ policy, rule }) => `${policy}/${rule.id}: ${needText(rule, tierIn(risk))}`,
       ),
@@ -197,7 +210,7 @@ export function proposingTools(
       await signAsync(message, signer),
     )
     shown.forget(message.body)
-    return changeOf(await openChange(session, client, changeId), session.environment.wallMs())
+    return changeOf(await openChange(access, client, changeId), wording)
   }
 }
 

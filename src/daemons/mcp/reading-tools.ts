@@ -3,17 +3,14 @@ import { isSystemPath, type ChangeState } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/index.js'
-import { plainWords } from '../../client/review/index.js'
+import { changeStates, plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
-import { findChangeId, openChange } from '../../cli/changes/open-change.js'
-import { changeStates } from '../../cli/present/state.js'
-import { trustInFolder } from '../../cli/audit/trust.js'
-import { checkNamedFile } from '../../cli/receipt/check-file.js'
-import type { Session } from '../../cli/session.js'
+import { findChangeId, openChange, type ClusterAccess } from '../../client/changes/index.js'
+import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
-import { changeOf, plainContent, summaryOf, type SeenRevisions } from './views.js'
+import { changeOf, plainContent, summaryOf, type SeenRevisions, type Wording } from './views.js'
 
 export const changeArgument = {
   type: 'string',
@@ -29,9 +26,10 @@ const limitArgument = (usual: number) => ({
 })
 
 export function readingTools(
-  session: Session,
+  access: ClusterAccess,
   client: CountersignClient,
   shown: SeenRevisions,
+  wording: Wording,
 ): readonly Tool[] {
   return [
     defineTool<{ readonly path: string; readonly limit: number }>({
@@ -100,7 +98,7 @@ export function readingTools(
       takes: { change: changeArgument },
       needs: ['change'],
       async run({ change }) {
-        return changeOf(await openChange(session, client, change), session.environment.wallMs())
+        return changeOf(await openChange(access, client, change), wording)
       },
     }),
     defineTool<{ readonly path: string; readonly limit: number }>({
@@ -151,7 +149,7 @@ async function readAt(client: CountersignClient, path: string) {
 }
 
 /** The tools for incidents and receipts. */
-export function evidenceTools(session: Session, client: CountersignClient): readonly Tool[] {
+export function evidenceTools(access: ClusterAccess, client: CountersignClient): readonly Tool[] {
   return [
     defineTool<{ readonly limit: number }>({
       name: 'list_incidents',
@@ -203,7 +201,7 @@ export function evidenceTools(session: Session, client: CountersignClient): read
         receipt: { type: 'string', description: 'The whole text of a receipt file.' },
       },
       async run({ change, receipt }) {
-        const trust = trustInFolder(await session.cluster())
+        const trust = trustInFolder(await access.cluster())
         const bytes =
           receipt === undefined
             ? await client.receipt(await findChangeId(client, change ?? ''), { lineage: true })

@@ -28,7 +28,7 @@ import {
   type ServerContext,
   type Transport,
 } from './sdk.js'
-import type { Tool } from './tool.js'
+import type { Explain, Tool } from './tool.js'
 
 interface ServerFeatures {
   readonly version: string
@@ -36,6 +36,7 @@ interface ServerFeatures {
   readonly instructions: string
   readonly tools: readonly Tool[]
   readonly resources: Resources
+  readonly explain: Explain
 }
 
 /** Serves until the input has ended and every request is answered. */
@@ -53,7 +54,7 @@ const cacheable = { ttlMs: 3_600_000, cacheScope: 'private' } as const
  * Uses request handlers instead of `registerTool`, because our tools check their own arguments and word errors for a
  * model.
  */
-function serverOf({ version, instructions, tools, resources }: ServerFeatures): McpServer {
+function serverOf({ version, instructions, tools, resources, explain }: ServerFeatures): McpServer {
   const identity = { name: 'countersign', title: 'Countersign', version }
   const whole = new McpServer(identity, {
     capabilities: { tools: {}, resources: {} },
@@ -75,7 +76,7 @@ function serverOf({ version, instructions, tools, resources }: ServerFeatures): 
       throw new ProtocolError(ProtocolErrorCode.InvalidParams, message)
     }
     const { signal } = context.mcpReq
-    const caller = { name: clientName(server, context), signal }
+    const caller = { name: clientName(server, context), signal, explain }
     const { value, isError } = await tool.call((params.arguments ?? {}) as Json, caller)
     const marked = withMarks(value)
     const text = jsonText(marked)

@@ -3,7 +3,6 @@ import { Ajv, type ErrorObject } from 'ajv'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { explain } from '../../cli/failure-text.js'
 
 /** All tools share one validator, because each instance compiles the meta-schema again. */
 const ajv = new Ajv({ useDefaults: true })
@@ -21,11 +20,18 @@ export interface ToolResult {
   readonly isError: boolean
 }
 
+/** Words an error and its remedy. */
+export type Explain = (error: CountersignError) => {
+  readonly message: string
+  readonly next: string
+}
+
 export interface Caller {
   /** The name that the client gives itself. */
   readonly name: string
   /** Aborted when the client cancels the request. */
   readonly signal: AbortSignal
+  readonly explain: Explain
 }
 
 export interface Tool {
@@ -65,7 +71,7 @@ export function defineTool<Arguments>(definition: Definition<Arguments>): Tool {
         if (!isRight(given)) throw badInput(sentenceOf(isRight.errors?.[0]))
         return { value: await run(given, caller), isError: false }
       } catch (thrown) {
-        return { value: failureOf(CountersignError.from(thrown)), isError: true }
+        return { value: failureOf(CountersignError.from(thrown), caller.explain), isError: true }
       }
     },
   }
@@ -83,7 +89,7 @@ function sentenceOf(error: ErrorObject | undefined): string {
   return `${subject} ${error?.message ?? 'is not as described'}${values}.`
 }
 
-function failureOf(error: CountersignError): JsonObject {
+function failureOf(error: CountersignError, explain: Explain): JsonObject {
   const { code } = error
   const { message, next } = explain(error)
   return {

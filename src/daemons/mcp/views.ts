@@ -9,6 +9,8 @@ import { shortId } from '../../base/short-id.js'
 import { openComment, openReport } from '../../client/index.js'
 import {
   groupApprovals,
+  isOpenState,
+  isShownAsDiff,
   plainWords,
   shownReport,
   unverifiedText,
@@ -23,17 +25,18 @@ import type {
   DiffView,
   Explanation,
   RiskReportView,
+  WrittenPath,
 } from '../../state-machine/index.js'
-import type { OpenChange } from '../../cli/changes/open-change.js'
-import type { Content } from '../../cli/present/content.js'
-import { isShownAsDiff } from '../../cli/present/diff.js'
-import { termLines } from '../../cli/present/review.js'
-import { rollbackLines } from '../../cli/present/rollout.js'
-import { plainStyle } from '../../cli/terminal-text.js'
+import type { OpenChange, Reviewed } from '../../client/changes/index.js'
 import { timeText } from '../../base/time-text.js'
-import { isOpenState } from '../../cli/present/state.js'
 
-export function plainContent(content: Content): Json {
+/** Words parts of a change. The command supplies this, so that a model reads the same sentences as people. */
+export interface Wording {
+  readonly terms: (reviewed: Reviewed) => readonly string[]
+  readonly rollback: (change: ChangeView) => readonly string[]
+}
+
+export function plainContent(content: WrittenPath['content']): Json {
   switch (content.kind) {
     case 'value':
     case 'detached':
@@ -84,7 +87,7 @@ export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>):
   }
 }
 
-export function changeOf(found: OpenChange, nowMs: number): JsonObject {
+export function changeOf(found: OpenChange, wording: Wording): JsonObject {
   const { change, opened, reviewed, moved } = found
   const { explanation, closed, decisions } = change
   const isWaiting = isOpenState(change.state)
@@ -93,7 +96,7 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
     revision: change.revision,
     kind: opened.body.kind,
     shortCode: shortCode(opened.contentDigest),
-    terms: termLines(reviewed).map((line) => line.trim()),
+    terms: wording.terms(reviewed).map((line) => line.trim()),
     ...definedFields({ reason: reviewed.rationale }),
     diff: diffOf(
       isShownAsDiff(change.state, opened.body.kind)
@@ -121,11 +124,7 @@ export function changeOf(found: OpenChange, nowMs: number): JsonObject {
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
     decisions: decisions.map(decisionOf),
     risk: riskOf(shownReport(change)),
-    wayBack: rollbackLines(change.wayBack, {
-      style: plainStyle,
-      nowMs,
-      isStaged: change.rollout !== undefined,
-    }),
+    wayBack: wording.rollback(change),
     next: nextStepOf(change),
   }
 }

@@ -3,7 +3,7 @@ import { decodeGenesis } from '../../approval/index.js'
 import { createMachine } from '../../state-machine/index.js'
 import { encodeVerifierKey, noteKeyTypes, verifierKey } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { readJsonBytes } from '../../formats/documents/read-text.js'
+import { readJsonBytes } from '../../formats/index.js'
 
 /** Returns one verifier key per node, each named after the log's origin. Throws INPUT_INVALID. */
 export async function readLogKeys(genesisFile: string): Promise<readonly string[]> {

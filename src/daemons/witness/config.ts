@@ -8,8 +8,7 @@ import {
   type VerifierKey,
 } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { Fields } from '../../formats/documents/fields.js'
-import { readDocument } from '../../formats/documents/read-document.js'
+import { Fields, readDocument } from '../../formats/index.js'
 import { logsMax } from './limits.js'
 
 export interface WitnessConfig {

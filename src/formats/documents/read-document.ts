@@ -5,8 +5,8 @@ import { badInput } from '../../base/failures.js'
 import { readJson } from '../settings/read-json.js'
 import { depthMax, readTextFile } from './read-text.js'
 import { inPlainWords } from '../settings/read-yaml.js'
-import { inFormat, ParseError } from '../settings/scalars.js'
-import { findLookAlike } from '../settings/unseen-signs.js'
+import { inFormat, ParseError } from '../settings/raw-value.js'
+import { findLookAlike } from '../settings/look-alikes.js'
 
 /** Reads a YAML (or JSON) document under the strict profile. */
 export async function readDocument(file: string): Promise<Json> {

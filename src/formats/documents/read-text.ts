@@ -1,8 +1,7 @@
 /** Reads files as bytes or text, with a size limit. */
 import { readFile, stat } from 'node:fs/promises'
 import { decodeText, jsonBytes } from '../../base/text.js'
-import { readFailure } from '../../client/index.js'
-import { badInput } from '../../base/failures.js'
+import { badInput, readFailure } from '../../base/failures.js'
 
 /** A change has at most 1 MiB including its detached parts, so no larger file is useful. */
 export const documentBytesMax = 1024 * 1024

@@ -5,12 +5,11 @@ import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type YAMLMap }
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Setting } from '../../risk/index.js'
-import { readFailure } from '../../client/index.js'
+import { badInput, readFailure } from '../../base/failures.js'
 import { looksLikeJson } from '../documents/read-document.js'
 import { parseErrorOf } from './read-json.js'
 import { readTextFile } from '../documents/read-text.js'
 import { inPlainWords, parseYamlDocuments } from './read-yaml.js'
-import { badInput } from '../../base/failures.js'
 
 /** Reads a file by its ending, or by what it looks like when it has none that says enough. */
 export function readConfiguration(file: string, text: string): ConfigurationFile {

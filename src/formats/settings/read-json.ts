@@ -2,7 +2,7 @@
 import { parse, type ValueNode } from '@humanwhocodes/momoa'
 import { depthMax } from '../documents/read-text.js'
 import { numberIn } from '../../base/numbers.js'
-import { ParseError, Plain, plainNumber, wholeText, type RawValue } from './scalars.js'
+import { ParseError, Plain, plainNumber, wholeText, type RawValue } from './raw-value.js'
 
 export function readJson(text: string): RawValue {
   try {

@@ -4,7 +4,7 @@
  */
 import { parseLines, Pair, type Node } from 'dot-properties'
 import { isWellFormed } from '../../signing/index.js'
-import { halfCharacter } from './scalars.js'
+import { halfCharacter } from './raw-value.js'
 
 export interface LineSetting {
   /** The INI section, or empty before the first one. */

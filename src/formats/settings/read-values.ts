@@ -10,7 +10,7 @@ import { readTextFile } from '../documents/read-text.js'
 import { readJson } from './read-json.js'
 import { readEnv, readIni, readProperties, type ReadLines } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
-import { ParseError, Plain, plainWord, type RawValue } from './scalars.js'
+import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
 
 export type Format = 'env' | 'json' | 'yaml' | 'properties' | 'ini'
 

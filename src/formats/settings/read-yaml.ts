@@ -12,8 +12,15 @@ import {
   type YAMLMap,
 } from 'yaml'
 import { depthMax, documentBytesMax } from '../documents/read-text.js'
-import { findLookAlike } from './unseen-signs.js'
-import { ParseError, Plain, plainNumber, wholeText, type RawValue, type RawMap } from './scalars.js'
+import { findLookAlike } from './look-alikes.js'
+import {
+  ParseError,
+  Plain,
+  plainNumber,
+  wholeText,
+  type RawValue,
+  type RawMap,
+} from './raw-value.js'
 
 export function readYaml(text: string): RawValue {
   // The parser would take a long time on such nesting and then overflow the stack.

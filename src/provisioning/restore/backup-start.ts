@@ -30,10 +30,13 @@ import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import { toHex } from '../../signing/index.js'
 import { restoreMachine, type LogReplay, type Machine } from '../../state-machine/index.js'
 import { openSnapshotStore, systemDisk, type SnapshotInfo } from '../../storage/index.js'
-import { reasonOf } from '../../client/audit-log/checkpoint.js'
-import type { LogClient } from '../../client/audit-log/log-client.js'
-import { rootAt, type Mirror } from '../../client/audit-log/mirror.js'
-import { trustInFolder } from '../../cli/audit/trust.js'
+import {
+  reasonOf,
+  rootAt,
+  trustInFolder,
+  type LogClient,
+  type Mirror,
+} from '../../client/audit-log/index.js'
 import { exists } from '../../base/durable-files.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'

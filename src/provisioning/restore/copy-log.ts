@@ -5,15 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises'
 import type { TrustPolicy } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { LogMirror, systemDisk } from '../../storage/index.js'
-import { followOnce, type Round } from '../../client/audit-log/follow-log.js'
-import { LogClient } from '../../client/audit-log/log-client.js'
-import { progressLine } from '../../client/audit-log/log-source.js'
+import { followOnce, LogClient, type Round } from '../../client/audit-log/index.js'
 import { syncFolder } from '../../base/durable-files.js'
-import type { Session } from '../../cli/session.js'
-import { parseTime } from '../../base/time-text.js'
 import { entriesFromIn, fetchStart } from './backup-start.js'
-import { dialNode } from '../../cli/backup/backup-target.js'
 import { checkLog } from './ended-cluster.js'
+import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 
 export interface LogCopy {
   readonly folder: string
@@ -24,6 +20,13 @@ export interface LogCopy {
   /** The client address of the most up-to-date node. */
   readonly newestNode: string | undefined
   readonly signal: AbortSignal
+  readonly cluster: ClusterDirectory
+  /** The timeout for one request, which is then not retried. If undefined, a bundle may take long on a slow link. */
+  readonly timeoutMs: number | undefined
+  /** Connects to one node with a client that verifies what it reads. */
+  readonly dial: (address: string) => Promise<CountersignClient>
+  readonly wallMs: () => number
+  readonly onProgress: (entries: bigint | number, size: bigint) => void
 }
 
 export interface CopiedLog extends Round {
@@ -38,7 +41,7 @@ const failuresOfOneSource: readonly string[] = [
   ...['CHECKPOINT_MALFORMED', 'CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'],
 ]
 
-export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLog> {
+export async function copyLog(copy: LogCopy): Promise<CopiedLog> {
   const { folder, urls, newestNode } = copy
   const removed = new Map<string, number>()
   const failures: CountersignError[] = []
@@ -55,7 +58,7 @@ export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLo
     }
   }
   for (const url of urls) {
-    const copied = await tried(url, follow(session, copy, url))
+    const copied = await tried(url, follow(copy, url))
     if (copied !== null) return copied
   }
   if (removed.size > 0 && (await stat(path.join(folder, 'checkpoint')).catch(() => null))) {
@@ -69,7 +72,7 @@ export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLo
     for (const [url, entriesFrom] of removed) {
       const copied = await tried(
         url,
-        startFromSnapshot(session, copy, { url, entriesFrom, address: newestNode }),
+        startFromSnapshot(copy, { url, entriesFrom, address: newestNode }),
       )
       if (copied !== null) return copied
     }
@@ -81,18 +84,16 @@ export async function copyLog(session: Session, copy: LogCopy): Promise<CopiedLo
 
 const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal })
 
-function clientOf(session: Session, url: string, signal: AbortSignal): LogClient {
-  // Without --timeout, allow a bundle a long time on a slow link.
-  const timeout = session.isTimeoutGiven ? session.options.timeout : undefined
+function clientOf({ signal, timeoutMs }: LogCopy, url: string): LogClient {
   return new LogClient({
     url,
     signal,
     wait,
-    ...(timeout !== undefined && { timeoutMs: parseTime(timeout), isImpatient: true }),
+    ...(timeoutMs !== undefined && { timeoutMs, isImpatient: true }),
   })
 }
 
-async function follow(session: Session, copy: LogCopy, url: string): Promise<CopiedLog> {
+async function follow(copy: LogCopy, url: string): Promise<CopiedLog> {
   const { folder, policy, signal } = copy
   await mkdir(folder, { recursive: true, mode: 0o700 })
   // If the owner has shared the folder, new files stay readable for others.
@@ -101,15 +102,15 @@ async function follow(session: Session, copy: LogCopy, url: string): Promise<Cop
   const mirror = await LogMirror.open(folder, isShared ? undefined : systemDisk, entriesFrom)
   try {
     const round = await followOnce({
-      client: clientOf(session, url, signal),
+      client: clientOf(copy, url),
       mirror,
       policy,
       url,
       signal,
       wait,
       reached: copy.reached ?? mirror.held?.checkpoint.size ?? 0n,
-      wallMs: () => session.environment.wallMs(),
-      onFetched: progressLine(session),
+      wallMs: copy.wallMs,
+      onFetched: copy.onProgress,
     })
     const lastLeaf = await mirror.tiles.entry(round.checkpoint.size - 1n)
     return { ...round, url, lastLeaf, entriesFrom }
@@ -120,7 +121,6 @@ async function follow(session: Session, copy: LogCopy, url: string): Promise<Cop
 
 /** Starts a log from a snapshot. The log is built in a draft folder, which replaces the real one after verification. */
 async function startFromSnapshot(
-  session: Session,
   copy: LogCopy,
   {
     url,
@@ -128,16 +128,16 @@ async function startFromSnapshot(
     address,
   }: { readonly url: string; readonly entriesFrom: number; readonly address: string },
 ): Promise<CopiedLog> {
-  const cluster = await session.cluster()
+  const { cluster } = copy
   const folder = `${copy.folder}.new`
-  const client = await dialNode(session, address)
+  const client = await copy.dial(address)
   try {
     await rm(folder, { recursive: true, force: true })
     await mkdir(folder, { mode: 0o700 })
-    const log = clientOf(session, url, copy.signal)
+    const log = clientOf(copy, url)
     await fetchStart(folder, { log, client, clusterId: cluster.clusterId, entriesFrom })
-    const copied = await follow(session, { ...copy, folder }, url)
-    await checkLog(folder, cluster, progressLine(session))
+    const copied = await follow({ ...copy, folder }, url)
+    await checkLog(folder, cluster, copy.onProgress)
     await rm(copy.folder, { recursive: true })
     await rename(folder, copy.folder)
     await syncFolder(path.dirname(folder))

@@ -1,7 +1,6 @@
 /** Loads the state from which a cluster is restored: from a backup, or from the most up-to-date surviving node. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
-import type { Command } from 'commander'
 import { decodeLeaf } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import { textIn } from '../../base/text.js'
@@ -14,23 +13,19 @@ import {
   type Machine,
 } from '../../state-machine/index.js'
 import { checkTiles, initialiseDataDirectory, type SignedCheckpoint } from '../../storage/index.js'
-import { mirroredLog, progressLine } from '../../client/audit-log/log-source.js'
-import { openMirror } from '../../client/audit-log/mirror.js'
-import { replayLog, type Resume } from '../../client/audit-log/replay-log.js'
+import { mirroredLog, openMirror, replayLog, type Resume } from '../../client/audit-log/index.js'
 import {
   readClusterDirectory,
   type ClusterDirectory,
   type ClusterFile,
   type ClusterNode,
 } from '../../client/index.js'
-import { badInput, usage } from '../../base/failures.js'
+import { badInput } from '../../base/failures.js'
 import { enrolledClusterNode } from '../enrolment.js'
 import { exists } from '../../base/durable-files.js'
 import { jsonText } from '../cluster-folder.js'
 import { certificateAt, type NodeAt } from '../node-certificate.js'
 import { replaceFile } from '../../base/replace-file.js'
-import type { Session } from '../../cli/session.js'
-import { gather } from '../../cli/shared-options.js'
 import { latestLog } from './backup-folder.js'
 import { entriesFromIn, verifyStart } from './backup-start.js'
 import { refuseUnnamed, replaySurvivor } from './verify-source.js'
@@ -53,27 +48,22 @@ export interface EndedCluster extends EndedState {
   readonly survivors: readonly Survivor[]
 }
 
-export function addSourceOptions(command: Command): Command {
-  return command
-    .option('--backup <folder>', 'restore from this backup')
-    .option(
-      '--survivor <node.json>',
-      'restore from this stopped node; repeatable: the one with the newest log is used',
-      gather,
-    )
+interface SourceContext {
+  readonly cluster: ClusterDirectory
+  /** Turns a path as typed into an absolute one. */
+  readonly resolve: (file: string) => string
+  readonly onVerified: (leaves: number, size: bigint) => void
 }
 
+/** Loads the backup if one is named, and otherwise the survivors. */
 export async function endedCluster(
-  session: Session,
+  { cluster, resolve, onVerified }: SourceContext,
   { backup, survivor: files = [] }: SourceOptions,
   wish: SurvivorOptions = {},
 ): Promise<EndedCluster> {
-  if ((backup === undefined) === (files.length === 0)) {
-    throw usage('Use either --backup or --survivor to say what to restore from.')
-  }
-  const { genesis, clusterId, restores } = await session.cluster()
+  const { genesis, clusterId, restores } = cluster
   if (backup !== undefined) {
-    const checked = await checkBackup(session.resolve(backup), progressLine(session))
+    const checked = await checkBackup(resolve(backup), onVerified)
     if (checked.cluster.clusterId !== clusterId) throw otherCluster(backup)
     refuseUnnamed(backup, checked.epoch, restores)
     const records = [...checked.machine.records()]
@@ -91,12 +81,12 @@ export async function endedCluster(
   // Loaded on demand, because only this path needs the server's code.
   const { inspectSurvivor } = await import('../../server/index.js')
   const survivors: Survivor[] = []
-  for (const file of files) survivors.push(await inspectSurvivor(session.resolve(file), wish))
+  for (const file of files) survivors.push(await inspectSurvivor(resolve(file), wish))
   const [newest] = survivors.toSorted(
     (a, b) => b.last.term - a.last.term || b.last.index - a.last.index,
   )
   if (newest?.machine.status().clusterId !== clusterId) throw otherCluster(files.join(', '))
-  const replay = wish.withLeaves ? replaySurvivor(newest, await session.cluster()) : null
+  const replay = wish.withLeaves ? replaySurvivor(newest, cluster) : null
   return {
     genesis,
     clusterId,

@@ -11,7 +11,7 @@ import {
 } from '../../approval/index.js'
 import type { RestoreDocument } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { nodeCode } from '../../client/review/index.js'
+import { escapeLine, nodeCode } from '../../client/review/index.js'
 import {
   encodeCanonical,
   jointFromJson,
@@ -22,19 +22,17 @@ import {
   type JointEnvelope,
   type Json,
 } from '../../signing/index.js'
-import { readDocument } from '../../formats/documents/read-document.js'
+import { readDocument } from '../../formats/index.js'
 import { badInput } from '../../base/failures.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'
-import type { Session } from '../../cli/session.js'
-import { escapeLine } from '../../cli/terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
 
 interface RestoreFile extends RestoreDocument {
   readonly file: string
 }
 
-export const restoreFileOf = ({ directory }: Pick<Session, 'directory'>): string =>
+export const restoreFileOf = ({ directory }: { readonly directory: string }): string =>
   path.join(directory, 'restore.json')
 
 export function unsigned(body: RecoverBody): JointEnvelope {

@@ -6,13 +6,15 @@ import path from 'node:path'
 import { exists } from '../../base/durable-files.js'
 import { jsonText } from '../cluster-folder.js'
 import { replaceFile } from '../../base/replace-file.js'
-import type { Session } from '../../cli/session.js'
 import type { SourceOptions } from './ended-cluster.js'
 
 const sourceFile = 'restore-source.json'
 
 export async function noteSource(
-  { directory, resolve }: Session,
+  {
+    directory,
+    resolve,
+  }: { readonly directory: string; readonly resolve: (file: string) => string },
   { backup, survivor = [] }: SourceOptions,
 ): Promise<void> {
   const source =

@@ -8,7 +8,7 @@ import { person as personForm } from '../../../src/approval/documents/person.js'
 import { object } from '../../../src/approval/forms/shape.js'
 import type { Person, ProposeBody } from '../../../src/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { openChange, type OpenChange } from '../../../src/cli/changes/open-change.js'
+import { openChange, type OpenChange } from '../../../src/client/changes/read-change.js'
 import { changeOf } from '../../../src/daemons/mcp/views.js'
 import { decisionSheet } from '../../../src/cli/present/change-sheet.js'
 import type { Session } from '../../../src/cli/session.js'
@@ -29,6 +29,7 @@ import {
 import { casesOf } from '../../support/property-seed.js'
 import { exampleAgent, json, person } from '../../support/state-machine/harness.js'
 import { harnessTerminal } from '../harness-terminal.js'
+import { wordingAt } from '../../../src/cli/daemons/mcp.js'
 
 const folder = t.testdir()
 
@@ -63,7 +64,15 @@ await t.test('a proposal', async (t) => {
   t.same(await unseen(edits, sheet), [], 'in the terminal')
 
   const forModel = async (body: ProposeBody) =>
-    withoutFingerprint(JSON.stringify(changeOf(await opened(body), harness.now)), body)
+    withoutFingerprint(
+      JSON.stringify(
+        changeOf(
+          await opened(body),
+          wordingAt(() => harness.now),
+        ),
+      ),
+      body,
+    )
   t.same(await unseen(edits, forModel), [], 'by MCP')
 
   const revisionOf = (body: ProposeBody) => openRevision(viewOf(body), harness)

@@ -4,7 +4,7 @@
  */
 import t from 'tap'
 import { parseTyped, parseValues } from '../../../src/formats/settings/read-values.js'
-import { remarksOn, valueAt } from '../../../src/formats/settings/scalars.js'
+import { remarksOn, valueAt } from '../../../src/formats/settings/raw-value.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import { readSeries } from '../../../src/formats/series/read-series.js'
 import { parseMoment } from '../../../src/formats/parse-moment.js'

@@ -8,7 +8,7 @@ import {
   remarksOn,
   valueAt,
   type RawValue,
-} from '../../../src/formats/settings/scalars.js'
+} from '../../../src/formats/settings/raw-value.js'
 import { parseTemplate } from '../../../src/daemons/file-agent/template.js'
 import { readSeries } from '../../../src/formats/series/read-series.js'
 import { parseMoment } from '../../../src/formats/parse-moment.js'

@@ -9,7 +9,7 @@ import {
   remarksOn,
   valueAt,
   type RawValue,
-} from '../../../src/formats/settings/scalars.js'
+} from '../../../src/formats/settings/raw-value.js'
 import { compareSettings } from '../../../src/client/import/read-settings.js'
 import type { EntryView } from '../../../src/state-machine/index.js'
 import type { Json } from '../../../src/signing/index.js'

@@ -1,7 +1,7 @@
 /** The node that leads judges what is proposed; people see its report before they approve. */
 import t from 'tap'
 import { exampleGenesisPlan } from '../../../src/provisioning/genesis.js'
-import { keyDocument, makeKeyRequest } from '../../../src/cli/people/key-request-file.js'
+import { keyDocument, makeKeyRequest } from '../../../src/provisioning/key-request.js'
 import { readReport } from '../../../src/risk/index.js'
 import { decodeDetached, type Json } from '../../../src/signing/index.js'
 import { command, InProcessCluster } from '../../support/in-process-cluster.js'

@@ -2,7 +2,6 @@
 import type { ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { shortId } from '../../base/short-id.js'
 import {
   diffWayBack,
   earlierObjections,
@@ -10,25 +9,12 @@ import {
   readCurrent,
   type CountersignClient,
   type OpenedRevision,
-} from '../../client/index.js'
-import {
-  compareRevisions,
-  compareWithCurrent,
-  differenceText,
-  openChange as openSigned,
-  type Objection,
-  type RollbackWrites,
-} from '../../client/review/index.js'
-import { shortCode } from '../../signing/index.js'
+} from '../index.js'
+import { compareWithCurrent, isShownAsDiff, openChange as openSigned, type Objection, type RollbackWrites } from '../review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { unasked, verifiedDiff } from './old-values.js'
+import { unasked, verifiedDiff, type Reviewed } from './verified-diff.js'
 import { usage } from '../../base/failures.js'
-import { isShownAsDiff } from '../present/diff.js'
-import type { Reviewed } from '../present/review.js'
-import type { Session } from '../session.js'
-import { gather } from '../shared-options.js'
-import { escapeLine } from '../terminal-text.js'
-import { timeText } from '../../base/time-text.js'
+import type { ClusterAccess } from './cluster-access.js'
 
 export interface OpenChange {
   readonly change: ChangeView
@@ -54,12 +40,12 @@ interface OpenOptions {
 }
 
 export async function openChange(
-  session: Session,
+  access: ClusterAccess,
   client: CountersignClient,
   text: string,
   options: OpenOptions = {},
 ): Promise<OpenChange> {
-  const { clusterId } = await session.cluster()
+  const { clusterId } = await access.cluster()
   const changeId = await findChangeId(client, text)
   const read = { local: options.local === true }
   const { value: change, revision } = await client.getChange(changeId, {
@@ -77,7 +63,7 @@ export async function openChange(
   const { entries } = await readCurrent(client, paths, read)
   const { claimed, moved } = compareWithCurrent(found, entries)
   const checked = async () =>
-    options.showsDiff === false ? unasked(claimed) : verifiedDiff(session, claimed, read)
+    options.showsDiff === false ? unasked(claimed) : verifiedDiff(access, claimed, read)
   return {
     change,
     opened,
@@ -161,56 +147,4 @@ function onlyOne(given: string, found: readonly string[]): string {
       .map((id) => id.slice(0, 12))
       .join(', ')}.`,
   )
-}
-
-/** `--code`: what was read elsewhere must be what is signed here. */
-export const codeOption = [
-  '--code <short-code>',
-  'sign only if the change has this short code or fingerprint; repeatable',
-  gather,
-] as const
-
-/** Of several changes each has to have one of the codes. A code is a short code or a whole digest. */
-export function checkCodes(found: readonly OpenChange[], codes: readonly string[]): void {
-  if (codes.length === 0) return
-  for (const each of found) {
-    if (!codes.some((code) => isCodeOf(code, each.opened.contentDigest)))
-      throw mismatch(each, codes)
-  }
-}
-
-function mismatch(found: OpenChange, codes: readonly string[]): CountersignError {
-  const { change, opened } = found
-  const id = shortId(change.changeId)
-  const actual = shortCode(opened.contentDigest)
-  const read = change.revisions.find(({ contentDigest }) =>
-    codes.some((code) => isCodeOf(code, contentDigest)),
-  )
-  const since = read === undefined ? '' : ` ${sinceText(found, read.revision)}`
-  return new CountersignError(
-    'CONTENT_MISMATCH',
-    `The short code of change ${id} is ${actual}, not ${codes.map(escapeLine).join(' or ')}.${since}`,
-    {
-      details: {
-        changeId: change.changeId,
-        next: `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
-      },
-    },
-  )
-}
-
-function sinceText({ change, opened }: OpenChange, revision: number): string {
-  const read = openRevision(change, { clusterId: opened.body.clusterId, revision })
-  const difference = differenceText(compareRevisions(read, opened, timeText))
-  return `${opened.body.person} changed it since: ${difference}.`
-}
-
-/** Whether a short code or a whole digest names this digest. */
-export function isCodeOf(code: string, digest: string): boolean {
-  return code.toLowerCase() === digest || normal(code) === normal(shortCode(digest))
-}
-
-/** As Crockford's base32 is read: case and hyphens do not count, O is 0, I and L are 1. */
-function normal(code: string): string {
-  return code.toUpperCase().replace(/-/g, '').replace(/O/g, '0').replace(/[IL]/g, '1')
 }

@@ -1,15 +1,17 @@
-/** Verifies the old values of a difference against the genesis of this session. */
+/** Verifies the old values of a difference against the genesis of this access. */
 import {
   createWriteCheck,
   verifyOldValues,
   type ClaimedWrite,
   type CountersignClient,
   type WriteCheck,
-} from '../../client/index.js'
-import { withoutProof, type ClaimedDiff, type ShownDiff } from '../../client/review/index.js'
+} from '../index.js'
+import { withoutProof, type ClaimedDiff, type ShownDiff } from '../review/index.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
-import type { Reviewed } from '../present/review.js'
-import type { Session } from '../session.js'
+import type { ProposeBody } from '../../approval/index.js'
+import type { DiffView } from '../../state-machine/index.js'
+import type { Deployment } from './change-request.js'
+import type { ClusterAccess } from './cluster-access.js'
 
 /** A node waits two seconds for cosignatures. A local read is for when there may be no majority to give them. */
 const deadlineMs = { usual: 5_000, local: 1_500 }
@@ -21,22 +23,22 @@ interface Verified {
 }
 
 const confirmedMax = 4096
-const verifiedBy = new WeakMap<Session, Verified>()
+const verifiedBy = new WeakMap<ClusterAccess, Verified>()
 
 export async function verifiedDiff(
-  session: Session,
+  access: ClusterAccess,
   claimed: ClaimedDiff,
   { local = false }: { readonly local?: boolean } = {},
 ): Promise<readonly ShownDiff[]> {
   const [client, { genesisBytes, restores }] = await Promise.all([
-    session.client(),
-    session.cluster(),
+    access.client(),
+    access.cluster(),
   ])
-  const verified = verifiedBy.get(session) ?? {
+  const verified = verifiedBy.get(access) ?? {
     check: createWriteCheck({ genesis: genesisBytes, restores }),
     confirmed: new Set<string>(),
   }
-  verifiedBy.set(session, verified)
+  verifiedBy.set(access, verified)
   const read = { local, deadlineMs: local ? deadlineMs.local : deadlineMs.usual }
   const history: CountersignClient['history'] = (path, page) =>
     client.history(path, { ...page, ...read })
@@ -56,12 +58,12 @@ export async function verifiedDiff(
 
 /** The same for the sheet of a proposal. `isRead`: false where no sheet is printed, so that no proof is fetched. */
 export async function verifiedSheet(
-  session: Session,
+  access: ClusterAccess,
   reviewed: Reviewed,
   isRead = true,
 ): Promise<Reviewed> {
   const claimed = { diff: reviewed.diff, base: reviewed.body.base, writers: reviewed.writers }
-  return { ...reviewed, diff: isRead ? await verifiedDiff(session, claimed) : unasked(claimed) }
+  return { ...reviewed, diff: isRead ? await verifiedDiff(access, claimed) : unasked(claimed) }
 }
 
 export function unasked(claimed: ClaimedDiff): readonly ShownDiff[] {
@@ -70,4 +72,22 @@ export function unasked(claimed: ClaimedDiff): readonly ShownDiff[] {
 
 function digestOf(write: ClaimedWrite): string {
   return sha256Hex(new TextEncoder().encode(canonicalText(write)))
+}
+
+export interface Reviewed {
+  readonly body: ProposeBody
+  /** Computed here, from the exact bytes. */
+  readonly contentDigest: string
+  readonly diff: readonly ShownDiff[]
+  /** The change that wrote each path, while a proposal's old values are still to be verified. */
+  readonly writers?: ReadonlyMap<string, string>
+  /** What the change names for its own rollback. */
+  readonly rollbackDiff: readonly DiffView[]
+  readonly rationale?: string
+  /** The title of the change that a rollback undoes, from its signed bytes. */
+  readonly targetTitle?: string
+  /** Of the code that goes live with it, where the clone is at hand. */
+  readonly deploymentRisk?: NonNullable<Deployment['risk']>
+  /** Digests of values that nobody handed over. */
+  readonly missing: readonly string[]
 }

@@ -6,8 +6,8 @@ import { decodeGenesis, isRestoreName, restoreNameForm } from '../../approval/in
 import { parseTrustPolicy } from '../../audit/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import {
-  decodeReceiptFile,
   checkReceiptFile,
+  decodeReceiptFile,
   type FileReport,
   type PromisedPosition,
   type ProvenChange,
@@ -17,14 +17,10 @@ import {
 } from '../../audit/receipt/index.js'
 import { shortId } from '../../base/short-id.js'
 import { toHex } from '../../signing/index.js'
-import {
-  cosignatureJson,
-  cosignatureLine,
-  findingLine,
-  reasonOf,
-} from '../../client/audit-log/checkpoint.js'
-import { plainReason, escapeLine, contentLine } from '../../client/review/index.js'
+import { cosignatureJson, cosignatureLine, findingLine, reasonOf } from './checkpoint.js'
+import { plainReason, escapeLine, contentLine } from '../review/index.js'
 import { timeText } from '../../base/time-text.js'
+import type { ClusterDirectory } from '../index.js'
 
 export interface FileCheck {
   readonly report: FileReport
@@ -144,4 +140,9 @@ function failureOf(name: string, report: FileReport, result: object): Countersig
   return new CountersignError(code, `${name} ${what}: ${reasonOf(verdict, findings)}.`, {
     details: { ...result },
   })
+}
+
+/** The cluster of a folder, with the restores that its cluster.json names. */
+export function trustInFolder({ clusterId, restores }: ClusterDirectory): Trust {
+  return { kind: 'genesis', clusterId, restores, namedIn: 'file' }
 }

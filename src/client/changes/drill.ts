@@ -1,9 +1,9 @@
 /** A drill has production's cluster id and keys, so its folder signs only what cannot count in production. */
-import { isDrillName, isOfDrill, type ProposeBody } from '../approval/index.js'
-import { CountersignError } from '../base/errors.js'
-import { shortId } from '../base/short-id.js'
-import type { ClusterDirectory } from '../client/index.js'
-import { payloadType, type AsyncSigner } from '../signing/index.js'
+import { isDrillName, isOfDrill, type ProposeBody } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import type { ClusterDirectory } from '../index.js'
+import { payloadType, type AsyncSigner } from '../../signing/index.js'
 
 type Folder = Pick<ClusterDirectory, 'restores'>
 type Proposal = Pick<ProposeBody, 'changeId' | 'asserts'>

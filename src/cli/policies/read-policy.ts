@@ -4,8 +4,7 @@ import { CountersignError, type Refusal } from '../../base/errors.js'
 import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { windowsInUtc } from './policy-windows.js'
-import { readDocument } from './read-document.js'
+import { readDocument, windowsInUtc } from '../../formats/index.js'
 
 /** Reads a hand-written policy from the path `at`. `file` names it in messages. */
 export async function readPolicy(

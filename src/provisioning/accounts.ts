@@ -1,14 +1,7 @@
 /** Accounts of people in other systems, such as `github:bob`, as they are typed. */
-import { isAccount, type Person } from '../../approval/index.js'
-import { compareCodeUnits } from '../../signing/index.js'
-import { usage } from '../../base/failures.js'
-import { gather } from '../shared-options.js'
-
-export const accountOption = [
-  '--account <system:name>',
-  'an account of the person in a CI system, e.g. github:bob; repeatable',
-  gather,
-] as const
+import { isAccount, type Person } from '../approval/index.js'
+import { compareCodeUnits } from '../signing/index.js'
+import { usage } from '../base/failures.js'
 
 /** The one spelling of an account: lower case, with percent escapes for what is not visible ASCII. */
 export function spellAccount(text: string): string {

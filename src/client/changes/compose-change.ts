@@ -9,13 +9,12 @@ import {
   type CountersignClient,
   type OpenedRevision,
   type ProposeInput,
-} from '../../client/index.js'
-import type { ChangeRequest } from './change-request.js'
+} from '../index.js'
+import type { Author, ChangeRequest } from './change-request.js'
 import { badInput, usage } from '../../base/failures.js'
-import { momentText } from '../../formats/parse-moment.js'
-import type { Reviewed } from '../present/review.js'
-import { findChangeIds } from './open-change.js'
-import type { Author } from '../session.js'
+import { momentText } from '../../formats/index.js'
+import type { Reviewed } from './verified-diff.js'
+import { findChangeIds } from './read-change.js'
 
 export interface ComposedChange {
   readonly message: Composed<ProposeBody>

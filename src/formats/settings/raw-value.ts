@@ -5,7 +5,6 @@
 import { numberIn } from '../../base/numbers.js'
 import { isObject } from '../../base/unknown-json.js'
 import { isWellFormed, type Json } from '../../signing/index.js'
-import { escapeLine } from '../../cli/terminal-text.js'
 
 export type RawValue = Plain | string | boolean | null | readonly RawValue[] | RawMap
 export type RawMap = ReadonlyMap<string, RawValue>
@@ -160,12 +159,3 @@ function remarkOn(text: string): string | undefined {
     ? undefined
     : `${text} is kept as a string. For a number, write ${value}.`
 }
-
-/** Keeps the first few warnings and counts the rest. */
-export function shortened(remarks: readonly string[]): readonly string[] {
-  const more = remarks.length - remarksMax
-  const shown = remarks.slice(0, remarksMax).map(escapeLine)
-  return more > 0 ? [...shown, `${more} more strings look like numbers or booleans.`] : shown
-}
-
-const remarksMax = 5

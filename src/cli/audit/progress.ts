@@ -1,0 +1,26 @@
+/** Shows the progress of reading a log. */
+import type { Session } from '../session.js'
+import { progressMs } from '../../client/audit-log/index.js'
+
+interface Fetched {
+  readonly entries: string
+  readonly size: string
+}
+
+/**
+ * Returns a callback that prints progress at a readable rate. Commands that print one JSON event per line pass
+ * `onFetched` to report progress there too.
+ */
+export function progressLine(
+  { output, environment }: Session,
+  onFetched?: (fetched: Fetched) => void,
+): (entries: bigint | number, size: bigint) => void {
+  let lastMs = environment.wallMs()
+  return (entries, size) => {
+    if (environment.wallMs() - lastMs < progressMs) return
+    lastMs = environment.wallMs()
+    const fetched = { entries: String(entries), size: String(size) }
+    output.progress(`${fetched.entries} of ${fetched.size} entries`)
+    onFetched?.(fetched)
+  }
+}

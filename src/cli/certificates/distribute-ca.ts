@@ -1,0 +1,74 @@
+/** Writes the trusted CAs into the local folders and waits for the nodes to load them. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { ClusterDirectory } from '../../client/index.js'
+import { askEveryNode } from '../nodes/ask-every-node.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import {
+  askEveryMs,
+  loadedWithinMs,
+  nodeCertificateFiles,
+  presentedCertificate,
+  replaceKeepingOld,
+  type NodeCertificates,
+} from '../../provisioning/index.js'
+import path from 'node:path'
+
+interface CaDistribution {
+  readonly nodes: readonly {
+    readonly id: string
+    readonly state: 'done' | 'behind' | 'no answer'
+  }[]
+  /** One line for each node that needs the operator's attention. */
+  readonly lines: readonly string[]
+}
+
+export async function distributeCa(
+  session: Session,
+  { nodes, directory }: ClusterDirectory,
+  trusted: string,
+  /** Returns whether a node has loaded the new CAs, or null if the node cannot report that. */
+  isDone: (answer: NodeCertificates) => boolean | null,
+): Promise<CaDistribution> {
+  const file = path.join(directory, 'ca.pem')
+  const places = await nodeCertificateFiles(directory)
+  for (const { ca } of places.values()) {
+    if (ca !== null) await replaceKeepingOld(ca, trusted)
+  }
+  // Write the cluster folder's ca.pem last, so that clients change only after the nodes can.
+  await replaceKeepingOld(file, trusted)
+  session.output.progress('waiting for the nodes to load ca.pem ...')
+  // Do not wait if all nodes are on other machines, where the operator has to copy the file first.
+  const endAtMs = performance.now() + (places.size === 0 ? 0 : loadedWithinMs)
+  for (;;) {
+    const answers = await askNodes(session)
+    const states = nodes.map(({ id }) => {
+      const answer = answers.get(id)
+      const state = answer === undefined ? 'no answer' : isDone(answer) === true ? 'done' : 'behind'
+      return { id, state } as const
+    })
+    const open = nodes.filter((_, at) => states[at]?.state !== 'done')
+    const shown = await Promise.all(
+      open.map((node) => presentedCertificate(node, session.eachNodeMs)),
+    )
+    if (shown.every((one) => one === 'refused') || performance.now() > endAtMs) {
+      return { nodes: states, lines: states.flatMap((one) => lineFor(one, file)) }
+    }
+    await delay(askEveryMs)
+  }
+}
+
+function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): readonly string[] {
+  if (state === 'done') return []
+  const why = state === 'behind' ? 'has not loaded the new ca.pem' : 'does not answer'
+  return [
+    `  ${escapeLine(id)} ${why}. If it runs on another machine, copy ${escapeLine(file)} into its folder there.`,
+  ]
+}
+
+/** Returns the certificates that each running node uses and trusts. Nodes that do not answer are left out. */
+export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
+  const client = await session.client({ proven: false, asNobody: true })
+  const statuses = await askEveryNode(client, session.eachNodeMs)
+  return new Map(statuses.map((status) => [status.nodeId, status]))
+}

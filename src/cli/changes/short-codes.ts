@@ -1,0 +1,62 @@
+/** The `--code` option, which ties a signature to content that was reviewed elsewhere. */
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { openRevision } from '../../client/index.js'
+import { compareRevisions, differenceText } from '../../client/review/index.js'
+import { shortCode } from '../../signing/index.js'
+import { gather } from '../shared-options.js'
+import { escapeLine } from '../terminal-text.js'
+import { timeText } from '../../base/time-text.js'
+import type { OpenChange } from '../../client/changes/index.js'
+
+/** `--code`: what was read elsewhere must be what is signed here. */
+export const codeOption = [
+  '--code <short-code>',
+  'sign only if the change has this short code or fingerprint; repeatable',
+  gather,
+] as const
+
+/** Of several changes each has to have one of the codes. A code is a short code or a whole digest. */
+export function checkCodes(found: readonly OpenChange[], codes: readonly string[]): void {
+  if (codes.length === 0) return
+  for (const each of found) {
+    if (!codes.some((code) => isCodeOf(code, each.opened.contentDigest)))
+      throw mismatch(each, codes)
+  }
+}
+
+function mismatch(found: OpenChange, codes: readonly string[]): CountersignError {
+  const { change, opened } = found
+  const id = shortId(change.changeId)
+  const actual = shortCode(opened.contentDigest)
+  const read = change.revisions.find(({ contentDigest }) =>
+    codes.some((code) => isCodeOf(code, contentDigest)),
+  )
+  const since = read === undefined ? '' : ` ${sinceText(found, read.revision)}`
+  return new CountersignError(
+    'CONTENT_MISMATCH',
+    `The short code of change ${id} is ${actual}, not ${codes.map(escapeLine).join(' or ')}.${since}`,
+    {
+      details: {
+        changeId: change.changeId,
+        next: `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
+      },
+    },
+  )
+}
+
+function sinceText({ change, opened }: OpenChange, revision: number): string {
+  const read = openRevision(change, { clusterId: opened.body.clusterId, revision })
+  const difference = differenceText(compareRevisions(read, opened, timeText))
+  return `${opened.body.person} changed it since: ${difference}.`
+}
+
+/** Whether a short code or a whole digest names this digest. */
+export function isCodeOf(code: string, digest: string): boolean {
+  return code.toLowerCase() === digest || normal(code) === normal(shortCode(digest))
+}
+
+/** As Crockford's base32 is read: case and hyphens do not count, O is 0, I and L are 1. */
+function normal(code: string): string {
+  return code.toUpperCase().replace(/-/g, '').replace(/O/g, '0').replace(/[IL]/g, '1')
+}

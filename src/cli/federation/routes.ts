@@ -1,0 +1,32 @@
+/** Connects to the clusters that the federation commands name. */
+import { readClusterDirectory } from '../../client/index.js'
+import { usage } from '../../base/failures.js'
+import type { Session } from '../session.js'
+import { parseTime } from '../../base/time-text.js'
+import type { Route } from '../../client/federation/index.js'
+
+/** Connects to the followed clusters. `eu=../eu/.countersign` names a federation document and a cluster folder. */
+export async function openRoutes(
+  session: Session,
+  texts: readonly string[],
+): Promise<readonly Route[]> {
+  const here = await session.client()
+  const { clusterId } = await session.cluster()
+  return Promise.all(
+    texts.map(async (text) => {
+      const at = text.indexOf('=')
+      if (at < 1)
+        throw usage(
+          `"${text}" is not of the form NAME=FOLDER.`,
+          'Write it like eu=../eu/.countersign.',
+        )
+      const known = await readClusterDirectory(session.resolve(text.slice(at + 1)))
+      const there = await session.environment.connect({
+        addresses: known.nodes.map(({ client }) => client),
+        ca: known.caNow,
+        deadlineMs: parseTime(session.options.timeout ?? '10s'),
+      })
+      return { name: text.slice(0, at), clusterId, here, there }
+    }),
+  )
+}

@@ -1,0 +1,13 @@
+/** Reads and composes changes with verified diffs, for the command line and the MCP server. */
+export {
+  mergeRequests,
+  type Author,
+  type ChangeRequest,
+  type Deployment,
+} from './change-request.js'
+export type { ClusterAccess } from './cluster-access.js'
+export { composeChange, type ComposedChange } from './compose-change.js'
+export { isDrillFolder, refuseProductionChange } from './drill.js'
+export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.js'
+export { findChangeId, findChangeIds, openChange, type OpenChange } from './read-change.js'
+export { verifiedDiff, verifiedSheet, type Reviewed } from './verified-diff.js'

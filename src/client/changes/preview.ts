@@ -1,0 +1,70 @@
+/** Checks a proposal before it is signed. */
+import type { Tier } from '../../approval/index.js'
+import { readReport } from '../../risk/index.js'
+import type { AsyncSigner, Json } from '../../signing/index.js'
+import { CountersignError } from '../../base/errors.js'
+import {
+  signAsync,
+  type Composed,
+  type CountersignClient,
+  type Preview,
+  type Read,
+} from '../index.js'
+import { isSameWritten, type ShownDiff } from '../review/index.js'
+import { badInput } from '../../base/failures.js'
+
+/** Undefined when there is no report. */
+export function tierIn(json: Json): Tier | undefined {
+  return readReport(json)?.tier
+}
+
+/** People are not asked to look at a change that changes nothing. */
+export function refuseUnchanged(diff: readonly ShownDiff[]): void {
+  const unchanged = unchangedPaths(diff)
+  if (unchanged.length === diff.length && unchanged.length > 0) {
+    const why = diff.find(({ unverified }) => unverified !== undefined)?.unverified
+    const doubt = why === undefined ? '' : ` That is the word of one node: ${why}.`
+    throw badInput('Every path already has this value.', `There is nothing to propose.${doubt}`)
+  }
+}
+
+/**
+ * What the nodes would say to a message that nobody has agreed to yet. Undefined from nodes that are older
+ * than this program: they take no signature that is good for a preview only.
+ */
+export async function previewMessage(
+  client: CountersignClient,
+  message: Composed<{ readonly keyId: string }>,
+  signer: AsyncSigner,
+): Promise<Preview | undefined> {
+  const { value } = await client.preview(await signAsync(message, signer, { forPreview: true }))
+  return isOfOlderNode(value) ? undefined : value
+}
+
+/** The same, but throws when the nodes are too old to answer. */
+export async function needPreview(
+  client: CountersignClient,
+  message: Composed<{ readonly keyId: string }>,
+  signer: AsyncSigner,
+): Promise<Read<Preview>> {
+  const read = await client.preview(await signAsync(message, signer, { forPreview: true }))
+  if (!isOfOlderNode(read.value)) return read
+  throw new CountersignError(
+    'BAD_SIGNATURE',
+    'The leader runs an older version than this program.',
+    {
+      details: { next: 'Upgrade the nodes, or run `preview` with the version that they run.' },
+    },
+  )
+}
+
+function isOfOlderNode({ result }: Preview): boolean {
+  return result.kind === 'refused' && result.refusal.code === 'BAD_SIGNATURE'
+}
+
+/** Paths whose value would stay exactly as it is. */
+export function unchangedPaths(diff: readonly ShownDiff[]): string[] {
+  return diff
+    .filter(({ before, after }) => after !== undefined && isSameWritten(before, after))
+    .map(({ path }) => path)
+}

@@ -1,0 +1,18 @@
+/** Compares settings files with the active configuration and plans their import. */
+export {
+  isUntouched,
+  nextIdOf,
+  sourceOf,
+  type EarlierChange,
+  type ImportOrigin,
+} from './earlier-imports.js'
+export { planImport, type ImportPlan, type ImportRequest } from './plan-import.js'
+export { leftOutLines, type LeftOut } from './read-folder.js'
+export { compareSettings, readSettings, type Placing } from './read-settings.js'
+export {
+  maskedValue,
+  maskSecrets,
+  pathsWithSecrets,
+  secretBytesMax,
+  secretLines,
+} from './secrets.js'

@@ -1,0 +1,23 @@
+/** Readers for the files that people write or export: documents, settings, dates and time series. */
+export { Fields } from './documents/fields.js'
+export { windowsInUtc } from './documents/policy-windows.js'
+export { readDocument } from './documents/read-document.js'
+export { documentBytesMax, readBytes, readJsonBytes, readTextFile } from './documents/read-text.js'
+export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
+export { readSamples, readSamplesText, readSeries } from './series/read-series.js'
+export { looksLikeTime, readTimes } from './series/sample-times.js'
+export {
+  readConfiguration,
+  readKnownGood,
+  type ConfigurationFile,
+  type KnownGood,
+} from './settings/configuration-file.js'
+export {
+  inFormat,
+  isRawMap,
+  ParseError,
+  remarksOn,
+  valueAt,
+  type RawValue,
+} from './settings/raw-value.js'
+export { formatOf, parseTyped, readValues } from './settings/read-values.js'

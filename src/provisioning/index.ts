@@ -1,0 +1,113 @@
+/** Creates and maintains a cluster's files: its CA, genesis, node folders, backups and restores. */
+export { readAccounts, spellAccount, withAccounts } from './accounts.js'
+export {
+  addedNode,
+  enrolledNode,
+  joiningNodeFile,
+  serviceRequests,
+  serviceSteps,
+  type AddedNodeRequest,
+} from './added-node.js'
+export {
+  authorityOf,
+  authorityPem,
+  certifyNodeKey,
+  defaultCaKeyFile,
+  issueNodeCertificate,
+  issueServerCertificate,
+  makeAuthority,
+  newCaKeyName,
+  readAuthority,
+  type Authority,
+  type Validity,
+} from './authority.js'
+export {
+  createCluster,
+  genesisKey,
+  jsonText,
+  nodeDocument,
+  type CreatedCluster,
+} from './cluster-folder.js'
+export { certifiedFor, enrolmentFileOf, readEnrolment } from './enrolment.js'
+export { genesisPlanIn, readGenesisPlan, readPublicKeyFile } from './genesis-file.js'
+export {
+  analyserId,
+  detectorOf,
+  exampleGenesisPlan,
+  examplePeople,
+  pipelineId,
+  warningsOf,
+  withDeployments,
+  withExampleAccounts,
+  type GenesisPlan,
+} from './genesis.js'
+export {
+  decodeKeyRequest,
+  keyDocument,
+  makeKeyRequest,
+  noCluster,
+  refuseOtherCluster,
+  type KeyRequest,
+} from './key-request.js'
+export {
+  endpointsText,
+  hostPort,
+  isHost,
+  loopbackNodes,
+  nodeFile,
+  parseBasePort,
+  parseNodeEndpoints,
+  type NodeEndpoints,
+} from './node-addresses.js'
+export { certificateAt, type NodeAt } from './node-certificate.js'
+export {
+  eachNodeKey,
+  isRequestFile,
+  nodeKeyNames,
+  nodeRequestSuffix,
+  planNodes,
+  readNodeRequest,
+  requestCode,
+  requestLine,
+  signNodeRequest,
+  type NodeRequest,
+  type PlannedNode,
+} from './node-request.js'
+export {
+  askEveryMs,
+  certificateFilesIn,
+  hostOf,
+  issuerUsedBy,
+  loadedWithinMs,
+  namesIn,
+  nodeCertificateFiles,
+  presentedCertificate,
+  replaceKeepingOld,
+  subjectAltNames,
+  trusts,
+  useOf,
+  type CertificateFiles,
+  type NodeCertificates,
+  type Use,
+} from './replace-certificates.js'
+export { logFolder, writeClusterFiles } from './restore/backup-folder.js'
+export { copyLog, type CopiedLog } from './restore/copy-log.js'
+export {
+  checkBackup,
+  createRestoredNodes,
+  endedCluster,
+  livingNodes,
+  livingText,
+  type EndedCluster,
+  type SourceOptions,
+} from './restore/ended-cluster.js'
+export {
+  readRestoreFile,
+  restoreFileOf,
+  restoreJson,
+  restoreLines,
+  unsigned,
+  writeRestoreFile,
+} from './restore/restore-file.js'
+export { notedSource, noteSource } from './restore/restore-source.js'
+export { refuseUnnamed } from './restore/verify-source.js'

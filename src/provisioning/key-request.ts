@@ -1,0 +1,123 @@
+/** A key request is a public key with its own signature over an `ack`, which proves that the holder has the private
+ * key. It contains no secret. The person who proposes to register the key needs it. */
+import { decodeBody, featureLevelMax, type KeyUse, type PersonKey } from '../approval/index.js'
+import { shortId } from '../base/short-id.js'
+import { composeAck, signAsync } from '../client/index.js'
+import {
+  decodePersonKey,
+  descriptionOf,
+  envelopeFromJson,
+  envelopeToJson,
+  toBase64,
+  verifyEnvelope,
+  type AsyncSigner,
+  type Json,
+  type KeyDescription,
+} from '../signing/index.js'
+import { Fields } from '../formats/index.js'
+import { badInput } from '../base/failures.js'
+import { readAccounts } from './accounts.js'
+
+/** `algorithm` and `authenticator` only for a passkey or security key. */
+export interface KeyRequest extends KeyDescription {
+  readonly format: 1
+  readonly person: string
+  readonly keyId: string
+  readonly uses: readonly KeyUse[]
+  /** In CI systems, as the holder says. The proof does not cover them: approvers read them in the change. */
+  readonly accounts?: readonly string[]
+  /** DSSE envelope of the `ack`. */
+  readonly proof: Json
+}
+
+export async function makeKeyRequest(
+  holder: { readonly clusterId: string; readonly person: string; readonly nowMs: number },
+  signer: AsyncSigner,
+  uses: readonly KeyUse[],
+): Promise<KeyRequest> {
+  const { clusterId, person, nowMs } = holder
+  const ack = composeAck({
+    clusterId,
+    person,
+    keyId: signer.keyId,
+    notAfter: nowMs + proofLifetimeMs,
+  })
+  return {
+    format: 1,
+    person,
+    keyId: signer.keyId,
+    ...(signer.description ?? { publicKey: toBase64(signer.publicKeySpki) }),
+    uses: [...uses].sort(),
+    proof: envelopeToJson((await signAsync(ack, signer)).envelope),
+  }
+}
+
+/** What the proof of a request names that was made before there was a cluster: good for its founding only. */
+export const noCluster = '0'.repeat(64)
+
+/** A signed message may be valid for 30 days at most; a day is kept for clocks that differ. */
+const proofLifetimeMs = 29 * 86_400_000
+
+export function decodeKeyRequest(document: Json, file: string): KeyRequest {
+  const fields = new Fields(document, '')
+  if (fields.whole('format') !== 1) throw badInput(`${file} is not a key request of format 1.`)
+  const request: KeyRequest = {
+    format: 1,
+    person: fields.text('person'),
+    keyId: fields.text('keyId'),
+    ...descriptionIn(fields, fields.text('publicKey')),
+    // The nodes refuse a use that does not exist, or does not suit the person's kind.
+    uses: fields.texts('uses') as KeyUse[],
+    ...(fields.has('accounts') && { accounts: readAccounts(fields.texts('accounts')) }),
+    proof: fields.any('proof') ?? null,
+  }
+  fields.end()
+  const key = decodePersonKey(request)
+  if (key.kind === 'refused') throw badInput(`${file}: ${key.refusal.message}`)
+  if (key.keyId !== request.keyId) throw badInput(`${file}: keyId does not match publicKey.`)
+  const proof = envelopeFromJson(request.proof)
+  if (proof.kind === 'refused') throw badInput(`${file}: ${proof.refusal.message}`)
+  if (!verifyEnvelope(proof.envelope, key.publicKey)) {
+    throw badInput(`${file}: the proof was not signed with this key.`)
+  }
+  return request
+}
+
+/** Unchecked: `decodePersonKey` takes any JSON in these fields. */
+export function descriptionIn(fields: Fields, publicKey: string): KeyDescription {
+  const [algorithm, authenticator] = [fields.any('algorithm'), fields.any('authenticator')]
+  return {
+    ...(algorithm !== undefined && { algorithm }),
+    publicKey,
+    ...(authenticator !== undefined && { authenticator }),
+  } as unknown as KeyDescription
+}
+
+/** Nodes refuse a proof that was made for another cluster; this says so with what to do. */
+export function refuseOtherCluster(request: KeyRequest, clusterId: string, file: string): void {
+  const envelope = envelopeFromJson(request.proof)
+  if (envelope.kind === 'refused') throw badInput(`${file}: ${envelope.refusal.message}`)
+  const decoded = decodeBody(envelope.envelope, featureLevelMax)
+  if (decoded.kind === 'refused') throw badInput(`${file}: ${decoded.refusal.message}`)
+  const madeFor = decoded.signed.body.clusterId
+  if (madeFor === clusterId) return
+  const { person } = request
+  throw badInput(
+    madeFor === noCluster
+      ? `${file} was created without a cluster. It can only be used to found one.`
+      : `${file} was created for another cluster, ${shortId(madeFor)}.`,
+    `Ask ${person} to run \`countersign key request --as ${person} --cluster-id ${clusterId}\` and send you the new file.`,
+  )
+}
+
+export function keyDocument(request: KeyRequest): PersonKey {
+  return {
+    keyId: request.keyId,
+    person: request.person,
+    algorithm: 'ed25519',
+    ...descriptionOf(request),
+    uses: request.uses,
+    proof: request.proof,
+    status: 'active',
+  }
+}
