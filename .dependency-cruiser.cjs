@@ -1,13 +1,14 @@
 /**
- * Who may import whom (docs/architecture.md): one row a folder of src/, from the ground up. A folder
- * may use those above it in this table and none below; the rules are made from the rows.
+ * The import rules (docs/architecture.md). The table has one row for each folder of src/, lowest layer first. A folder
+ * may import only from the rows before its own. The rules are generated from the rows:
  *
- * `pure`: reaches no clock, disk, network or process, also not through others. `types`: folders above
- * of which only `import type` is allowed. `npm`: packages. `node`: built-ins (`'any'`: all). A new
- * package is one edit here; in a pure folder it also needs a record in docs/decisions/.
+ * - `pure`: the folder reaches no clock, disk, network or process, even through other folders.
+ * - `types`: earlier folders from which only `import type` is allowed.
+ * - `npm`: the allowed packages. A new one in a pure folder also needs a record in docs/decisions/.
+ * - `node`: the allowed built-in modules, or `'any'`.
  */
 const layers = {
-  base: { node: ['crypto', 'diagnostics_channel', 'fs', 'perf_hooks', 'timers'] },
+  base: { node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers'] },
   raft: { pure: true },
   signing: {
     npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
@@ -23,6 +24,11 @@ const layers = {
     types: ['raft', 'state-machine'],
     npm: ['level', 'crc-32'],
     node: ['fs', 'os', 'path'],
+  },
+  formats: {
+    types: ['wire', 'storage', 'state-machine'],
+    npm: ['yaml', '@humanwhocodes/momoa', 'dot-properties', 'csv-parse'],
+    node: ['fs', 'path'],
   },
   client: {
     types: ['raft', 'state-machine', 'storage'],
@@ -46,24 +52,24 @@ const layers = {
     ],
     node: 'any',
   },
-  edge: { npm: ['fastify', 'prom-client'], node: 'any' },
-  admission: { npm: ['fastify', 'prom-client'], node: 'any' },
+  provisioning: { npm: ['@peculiar/x509', 'reflect-metadata'], node: 'any' },
+  daemons: { npm: ['fastify', 'prom-client', 'ajv', '@modelcontextprotocol/server'], node: 'any' },
   web: {
-    types: ['storage', 'node', 'server', 'edge', 'admission'],
+    types: ['storage', 'node', 'server', 'formats', 'provisioning', 'daemons'],
     npm: ['preact', 'uplot', '@noble/hashes'],
   },
-  cli: {
-    npm: [
-      ...['commander', 'yaml', 'ajv', 'fastify', '@peculiar/x509', 'reflect-metadata'],
-      ...['@modelcontextprotocol/server', 'string-width', 'csv-parse'],
-      ...['@humanwhocodes/momoa', 'dot-properties'],
-    ],
-    node: 'any',
-  },
+  cli: { npm: ['commander', 'yaml', 'string-width'], node: 'any' },
 }
 
-/** Folders within a folder that have a front door of their own. */
+/** The parts of client/ for operators' tools. They may run the state machine and read files of any format. */
+const clientTools = ['client/audit-log', 'client/changes', 'client/federation', 'client/import']
+const inClientTools = `^src/(${clientTools.join('|')})/`
+
+/** Subfolders that are entered through their own index.ts. */
 const inner = [
+  ...clientTools,
+  'provisioning/launcher',
+  ...['daemons/admission', 'daemons/edge', 'daemons/file-agent', 'daemons/mcp', 'daemons/witness'],
   'signing/ssh',
   'audit/receipt',
   ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
@@ -136,7 +142,7 @@ function rulesOf(folder, { types = [], npm = [], node = [] }) {
     rules.push({
       name: `${folder}-types-only`,
       comment: `${folder}/ may only \`import type\` from this folder: its code is handed in.`,
-      from,
+      from: { ...from, pathNot: [generatedLong, inClientTools] },
       to: { path: `^src/(${types.join('|')})/`, dependencyTypesNot: ['type-only'] },
     })
   }
@@ -185,15 +191,20 @@ const rulesForAll = [
   {
     name: 'nobody-imports-cli',
     comment: 'The command line uses the others, never the reverse.',
-    // These two issue certificates that no command does: ones that end at once, and ones for Kubernetes.
-    from: {
-      pathNot: [
-        '^src/cli/',
-        '^test/',
-        '^cluster/(chaos/nemeses/certificates|harness/kubernetes-api)\\.ts$',
-      ],
-    },
+    from: { pathNot: ['^src/cli/', '^test/'] },
     to: { path: '^src/cli/' },
+  },
+  {
+    name: 'only-cli-has-a-terminal',
+    comment: 'Prompts and terminal output belong in cli/. Return data, or take a callback.',
+    from: { path: '^src/', pathNot: '^src/cli/' },
+    to: { path: builtinsOf(['readline', 'tty']) },
+  },
+  {
+    name: 'library-stays-small',
+    comment: "The library that services install must not depend on the operators' tools.",
+    from: { path: '^src/(client|web|node|server)/', pathNot: inClientTools },
+    to: { path: [inClientTools, '^src/formats/'] },
   },
   {
     name: 'cluster-folders',
@@ -208,8 +219,7 @@ const rulesForAll = [
         // Who runs a node that is in the way.
         '^src/storage/lock-holder\\.ts$',
         '^src/base/',
-        // Only for the files that nobody-imports-cli names.
-        '^src/cli/founding/authority\\.ts$',
+        '^src/provisioning/(launcher/)?index\\.ts$',
       ],
     },
   },
@@ -220,18 +230,10 @@ const rulesForAll = [
     to: { path: builtinsOf(['net']) },
   },
   {
-    name: 'only-up-launches',
-    comment:
-      'Only `countersign up` starts several nodes; src/ knows nothing of cluster/ and test/.',
-    from: { path: '^src/', pathNot: '^src/cli/commands/up\\.ts$' },
-    to: { path: '^(cluster|test)/' },
-  },
-  {
-    name: 'up-launches',
-    comment:
-      'src/cli/cluster/up.ts may import src/provisioning/launcher/launch.ts and nothing else outside src/.',
-    from: { path: '^src/cli/commands/up\\.ts$' },
-    to: { path: '^(cluster|test)/', pathNot: '^cluster/launch\\.ts$' },
+    name: 'src-stands-alone',
+    comment: 'Everything that ships is in src/, so src/ imports nothing from the other folders.',
+    from: { path: '^src/' },
+    to: { path: '^(cluster|scripts|test)/' },
   },
   {
     name: 'generated-stays-inside',

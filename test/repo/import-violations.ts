@@ -14,13 +14,15 @@ const type = (target: string) => `import type { T } from '${target}'\nexport typ
 /** `import type` of the folder that comes next from the ground up. */
 const layers = [
   ...['base', 'raft', 'signing', 'approval', 'audit', 'risk', 'incidents', 'state-machine'],
-  ...['wire', 'storage', 'client', 'node', 'server', 'edge', 'admission', 'web', 'cli'],
+  ...['wire', 'storage', 'formats', 'client', 'node', 'server', 'provisioning', 'daemons'],
+  ...['web', 'cli'],
 ]
 
 /** A value import of a folder whose types are allowed. */
 const typeRules: Readonly<Record<string, string>> = {
   wire: 'raft',
   storage: 'raft',
+  formats: 'storage',
   client: 'state-machine',
   node: 'storage',
   web: 'server',
@@ -37,11 +39,12 @@ const packageRules: Readonly<Record<string, string>> = {
   'state-machine': 'ajv',
   wire: '@grpc/grpc-js',
   storage: 'protobufjs',
-  client: 'fastify',
+  formats: 'commander',
+  client: 'commander',
   node: 'level',
   server: 'level',
-  edge: 'level',
-  admission: 'level',
+  provisioning: 'commander',
+  daemons: 'commander',
   web: 'fastify',
   cli: 'level',
 }
@@ -58,6 +61,7 @@ const builtinRules: Readonly<Record<string, string>> = {
   'state-machine': 'node:crypto',
   wire: 'node:fs',
   storage: 'node:net',
+  formats: 'node:net',
   web: 'node:fs',
 }
 
@@ -89,16 +93,32 @@ const rulesForAll: readonly Violation[] = [
     file: 'src/signing/socket.ts',
     content: value('node:net'),
   },
-  { rule: 'only-up-launches', file: 'src/node/tested.ts', content: value('../../test/helper.js') },
+  { rule: 'src-stands-alone', file: 'src/node/tested.ts', content: value('../../test/helper.js') },
+  { rule: 'src-stands-alone', file: 'src/cli/up.ts', content: value('../../cluster/other.js') },
   {
-    rule: 'only-up-launches',
-    file: 'src/cli/down.ts',
-    content: value('../../src/provisioning/launcher/launch.js'),
+    rule: 'nobody-imports-cli',
+    file: 'src/daemons/mcp/session.ts',
+    content: type('../../cli/index.js'),
   },
   {
-    rule: 'up-launches',
-    file: 'src/cli/cluster/up.ts',
-    content: value('../../../cluster/other.js'),
+    rule: 'only-cli-has-a-terminal',
+    file: 'src/provisioning/prompt.ts',
+    content: value('node:readline'),
+  },
+  {
+    rule: 'library-stays-small',
+    file: 'src/client/config/large.ts',
+    content: value('../import/index.js'),
+  },
+  {
+    rule: 'library-stays-small',
+    file: 'src/client/reads.ts',
+    content: value('../formats/index.js'),
+  },
+  {
+    rule: 'inner-door',
+    file: 'src/daemons/admission/deep.ts',
+    content: value('../edge/replica.js'),
   },
   {
     rule: 'generated-stays-inside',
@@ -157,7 +177,8 @@ export const bystanders: Readonly<Record<string, string>> = {
   'src/risk/models/index.ts': 'export const used = 1\n',
   'src/wire/generated/code.ts': 'export type T = 1\n',
   'src/wire/hen.ts': value('./egg.js'),
-  'src/provisioning/launcher/launch.ts': 'export const used = 1\n',
+  'src/client/import/index.ts': 'export const used = 1\n',
+  'src/daemons/edge/replica.ts': 'export const used = 1\n',
   'cluster/other.ts': 'export const used = 1\n',
   'test/helper.ts': 'export const used = 1\n',
 }

@@ -10,7 +10,13 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../index.js'
-import { compareWithCurrent, isShownAsDiff, openChange as openSigned, type Objection, type RollbackWrites } from '../review/index.js'
+import {
+  compareWithCurrent,
+  isShownAsDiff,
+  openChange as openSigned,
+  type Objection,
+  type RollbackWrites,
+} from '../review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { unasked, verifiedDiff, type Reviewed } from './verified-diff.js'
 import { usage } from '../../base/failures.js'

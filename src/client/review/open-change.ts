@@ -15,6 +15,7 @@ import {
 } from '../raw.js'
 import type { ClaimedDiff } from '../shown-diff.js'
 import { shownReport } from './shown-report.js'
+import { isOpenState } from './change-state.js'
 
 export interface CheckedChange {
   readonly change: ChangeView
@@ -75,5 +76,5 @@ export function compareWithCurrent(
 
 /** Reports whether a change still awaits approval or activation. */
 export function isOpen({ state }: Pick<ChangeView, 'state'>): boolean {
-  return state === 'OPEN' || state === 'APPROVED'
+  return isOpenState(state)
 }
