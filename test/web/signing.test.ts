@@ -167,7 +167,7 @@ await t.test('a key that is made here can be registered by its request', async (
   ])
   t.equal(download.suggestedFilename(), 'dave.key-request.json')
   const text = readFileSync(await download.path(), 'utf8')
-  const { decodeKeyRequest } = await import('../../src/cli/people/key-request-file.js')
+  const { decodeKeyRequest } = await import('../../src/provisioning/key-request.js')
   t.match(decodeKeyRequest(JSON.parse(text) as Json, 'request'), {
     person: 'dave',
     uses: ['approve', 'propose'],
