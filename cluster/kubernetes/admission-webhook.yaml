@@ -10,7 +10,7 @@ webhooks:
   - name: images.admission.countersign
     admissionReviewVersions: [v1]
     sideEffects: None
-    # While no replica answers, nothing new is admitted. With Ignore, anybody who can stop or overload the webhook
+    # While no replica answers, nothing new is admitted. With Ignore, a person who can stop or overload the webhook
     # could deploy alone. An outage of Countersign is another case: the admission policy decides that.
     failurePolicy: Fail
     timeoutSeconds: 5

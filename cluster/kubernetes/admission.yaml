@@ -1,7 +1,7 @@
 # The admission webhook: two replicas, each with its own verified copy. It does nothing until
 # admission-webhook.yaml registers it. How to install both: docs/kubernetes-admission.md#install.
 #
-# Anybody who can write to this namespace can replace the webhook. Leave it to cluster administrators.
+# Write access to this namespace is enough to replace the webhook. Give it only to cluster administrators.
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +15,7 @@ spec:
     - { name: status, port: 7501, targetPort: status }
 ---
 apiVersion: networking.k8s.io/v1
-# Anybody who can keep the webhook busy can stop all new pods. This needs a network plugin that enforces policies.
+# A caller that keeps the webhook busy would stop all new pods. This needs a network plugin that enforces policies.
 kind: NetworkPolicy
 metadata:
   name: countersign-admission

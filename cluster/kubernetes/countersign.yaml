@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes. How to found the cluster: docs/operating.md#kubernetes.
+# Three nodes on Kubernetes. How to create the cluster: docs/operating.md#kubernetes.
 #
 #   kubectl create namespace countersign
 #   kubectl apply -n countersign -f cluster/kubernetes/countersign.yaml
@@ -24,7 +24,7 @@ metadata:
   name: countersign-client
   labels: { app.kubernetes.io/name: countersign }
 spec:
-  # Only nodes that know a leader and have caught up.
+  # Routes only to nodes that know a leader and have caught up.
   selector: { app.kubernetes.io/name: countersign }
   ports:
     - { name: client, port: 7200 }

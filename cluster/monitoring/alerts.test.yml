@@ -23,12 +23,12 @@ tests:
         values: 0x80
       - series: countersign_audit_differing_nodes{job="countersign", instance="a"}
         values: 0x80
-      # The first tree is certified a minute after the cluster is founded.
+      # The first tree is certified a minute after the cluster is created.
       - series: countersign_audit_size{job="countersign", instance="a"}
         values: 1+1x80
       - series: countersign_audit_certified_age_seconds{job="countersign", instance="a"}
         values: _x4 1x76
-      # A machine that was paused has its clock set when it goes on.
+      # A machine that was paused has its clock set when it resumes.
       - series: countersign_peer_clock_offset_seconds{job="countersign", instance="a", peer="b"}
         values: 0.002x30 -40x2 0.001x47
       - series: countersign_witness_alarm{job="countersign", instance="a", witness="w"}
@@ -106,7 +106,7 @@ tests:
         values: 1x20
       - series: countersign_raft_leader_known{job="countersign", instance="a"}
         values: 1x20
-      # Several say so, and there is one alarm; it ends when the node is replaced.
+      # Several nodes report it, but only one alert fires. It ends when the node is replaced.
       - series: countersign_member_set_back{job="countersign", instance="a", peer="c"}
         values: _x4 1x8 stale
       - series: countersign_member_set_back{job="countersign", instance="b", peer="c"}
