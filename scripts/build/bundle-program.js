@@ -8,6 +8,7 @@ import path from 'node:path'
 import { rolldown } from 'rolldown'
 import { packageOf } from './bundled-packages.js'
 import { libraries } from './libraries.js'
+import { widthsOnDemand } from './widths-on-demand.js'
 
 const root = path.resolve(import.meta.dirname, '..', '..')
 
@@ -28,6 +29,9 @@ const chunkGroups = [
   { name: 'client', test: /[\\/]src[\\/]client[\\/]index\.ts$/ },
   { name: 'presentation', test: /[\\/]src[\\/]cli[\\/]present[\\/]/ },
 ].map((group, i, all) => ({ ...group, priority: all.length - i }))
+
+/** The build fails if a plugin never finds the file that it rewrites in one of these packages. */
+const notYetRewritten = new Set(['sodium-native', 'string-width'])
 
 const isInPackage = (file) => file.includes('node_modules')
 
@@ -76,62 +80,22 @@ const sodiumOnDemand = {
       return `module.exports = new Proxy({}, { get: (_, name) => ${sodium}[name] })`
     }
     if (/[\\/]sodium-native[\\/]binding\.js$/.test(id)) {
+      notYetRewritten.delete('sodium-native')
       return "module.exports = require('node-gyp-build')(__dirname)"
     }
     return undefined
   },
 }
 
-/**
- * string-width makes a segmenter and patterns of whole Unicode classes when it is loaded: 40 ms, which a text in
- * ASCII has no use for. Here each is made when it is first needed. V8 reads the classes of a pattern that is written
- * out even when nothing runs it, so these become strings.
- */
-const widthsOnDemand = {
+/** Applies widths-on-demand.js to string-width. */
+const lazyWidths = {
   name: 'widths-on-demand',
   transform: {
     filter: { id: /[\\/]string-width[\\/]index\.js$/ },
     handler(code) {
-      const names = []
-      const onDemand = code.replace(
-        /^const (\w+) = (?:\/(.+)\/(\w*)|(new Intl\.Segmenter\(\)));$/gm,
-        (_, name, pattern, flags, segmenter) => {
-          names.push(name)
-          const value = segmenter ?? `new RegExp(${JSON.stringify(pattern)}, '${flags}')`
-          return `let made_${name}; const get_${name} = () => (made_${name} ??= ${value});`
-        },
-      )
-      if (!names.includes('segmenter'))
-        throw new Error('string-width is written in another way now')
-      const uses = new RegExp(`\\b(${names.join('|')})\\b`, 'g')
-      return { code: onDemand.replace(uses, 'get_$1()'), map: null }
+      notYetRewritten.delete('string-width')
+      return { code: widthsOnDemand(code), map: null }
     },
-  },
-}
-
-/**
- * In CommonJS the bundler hands everything from file to file through getters, of an object with so many that V8 makes
- * it a hash table: each call into another file would pay for both. What never changes becomes a plain property of a
- * prototype, which V8 keeps quick at any size and takes as constant.
- */
-const constantExports = {
-  name: 'constant-exports',
-  renderChunk(code, _chunk, { format }) {
-    if (format !== 'cjs') return undefined
-    const declarations = /^(?:const|(?:async )?function\*?) ([\w$]+)|^var ([\w$]+) = class\b/gm
-    const constants = new Set(
-      [...code.matchAll(declarations)].map(([, one, other]) => one ?? other),
-    )
-    const getters =
-      /^Object\.defineProperty\(exports, (['"][\w$]+['"]), \{\s+enumerable: true,\s+get: function ?\(\) \{\s+return ([\w$]+);\s+\}\s+\}\);$/gm
-    const plain = []
-    const rest = code.replace(getters, (getter, key, name) => {
-      if (!constants.has(name)) return getter
-      plain.push(`${key}: ${name}`)
-      return ''
-    })
-    if (plain.length === 0) return undefined
-    return { code: `${rest}\nObject.setPrototypeOf(exports, { ${plain.join(', ')} });`, map: null }
   },
 }
 
@@ -160,6 +124,11 @@ export async function bundleProgram(dist) {
       codeSplitting: { groups: chunkGroups.filter(({ name }) => name === 'client') },
     }),
   ])
+  if (notYetRewritten.size > 0) {
+    throw new Error(
+      `bundle-program.js found no file to rewrite in ${[...notYetRewritten].join(', ')}.`,
+    )
+  }
   // `npm run chaos -- --without-sync` edits compiled files, and runs them through this entry point.
   const main = path.join(dist, 'src', 'cli', 'main')
   renameSync(`${main}.js`, `${main}.unbundled.js`)
@@ -185,7 +154,7 @@ async function bundle(input, how) {
     },
     // Silences a warning that one or two chunks could not be merged.
     checks: { ineffectiveChunkOptimization: false },
-    plugins: [sodiumOnDemand, widthsOnDemand, relocatePaths, constantExports],
+    plugins: [sodiumOnDemand, lazyWidths, relocatePaths],
   })
   const { output } = await made.write({
     ...how,

@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import path from 'node:path'
-import { madeOnDemand } from './messages-on-demand.js'
+import { messagesOnDemand } from './messages-on-demand.js'
 
 const folder = path.join('src', 'wire', 'generated')
 const generator = path.join('node_modules', 'protobufjs-cli')
@@ -46,7 +46,7 @@ export function makeWire(root) {
   execFileSync(process.execPath, [program, ...flags, '-p', '.', '-o', `${next}.js`, ...names], {
     cwd: proto,
   })
-  writeFileSync(`${next}.js`, note + madeOnDemand(readFileSync(`${next}.js`, 'utf8')))
+  writeFileSync(`${next}.js`, note + messagesOnDemand(readFileSync(`${next}.js`, 'utf8')))
   renameSync(`${next}.d.ts`, `${made}.d.ts`)
   // Renamed last, because the digest in its first line marks both files as current.
   renameSync(`${next}.js`, `${made}.js`)
