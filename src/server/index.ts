@@ -9,8 +9,7 @@ import { composeSurvivor, composeTransfer, type SurvivorOptions } from './start/
 import { composeNode } from './compose.js'
 import { notifyParentWhenReady, reloadOnHangUp, stopRequested } from './process-signals.js'
 import { applyV8Settings } from './v8-settings.js'
-import type { Survivor } from '../node/recovery/recover-node.js'
-import type { TransferResult } from '../node/membership/leadership-transfer.js'
+import type { Survivor, TransferResult } from '../node/index.js'
 
 /**
  * Runs one node until it is asked to stop. Rejects if the node cannot start. After a fatal error, the node logs it and
@@ -90,7 +89,7 @@ export async function inspectSurvivor(
 }
 
 export type { Survivor, SurvivorOptions }
-export { restoredStart } from '../node/recovery/recover-node.js'
+export { restoredStart } from '../node/index.js'
 
 /** Returns the runbook section to cite in the log line of a fatal error. */
 function runbookOf(code: ErrorCode): string {

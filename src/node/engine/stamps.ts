@@ -79,10 +79,10 @@ export class OldestTick {
   ms(): number | null {
     const { firstIndex, durableIndex } = this.#raft.status()
     const last = Math.min(durableIndex, firstIndex + searchEntriesMax - 1)
-    const range = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
+    const range = `${firstIndex}-${this.#ms === null ? last : ''}`
     if (range === this.#searched) return this.#ms
     this.#ms = this.#find(firstIndex)
-    this.#searched = `${firstIndex}-${this.#ms === null ? String(last) : ''}`
+    this.#searched = `${firstIndex}-${this.#ms === null ? last : ''}`
     return this.#ms
   }
 

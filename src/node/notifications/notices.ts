@@ -334,7 +334,7 @@ function noticeOf(
   if (at < nowMs - noticeLifeMs) return []
   const { clusterId, clusterName } = reads.status()
   // Dots separate the parts of the signed text, so the id must have none.
-  const id = [clusterId.slice(0, 16), String(index), key, type.replace('.', '-')].join('-')
+  const id = [clusterId.slice(0, 16), index, key, type.replace('.', '-')].join('-')
   if (!isNew(id, type)) return []
   const body = JSON.stringify({
     type,

@@ -65,7 +65,7 @@ export function copiedError(
   { run, address }: PeerProcess,
   nowMs: number,
 ): CountersignError {
-  const seconds = String(Math.round((nowMs - (run?.startedMs ?? nowMs)) / 1000))
+  const seconds = Math.round((nowMs - (run?.startedMs ?? nowMs)) / 1000)
   const message = `Another process already runs as ${nodeId}, at ${address}. It has run for ${seconds} s, longer than this one.`
   return new CountersignError('NODE_COPIED', message, { details: { nodeId, address } })
 }

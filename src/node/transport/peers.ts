@@ -3,6 +3,7 @@
  * it dialled. So each direction is FIFO, and every node detects a dead peer by itself. The set of peers can change at
  * run time.
  */
+import { hasFeature, type Feature } from '../../approval/index.js'
 import type { Message, NodeId } from '../../raft/index.js'
 import type { KnownMembers, PeerEvents, PeerLink, PeerMember, Peers } from '../ports/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -112,10 +113,11 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     leaving.set(id, setTimeout(leave, timing.removedGraceMs))
   }
 
-  /** Sends only to a peer that supports this feature level. An older build closes the stream on an unknown frame. */
-  function sendSince(level: number, to: NodeId, frame: Frame): void {
+  /** Sends only to a peer that supports the feature. An older build closes the stream on an unknown frame. */
+  function sendIfSupported(feature: Feature, to: NodeId, frame: Frame): void {
     const dialer = dialers.get(to)
-    if ((dialer?.link().hello?.featureLevelMax ?? 0) >= level) dialer?.outbox?.sendFrame(frame)
+    const level = dialer?.link().hello?.featureLevelMax ?? 0
+    if (hasFeature(level, feature)) dialer?.outbox?.sendFrame(frame)
   }
 
   return {
@@ -131,16 +133,16 @@ export function createPeers(options: PeersOptions): GrpcPeers {
       dialers.get(to)?.outbox?.sendFrame({ kind: 'stamp', ...stamp })
     },
     requestCosignature(to, size) {
-      sendSince(3, to, { kind: 'cosignRequest', size })
+      sendIfSupported('auditLog', to, { kind: 'cosignRequest', size })
     },
     sendCosignature(to, signed) {
-      sendSince(3, to, { kind: 'cosignature', ...signed })
+      sendIfSupported('auditLog', to, { kind: 'cosignature', ...signed })
     },
     sendConsumers(to, consumers) {
-      sendSince(6, to, { kind: 'consumers', consumers })
+      sendIfSupported('automaticRollback', to, { kind: 'consumers', consumers })
     },
     sendStatement(to, { envelope, detached }) {
-      sendSince(6, to, { kind: 'statement', envelope, detached })
+      sendIfSupported('automaticRollback', to, { kind: 'statement', envelope, detached })
     },
     sendVitals(to, report) {
       const dialer = dialers.get(to)

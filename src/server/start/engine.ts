@@ -3,18 +3,23 @@ import { featureLevelPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'
 import { commit, version as versionOfBuild } from '../../base/version.js'
-import { AnalysisThread } from '../../node/analysis/analysis-thread.js'
-import { Diverged } from '../../node/certification/divergence.js'
-import { ClusterNode } from '../../node/cluster-node.js'
+import {
+  AnalysisThread,
+  ClusterNode,
+  Diverged,
+  HistoryOverwritten,
+  readServiceKey,
+  recoverNode,
+  Replaced,
+  requireKnownKeys,
+  setBackStory,
+  shownConfiguration,
+  startOwnClock,
+  type ClockAnchorStore,
+  type RecoveredNode,
+} from '../../node/index.js'
 import type { NodeConfig } from '../../node/config/index.js'
-import { startOwnClock, type ClockAnchorStore } from '../../node/engine/jump-guarded-clock.js'
-import { readServiceKey } from '../../node/incidents/own-service.js'
-import { requireKnownKeys } from '../../node/membership/identity.js'
-import { HistoryOverwritten, setBackStory } from '../../node/membership/other-history.js'
-import { Replaced } from '../../node/membership/replaced.js'
-import { shownConfiguration } from '../../node/notifications/webhook.js'
 import type { Tracing } from '../../node/ports/index.js'
-import { recoverNode, type RecoveredNode } from '../../node/recovery/recover-node.js'
 import { Raft } from '../../raft/index.js'
 import { verifyStrict } from '../../signing/index.js'
 import type { Machine } from '../../state-machine/index.js'

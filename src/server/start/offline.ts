@@ -1,13 +1,15 @@
 /** Operations that use a node's files without starting the node. */
 import type { NodeConfig } from '../../node/config/index.js'
-import { findSelf, readGenesis } from '../../node/membership/identity.js'
 import {
+  askForTransfer,
   callerIdentityOf,
+  findSelf,
+  readGenesis,
+  readSurvivor,
   transferBy,
+  type Survivor,
   type TransferResult,
-} from '../../node/membership/leadership-transfer.js'
-import { readSurvivor, type Survivor } from '../../node/recovery/recover-node.js'
-import { askForTransfer } from '../../node/transport/index.js'
+} from '../../node/index.js'
 import { openStores, type Successor } from '../../storage/index.js'
 import { identityOf } from './parts.js'
 

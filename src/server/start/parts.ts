@@ -3,6 +3,10 @@ import type { Logger } from 'pino'
 import { featureLevelMax, type Genesis } from '../../approval/index.js'
 import { pageUrlOf, type NodeConfig } from '../../node/config/index.js'
 import {
+  configuredSources,
+  configuredWebhooks,
+  configuredWitnesses,
+  createPeers,
   findSelf,
   knownMembers,
   OwnCertificates,
@@ -10,15 +14,14 @@ import {
   readGenesis,
   readNodeKey,
   readTls,
+  systemClock,
   type AuditKeyFiles,
+  type ConfiguredSources,
+  type ConfiguredWebhook,
   type Self,
-} from '../../node/membership/identity.js'
-import { configuredWitnesses, type WitnessLink } from '../../node/certification/witness-link.js'
-import { systemClock } from '../../node/clock.js'
-import { configuredWebhooks, type ConfiguredWebhook } from '../../node/notifications/webhook.js'
+  type WitnessLink,
+} from '../../node/index.js'
 import type { PeerMember, Peers } from '../../node/ports/index.js'
-import { configuredSources, type ConfiguredSources } from '../../node/signals/configured-sources.js'
-import { createPeers } from '../../node/transport/index.js'
 import type { Signer } from '../../signing/index.js'
 import { powerCutDisk, systemDisk, type Disk } from '../../storage/index.js'
 import { defaultLimits, fittingShare, openFilesMax } from '../grpc/index.js'

@@ -1,9 +1,12 @@
 /** Examines the stores at startup, and repairs any damage with data from the other nodes. */
 import { CountersignError } from '../../base/errors.js'
-import { systemClock } from '../../node/clock.js'
-import { heldEntries } from '../../node/recovery/peer-answers.js'
-import { genesisSnapshotOf } from '../../node/recovery/recover-node.js'
-import { RepairMode, type RepairStorage } from '../../node/recovery/repair-mode.js'
+import {
+  genesisSnapshotOf,
+  heldEntries,
+  RepairMode,
+  systemClock,
+  type RepairStorage,
+} from '../../node/index.js'
 import { createMachine, requireKnownLevel } from '../../state-machine/index.js'
 import {
   examineStores,

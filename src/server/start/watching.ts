@@ -1,14 +1,16 @@
 /** Starts the background work beside consensus: signal collection, notifications, incident response and the scrub. */
 import { durationMs } from '../../approval/index.js'
-import { systemClock } from '../../node/clock.js'
-import { Healer } from '../../node/incidents/healer.js'
-import { readServiceKey } from '../../node/incidents/own-service.js'
-import { Responder } from '../../node/incidents/responder.js'
-import { ReplacedNodes } from '../../node/membership/replaced.js'
-import { Notifier } from '../../node/notifications/notifier.js'
-import { Scrub } from '../../node/recovery/scrub.js'
-import { Signals } from '../../node/signals/signals.js'
-import { showRestore } from '../../node/transport/index.js'
+import {
+  Healer,
+  Notifier,
+  readServiceKey,
+  ReplacedNodes,
+  Responder,
+  Scrub,
+  showRestore,
+  Signals,
+  systemClock,
+} from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
 import type { Engine } from './engine.js'
 import { partLog, type NodeParts } from './parts.js'
