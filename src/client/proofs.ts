@@ -29,7 +29,7 @@ import type { TrustOptions } from './types.js'
 
 type Batch = Extract<WatchResponse, { kind: 'batch' }>
 
-/** What an activation wrote, as its receipt proves it. */
+/** The writes of an activation, as its receipt proves them. */
 export interface ProvenWrites {
   readonly changeId: string
   readonly index: number

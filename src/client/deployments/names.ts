@@ -7,7 +7,7 @@ export { deploymentsPrefix }
 /** `sha256:` and 64 lower-case hex digits, as registries write it. */
 export type Digest = string
 
-/** What an approval is for. The artifact's name is not part of it: the same bytes may come from a mirror. */
+/** The key of an approval. The artifact's name is not part of it: the same bytes may come from a mirror. */
 export interface DeploymentKey {
   /** One or more path segments, such as `prod/payments`. An approval does not extend to targets under it. */
   readonly target: string

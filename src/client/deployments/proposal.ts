@@ -1,4 +1,4 @@
-/** What a change would do to deployments, for its reviewers. */
+/** The effects of a change on deployments, for its reviewers. */
 import type { ProposeBody } from '../../approval/index.js'
 import type { Deployment } from './document.js'
 import { checkDeployment } from './verdict.js'

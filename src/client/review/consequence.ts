@@ -49,7 +49,7 @@ export interface Consequence {
     | 'resumes'
   /** Sentences, the most important first. Safe to print. */
   readonly text: string
-  /** What the change will wait for after its last approval. It is shown after `text`. */
+  /** The obstacles that remain after the last approval, to show after `text`. */
   readonly waitsFor?: string
 }
 

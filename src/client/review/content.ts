@@ -20,7 +20,7 @@ export interface SignedRevision {
   readonly rationale?: string
 }
 
-/** What an op writes. `missing` is a detached value that the node did not send. */
+/** The content that an op writes. `missing` is a detached value that the node did not send. */
 export type WrittenContent =
   EntryContent | { readonly kind: 'deleted' } | { readonly kind: 'missing'; readonly digest: Hex32 }
 

@@ -1,4 +1,4 @@
-/** What a person sees before signing, the same in a terminal and in a browser. Pure. */
+/** Pure code that prepares a change for review before signing, shared by the terminal, the page and MCP. */
 export { escapeJson, escapeLine, escapeLines, escapeSentence, revealingJson } from './escape.js'
 export {
   contentLine,

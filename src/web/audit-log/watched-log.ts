@@ -24,7 +24,7 @@ export interface Alarm {
   readonly seen: { readonly note: string; readonly size: number }
 }
 
-/** What the browser keeps in local storage about this node's log. */
+/** The state of this node's log that the browser keeps in local storage. */
 interface StoredLog {
   readonly pinned: Pinned | null
   readonly seen: SeenCheckpoint | null
@@ -54,7 +54,7 @@ function writeStored(stored: StoredLog): void {
   }
 }
 
-/** What to store after a check. An alarm stays until the user dismisses it. A log with another name is never stored
+/** The state to store after a check. An alarm stays until the user dismisses it. A log with another name is never stored
  * without asking: an attacker could rename the log to make browsers forget. */
 function storedAfter(stored: StoredLog, check: LogCheck, atMs: number): StoredLog {
   const { growth, note, size, origin, sizeBefore, signed } = check

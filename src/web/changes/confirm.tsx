@@ -273,7 +273,7 @@ function AskToDiscard({
   )
 }
 
-/** What happened to a change while the user was reading it, with a button to see the new state. */
+/** Shows what happened to a change while the user was reading it, with a button to see the new state. */
 export function Moved({
   moves,
   revision,

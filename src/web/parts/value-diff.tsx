@@ -113,7 +113,7 @@ export function ValueDiff(props: Props) {
   )
 }
 
-/** Dims the folder, so that names stand out in a long list. `isKnown` shortens a hash that the facts below identify. */
+/** Dims the folder, so that names are easy to find in a list. `isKnown` shortens a hash that the facts below identify. */
 function PathLabel({
   path,
   href,
