@@ -25,7 +25,7 @@ import { checkCodes, codeOption } from './short-codes.js'
 import {
   findChangeIds,
   isDrillFolder,
-  openChange,
+  readChange,
   previewMessage,
   refuseProductionChange,
   type Author,
@@ -316,7 +316,7 @@ async function readOne(
   id: string,
 ): Promise<OpenChange> {
   const showsDiff = !session.output.json
-  const found = await openChange(session, client, id, { asker: author.person, showsDiff })
+  const found = await readChange(session, client, id, { asker: author.person, showsDiff })
   if (word !== 'rollback' || !showsDiff || found.change.wayBack?.state !== 'open') return found
   return { ...found, rollbackWrites: await readRollbackWrites(session, client, found) }
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
-import { openChange } from '../../client/changes/index.js'
+import { readChange } from '../../client/changes/index.js'
 import { countOption } from '../shared-options.js'
 import { movedText } from '../present/change-sheet.js'
 import { changeLines } from '../present/diff.js'
@@ -19,7 +19,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (text: string, options: { readonly revision?: number }) => {
       const session = open()
       const { output } = session
-      const found = await openChange(session, await session.client(), text, options)
+      const found = await readChange(session, await session.client(), text, options)
       const { reviewed, change, moved, revision } = found
       const isOpen = isOpenState(change.state)
       // Whatever became of the change, a revision before its last one was never written.

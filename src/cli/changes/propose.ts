@@ -9,7 +9,7 @@ import {
 import {
   composeChange,
   mergeRequests,
-  openChange,
+  readChange,
   type ChangeRequest,
 } from '../../client/changes/index.js'
 import { proposeChange } from './propose-change.js'
@@ -40,6 +40,6 @@ async function requestLike(
   text: string,
   wanted: ChangeRequest,
 ): Promise<ChangeRequest> {
-  const { opened } = await openChange(session, client, text, { showsDiff: false })
+  const { opened } = await readChange(session, client, text, { showsDiff: false })
   return requestOf(opened, wanted.ops.length > 0)
 }

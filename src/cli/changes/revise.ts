@@ -5,7 +5,7 @@ import {
   composeChange,
   findChangeId,
   mergeRequests,
-  openChange,
+  readChange,
   type ComposedChange,
 } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
       const wanted = await readRequest(options, session)
 
       async function compose(): Promise<ComposedChange> {
-        const found = await openChange(session, client, changeId, {
+        const found = await readChange(session, client, changeId, {
           asker: person,
           showsDiff: false,
         })

@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { checkCodes, codeOption } from './short-codes.js'
-import { composeChange, findChangeId, openChange } from '../../client/changes/index.js'
+import { composeChange, findChangeId, readChange } from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
 import { proposeChange } from './propose-change.js'
@@ -34,7 +34,7 @@ async function proposeInverse(
   const client = await session.client()
   const changeId = await findChangeId(client, text)
   await proposeChange(session, async () => {
-    const found = await openChange(session, client, changeId, { showsDiff: false })
+    const found = await readChange(session, client, changeId, { showsDiff: false })
     checkCodes([found], code)
     const request = {
       ...(await requestOfInverse(client, found.change)),

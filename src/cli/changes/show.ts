@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
-import { openChange } from '../../client/changes/index.js'
+import { readChange } from '../../client/changes/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { sinceDecision, wholeChangeLines } from '../present/change-sheet.js'
@@ -15,7 +15,7 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output, environment } = session
       const person = session.person()
-      const found = await openChange(session, await session.client(), text, {
+      const found = await readChange(session, await session.client(), text, {
         local: options.local === true,
         ...definedFields({ asker: person }),
       })

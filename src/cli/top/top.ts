@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
-import { openChange } from '../../client/changes/index.js'
+import { readChange } from '../../client/changes/index.js'
 import { parseTime } from '../../base/time-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { wholeChangeLines } from '../present/change-sheet.js'
@@ -134,7 +134,7 @@ async function show(
 async function changePage(session: Session, changeId: string): Promise<readonly string[]> {
   const { output, environment } = session
   try {
-    const found = await openChange(session, await session.client(), changeId, { local: true })
+    const found = await readChange(session, await session.client(), changeId, { local: true })
     return wholeChangeLines(found, output.style, environment.wallMs())
   } catch (thrown) {
     const { code, message } = CountersignError.from(thrown)

@@ -1,4 +1,4 @@
-/** A change as its signed bytes say, together with the verified old values. Every decision starts from this. */
+/** Reads a change for the terminal and MCP: fetches it, checks it with `openChange`, and verifies its old values. */
 import type { ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
@@ -13,7 +13,7 @@ import {
 import {
   compareWithCurrent,
   isShownAsDiff,
-  openChange as openSigned,
+  openChange,
   type Objection,
   type RollbackWrites,
 } from '../review/index.js'
@@ -26,14 +26,14 @@ export interface OpenChange {
   readonly change: ChangeView
   readonly opened: OpenedRevision
   readonly reviewed: Reviewed
-  /** Paths that moved since the revision was written; none when closed: it moved them itself. */
+  /** Paths that other changes have written since this revision. Empty for a change that is not open. */
   readonly moved: readonly string[]
-  /** For each of its paths that has a value: the id of the change that wrote it last. */
+  /** The id of the change that last wrote each path that has a value. */
   readonly writers: ReadonlyMap<string, string>
   /** Earlier rejections and revocations of the deployments that it would approve. */
   readonly objections: readonly Objection[]
   readonly revision: number
-  /** Read only for somebody who is about to sign its rollback. */
+  /** Set only when the rollback is about to be signed. */
   readonly rollbackWrites?: RollbackWrites
 }
 
@@ -41,11 +41,11 @@ interface OpenOptions {
   readonly asker?: string
   readonly revision?: number
   readonly local?: boolean
-  /** False where the difference is not shown: its old values then stay unverified. */
+  /** Set to false if the diff is not shown. Its old values then stay unverified. */
   readonly showsDiff?: boolean
 }
 
-export async function openChange(
+export async function readChange(
   access: ClusterAccess,
   client: CountersignClient,
   text: string,
@@ -58,7 +58,7 @@ export async function openChange(
     ...read,
     ...definedFields({ asker: options.asker }),
   })
-  const found = openSigned(change, {
+  const found = openChange(change, {
     changeId,
     clusterId,
     ...definedFields({ revision: options.revision }),

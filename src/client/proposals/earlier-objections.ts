@@ -4,7 +4,13 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
-import { isOpen, objectionIn, revocationIn, setsPath, type Objection } from '../review/index.js'
+import {
+  isOpenState,
+  objectionIn,
+  revocationIn,
+  setsPath,
+  type Objection,
+} from '../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 
 /** The fields of a listed change that gRPC and HTTP have in common. */
@@ -32,7 +38,7 @@ export async function earlierObjections(
   body: Pick<ProposeBody, 'ops' | 'changeId' | 'clusterId'>,
   read: Pick<ReadOptions, 'local'> = {},
 ): Promise<readonly Objection[]> {
-  if (!isOpen(change) && (change.review?.seats.length ?? 0) === 0) return []
+  if (!isOpenState(change.state) && (change.review?.seats.length ?? 0) === 0) return []
   const wanted = body.ops.flatMap(({ action, path }) => {
     const key = action === 'put' ? deploymentAt(path) : null
     return key === null ? [] : [{ path, name: `${shortDigest(key.digest)} for ${key.target}` }]

@@ -1,7 +1,7 @@
 /** The states of a change. */
 import type { ChangeKind, ChangeState } from '../../approval/index.js'
 
-/** Every state of the life cycle, in its order. The type check below holds it complete. */
+/** Every state of the life cycle, in its order. `satisfies` keeps the list complete. */
 const inOrder = {
   OPEN: 0,
   APPROVED: 1,
@@ -17,12 +17,12 @@ const inOrder = {
 
 export const changeStates = Object.keys(inOrder) as readonly ChangeState[]
 
-/** Still to be decided about, or to be activated. */
+/** Reports whether a change still awaits approval or activation. */
 export function isOpenState(state: ChangeState): boolean {
   return state === 'OPEN' || state === 'APPROVED'
 }
 
-/** Whether people still have to judge what it changes. An emergency is ratified after it took effect. */
+/** Reports whether the change still needs review. An emergency change is ratified after it took effect. */
 export function isShownAsDiff(state: ChangeState, kind?: ChangeKind): boolean {
   return isOpenState(state) || (kind === 'emergency' && state === 'ACTIVE')
 }

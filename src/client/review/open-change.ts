@@ -14,6 +14,7 @@ import {
   type OpenedRisk,
 } from '../raw.js'
 import type { ClaimedDiff } from '../shown-diff.js'
+import { isOpenState } from './change-state.js'
 import { shownReport } from './shown-report.js'
 import { isOpenState } from './change-state.js'
 
@@ -70,11 +71,6 @@ export function compareWithCurrent(
   )
   return {
     claimed: { diff: diffOps({ ops, values }, { entries }), base, writers },
-    moved: isOpen(change) ? moved.map(({ path }) => path) : [],
+    moved: isOpenState(change.state) ? moved.map(({ path }) => path) : [],
   }
-}
-
-/** Reports whether a change still awaits approval or activation. */
-export function isOpen({ state }: Pick<ChangeView, 'state'>): boolean {
-  return isOpenState(state)
 }

@@ -4,7 +4,7 @@ import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import type { questions } from './moved-since.js'
-import { isOpen } from './open-change.js'
+import { isOpenState } from './change-state.js'
 
 export type ChangeAction = keyof typeof questions
 
@@ -24,7 +24,7 @@ export function possibleActions(
   const { state, explanation, author, review, wayBack } = change
   const offered = (action: ChangeAction, isPossible: boolean): readonly ChangeAction[] =>
     isPossible ? [action] : []
-  if (isOpen(change)) {
+  if (isOpenState(state)) {
     const isReady = state === 'APPROVED' && explanation.blocked.length === 0
     return [
       ...offered('activate', isReady && opened.body.activate === 'manual'),

@@ -17,7 +17,7 @@ import {
   composeChange,
   isDrillFolder,
   needPreview,
-  openChange,
+  readChange,
   refuseProductionChange,
   refuseUnchanged,
   tierIn,
@@ -151,7 +151,7 @@ export function proposingTools(
       async run({ change, comment }, { signal }) {
         await readAgent(client, person)
         const { clusterId } = await access.cluster()
-        const found = await openChange(access, client, change, { asker: person, showsDiff: false })
+        const found = await readChange(access, client, change, { asker: person, showsDiff: false })
         if (isDrillFolder(await access.cluster())) refuseProductionChange(found.opened.body)
         const remark = comment === undefined ? {} : { comment }
         const notAfter = await client.notAfter()
@@ -176,7 +176,7 @@ export function proposingTools(
     const author = { clusterId, person, keyId: signer.keyId }
     const request = requestOf(given, caller.name, model)
     if (given.revises === undefined) return composeChange(client, request, author)
-    const { change } = await openChange(access, client, given.revises, {
+    const { change } = await readChange(access, client, given.revises, {
       asker: person,
       showsDiff: false,
     })
@@ -210,7 +210,7 @@ export function proposingTools(
       await signAsync(message, signer),
     )
     shown.forget(message.body)
-    return changeOf(await openChange(access, client, changeId), wording)
+    return changeOf(await readChange(access, client, changeId), wording)
   }
 }
 

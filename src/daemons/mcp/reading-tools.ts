@@ -6,7 +6,7 @@ import { openEvidence, type CountersignClient } from '../../client/index.js'
 import { changeStates, plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
-import { findChangeId, openChange, type ClusterAccess } from '../../client/changes/index.js'
+import { findChangeId, readChange, type ClusterAccess } from '../../client/changes/index.js'
 import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
@@ -98,7 +98,7 @@ export function readingTools(
       takes: { change: changeArgument },
       needs: ['change'],
       async run({ change }) {
-        return changeOf(await openChange(access, client, change), wording)
+        return changeOf(await readChange(access, client, change), wording)
       },
     }),
     defineTool<{ readonly path: string; readonly limit: number }>({

@@ -6,7 +6,7 @@ import {
   awaitedChanges,
   escapeLine,
   groupApprovals,
-  isOpen,
+  isOpenState,
   lackingText,
   lacksApprovals,
   obstacleText,
@@ -21,7 +21,7 @@ import { ChangeLinks } from './conditions.js'
 
 export function Approvals({ change }: { readonly change: ChangeView }) {
   const { explanation, activation, review } = change
-  if (isOpen(change)) {
+  if (isOpenState(change.state)) {
     const isLacking = explanation.blocked.some(lacksApprovals)
     const rejecters = rejectersOf(change)
     return (

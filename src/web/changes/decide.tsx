@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import {
   consequenceOf,
-  isOpen,
+  isOpenState,
   possibleActions,
   type ChangeAction,
 } from '../../client/review/index.js'
@@ -41,7 +41,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
   useEffect(() => {
     setDone(null)
   }, [opened.contentDigest])
-  const awaitsPeople = isOpen(change) || (change.review?.seats.length ?? 0) > 0
+  const awaitsPeople = isOpenState(change.state) || (change.review?.seats.length ?? 0) > 0
   if (signer === null) {
     return (
       <div class="decide">
@@ -108,8 +108,9 @@ const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text
 function whyNoApproval({ change, opened }: OpenedChange, person: string): string {
   const { explanation, review, revisions, state } = change
   if (review?.floor.by.includes(person) === true) return 'You have ratified it.'
-  if (isOpen(change) && explanation.floor.by.includes(person)) return 'You have approved it.'
-  const verb = isOpen(change) ? 'approve' : 'ratify'
+  if (isOpenState(change.state) && explanation.floor.by.includes(person))
+    return 'You have approved it.'
+  const verb = isOpenState(change.state) ? 'approve' : 'ratify'
   if (revisions.some(({ author }) => author === person))
     return `You cannot ${verb} your own change.`
   if (opened.body.sponsor === person) return `You cannot ${verb} a change of your agent.`

@@ -5,7 +5,7 @@ import { openComment } from '../../client/in-browser.js'
 import {
   differenceText,
   escapeLine,
-  isOpen,
+  isOpenState,
   isSameContent,
   plainWords,
   stageText,
@@ -48,7 +48,7 @@ export function Discussion({ shown }: { readonly shown: OpenedChange }) {
           </li>
         ))}
       </ol>
-      {isOpen(shown.change) && (
+      {isOpenState(shown.change.state) && (
         <p class="said-hint quiet small">
           A comment travels with a decision. Add yours when you approve or reject.
         </p>

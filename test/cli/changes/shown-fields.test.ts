@@ -8,7 +8,7 @@ import { person as personForm } from '../../../src/approval/documents/person.js'
 import { object } from '../../../src/approval/forms/shape.js'
 import type { Person, ProposeBody } from '../../../src/approval/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
-import { openChange, type OpenChange } from '../../../src/client/changes/read-change.js'
+import { readChange, type OpenChange } from '../../../src/client/changes/read-change.js'
 import { changeOf } from '../../../src/daemons/mcp/views.js'
 import { decisionSheet } from '../../../src/cli/present/change-sheet.js'
 import type { Session } from '../../../src/cli/session.js'
@@ -47,7 +47,7 @@ await t.test('a proposal', async (t) => {
   const opened = async (body: ProposeBody): Promise<OpenChange> => {
     served.set(body.changeId, viewOf(body))
     const found =
-      known.get(body) ?? (await openChange(session as unknown as Session, client, body.changeId))
+      known.get(body) ?? (await readChange(session as unknown as Session, client, body.changeId))
     known.set(body, found)
     return found
   }
