@@ -14,7 +14,7 @@ import {
 import { featureLevelMax, featureLevelPath, features, hasFeature } from './bodies/features.js'
 import { group } from './documents/group.js'
 import { checkUses, key } from './documents/key.js'
-import { foundingNode, node, nodeKeyFields } from './documents/node.js'
+import { levelOneNode, node, nodeKeyFields } from './documents/node.js'
 import { person } from './documents/person.js'
 import { decodePolicy, policyDocument } from './documents/policy.js'
 import { duration, durationMs } from './forms/duration.js'
@@ -97,7 +97,7 @@ export const genesisDocument = object<Genesis>({
     }),
   ),
   schemas: required(setOf(namedSchema, by('name'), { max: limits.rulesInClusterMax })),
-  nodes: required(setOf(foundingNode, by('id'), { min: 1, max: limits.nodesMax })),
+  nodes: required(setOf(levelOneNode, by('id'), { min: 1, max: limits.nodesMax })),
   floor: required(
     object<Genesis['floor']>({
       config: required(floorNumber),

@@ -72,19 +72,19 @@ export {
 } from './rules/effective.js'
 export {
   allFilled,
-  floorOf,
+  approvalsMinOf,
   isVetoed,
   evaluateQuorum,
   linesAt,
   matchRules,
-  matchSeats,
-  ratifyFloorOf,
+  matchApprovals,
+  ratifiersMinOf,
   ratifyingRules,
   ratifyWithinMs,
-  seatGroups,
-  seatsOf,
+  requiredGroups,
+  requiredApprovalsOf,
   type Quorum,
-  type Seat,
+  type RequiredApproval,
 } from './rules/quorum.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
@@ -107,7 +107,7 @@ export { havingOf, isReached, isReachedAt } from './stages.js'
 export {
   globMatches,
   globsOverlap,
-  globTakes,
+  globMatchesSegments,
   isAtOrBelow,
   isPath,
   isSystemPath,

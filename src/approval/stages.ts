@@ -17,10 +17,10 @@ export function isReached(
 ): boolean {
   if (upTo >= stages.length - 1) return true
   if (reader === undefined) return false
-  const lot = lotOf(changeId, reader.unit)
+  const bucket = bucketOf(changeId, reader.unit)
   return stages
     .slice(0, upTo + 1)
-    .some((stage) => ('share' in stage ? lot < stage.share : hasAll(reader, stage.labels)))
+    .some((stage) => ('share' in stage ? bucket < stage.share : hasAll(reader, stage.labels)))
 }
 
 /** Reports whether this stage is the first to include the reader. */
@@ -35,7 +35,7 @@ export function isReachedAt(
 }
 
 /** Returns the unit's bucket, 0 to 99. It depends on the change, so that no unit is always first. */
-function lotOf(changeId: Hex16, unit: string): number {
+function bucketOf(changeId: Hex16, unit: string): number {
   const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
   return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % 100
 }
@@ -60,14 +60,14 @@ export function havingOf(
   const names = stages
     .slice(0, upTo + 1)
     .flatMap((stage) => ('labels' in stage ? stage.labels.map(({ name }) => name) : []))
-  const judge = (unit: string): boolean | undefined => {
+  const evaluate = (unit: string): boolean | undefined => {
     const reader = readerOf(unit) ?? { unit }
     if (isReached(stages, upTo, changeId, reader)) return true
     const says = (name: string): boolean => reader.labels?.some((one) => one.name === name) === true
     return names.every(says) ? false : undefined
   }
   return (unit) => {
-    if (!known.has(unit)) known.set(unit, judge(unit))
+    if (!known.has(unit)) known.set(unit, evaluate(unit))
     return known.get(unit)
   }
 }

@@ -9,7 +9,7 @@ import {
   checkSuccession,
   clockPath,
   decodeDocuments,
-  globTakes,
+  globMatchesSegments,
   hasFeature,
   isWeakening as documentsWeaken,
   kindWritten,
@@ -189,7 +189,7 @@ export function oneWayAmong(
   if (globs.length === 0) return []
   const isOneWay = (path: Path): boolean => {
     const names = namesOf(path)
-    return globs.some((glob) => globTakes(glob, names))
+    return globs.some((glob) => globMatchesSegments(glob, names))
   }
   return paths.filter(isOneWay).sort(compareCodeUnits)
 }

@@ -9,7 +9,7 @@ import {
   matchPolicy,
   rulesDigest,
   rulesThatBind,
-  seatGroups,
+  requiredGroups,
   termsOf,
   type ChangeScope,
   type EffectiveRule,
@@ -226,7 +226,7 @@ export class ChangeReader {
     const rules = rulesThatBind(body.kind, matched).map((one) => boundBy(one, body.origin))
     const terms = termsOf(rules, this.constants.genesis.defaults, body)
     const tier = terms.asksRisk ? (reported ?? 'high') : 'low'
-    return { rules, digest: rulesDigest(rules), terms, tier, groups: seatGroups(rules, tier) }
+    return { rules, digest: rulesDigest(rules), terms, tier, groups: requiredGroups(rules, tier) }
   }
 
   revision(changeId: Hex16, revision: number): RevisionRow {
@@ -274,7 +274,7 @@ function isInProgress(change: ChangeRow): boolean {
 export function atTopTier(binding: BindingRules): BindingRules {
   const { rules, terms, tier } = binding
   if (!terms.asksRisk || tier === 'high') return binding
-  return { ...binding, tier: 'high', groups: seatGroups(rules, 'high') }
+  return { ...binding, tier: 'high', groups: requiredGroups(rules, 'high') }
 }
 
 function scopeOf({ kind, ops }: ProposeBody): ChangeScope {

@@ -4,7 +4,7 @@
  */
 import {
   checkAuthor as checkAuthorByRules,
-  floorOf,
+  approvalsMinOf,
   hasFeature,
   isActiveHuman,
   isKeyAdmitted,
@@ -268,7 +268,7 @@ function quorumOf(
 ): Quorum {
   const { governance } = context.state
   const author = governance.person(change.author)
-  const floorNeed = floorOf(context.constants.genesis.floor, change, author?.kind ?? 'agent')
+  const floorNeed = approvalsMinOf(context.constants.genesis.floor, change, author?.kind ?? 'agent')
   return knownQuorum(governance, binding, [...approvers], floorNeed)
 }
 

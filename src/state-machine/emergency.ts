@@ -4,9 +4,9 @@
  */
 import {
   evaluateQuorum,
-  ratifyFloorOf,
+  ratifiersMinOf,
   ratifyingRules,
-  seatGroups,
+  requiredGroups,
   type DecisionBody,
   type Id,
   type Ms,
@@ -75,7 +75,7 @@ function nothingToRatify(change: ChangeRow): Refusal {
 export function ratifyingBinding({ reader }: ReadContext, change: ChangeRow): BindingRules {
   const binding = reader.binding(change)
   const rules = ratifyingRules(binding.rules)
-  return { ...binding, rules, groups: seatGroups(rules, binding.tier) }
+  return { ...binding, rules, groups: requiredGroups(rules, binding.tier) }
 }
 
 /** Evaluates the ratifications of an emergency change under the current rules, people and keys. */
@@ -91,7 +91,7 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
     tier,
     governed: context.state.governance,
     approvers: counting.keys(),
-    floorNeed: ratifyFloorOf(context.constants.genesis.floor, change.paths),
+    floorNeed: ratifiersMinOf(context.constants.genesis.floor, change.paths),
   })
   return { ...quorum, counted: quorum.reached ? countedOf(counting, quorum) : [] }
 }

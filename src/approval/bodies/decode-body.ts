@@ -132,13 +132,13 @@ const nodeDetection = object<NodeDetectBody>(
   },
   ({ action, symptoms, standby, caughtUp, outcome }) => {
     const isReplacement = action === 'replace'
-    const isSick = isReplacement || action === 'isolate'
+    const isUnhealthy = isReplacement || action === 'isolate'
     if (isReplacement !== (standby !== undefined) || isReplacement !== (caughtUp !== undefined)) {
       return invalid('standby', 'stands there with caughtUp exactly for replace')
     }
-    if (isSick && outcome !== undefined) return invalid('outcome', 'is known only afterwards')
+    if (isUnhealthy && outcome !== undefined) return invalid('outcome', 'is known only afterwards')
     if (action === 'review' && outcome === undefined) return invalid('outcome', 'is missing')
-    return isSick && symptoms.length === 0 ? invalid('symptoms', 'must hold at least 1') : null
+    return isUnhealthy && symptoms.length === 0 ? invalid('symptoms', 'must hold at least 1') : null
   },
 )
 

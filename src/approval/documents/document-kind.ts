@@ -27,7 +27,7 @@ export interface DocumentKind<Held> {
    * Reports whether the write loosens a restriction, in which case the current rules' `weakeningDelay` applies.
    * Anything not provably as strict counts. Use {@link neverWeakens} if there is nothing to loosen.
    */
-  readonly weakens: (after: Held, name: string, standing: Standing) => boolean
+  readonly weakens: (after: Held, name: string, context: WeakeningContext) => boolean
 }
 
 export const followsAny = (): null => null
@@ -49,7 +49,7 @@ export type DecodedAck =
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
 /** The parts of the current state that a change can loosen. */
-export interface Standing {
+export interface WeakeningContext {
   readonly before: Governed
   readonly deadlines: Deadlines
   readonly readers: ReadonlyMap<Id, Readers>

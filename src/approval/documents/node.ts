@@ -77,7 +77,7 @@ const fields = {
 }
 
 /** The shape that feature level 1 accepts in genesis, where any text is an address. */
-export const foundingNode: Check = object<GenesisNode>({
+export const levelOneNode: Check = object<GenesisNode>({
   ...fields,
   address: required(text(limits.addressBytesMax, { min: 1 })),
 })

@@ -21,8 +21,8 @@ export const readersRow: DocumentKind<Readers | 'deleted'> = {
   check: () => readers,
   mayDelete: true,
   mayFollow: followsAny,
-  weakens: (after, name, standing) => {
-    const old = standing.readers.get(name)
+  weakens: (after, name, context) => {
+    const old = context.readers.get(name)
     return old !== undefined && (after === 'deleted' || !isAsClosed(old, after))
   },
 }

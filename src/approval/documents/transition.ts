@@ -9,7 +9,7 @@ import { invalid } from '../forms/shape.js'
 import { governedOf, tablesOf, type Governed } from '../governed.js'
 import type { Readers, Rule } from './types.js'
 import type { Id } from '../types.js'
-import type { Deadlines, DecodedAck, Standing, Succession, Watch } from './document-kind.js'
+import type { Deadlines, DecodedAck, WeakeningContext, Succession, Watch } from './document-kind.js'
 import { rowOf, type GovernedDocument } from './registry.js'
 
 /** Returns the state with these documents written or deleted. */
@@ -59,7 +59,7 @@ interface WeakeningInput {
 /** Reports whether a document loosens a restriction, in which case the current rules' `weakeningDelay` applies. */
 export function isWeakening({ before, documents, ...input }: WeakeningInput): boolean {
   const rules = [...before.policies()].flatMap(({ document }) => document.rules)
-  const standing: Standing = {
+  const context: WeakeningContext = {
     before,
     deadlines: { ...input.defaults, loosest: loosestOf(rules, documents, input.defaults) },
     readers: input.readers ?? new Map(),
@@ -71,19 +71,19 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
       },
     }),
   }
-  return documents.some(({ kind, name, value }) => rowOf(kind).weakens(value, name, standing))
+  return documents.some(({ kind, name, value }) => rowOf(kind).weakens(value, name, context))
 }
 
 /** Returns the longest deadlines that could apply if a rule drops its own. */
 function loosestOf(
-  standing: readonly Rule[],
+  current: readonly Rule[],
   documents: readonly GovernedDocument[],
   { open, use }: Pick<Deadlines, 'open' | 'use'>,
 ): Pick<Deadlines, 'open' | 'use'> {
   const written = documents.flatMap((one) =>
     one.kind === 'policy' && one.value !== 'deleted' ? one.value.rules : [],
   )
-  for (const rule of [...standing, ...written]) {
+  for (const rule of [...current, ...written]) {
     if (rule.open !== undefined && durationMs(rule.open) > durationMs(open)) open = rule.open
     if (rule.use !== undefined && durationMs(rule.use) > durationMs(use)) use = rule.use
   }

@@ -106,7 +106,7 @@ export const glob: Check = (value, at) =>
 /** `pattern` must be valid. If it is matched often, parse it once with {@link parseGlob}. */
 export function globMatches(pattern: Glob | ParsedGlob, candidate: Path): boolean {
   const globSegments = typeof pattern === 'string' ? (parseGlob(pattern) ?? []) : pattern
-  return globTakes(globSegments, namesOf(candidate))
+  return globMatchesSegments(globSegments, namesOf(candidate))
 }
 
 /** Splits a path into segments. Do this once if the path is matched against many globs. */
@@ -118,7 +118,7 @@ export function namesOf(candidate: Path): readonly string[] {
  * Matches a glob without allocating a table, because one proposal of 256 paths is tested against thousands of globs.
  * Backtracking to the last `**` is enough, since what an earlier one matched can stay. The worst case is quadratic.
  */
-export function globTakes(pattern: ParsedGlob, names: readonly string[]): boolean {
+export function globMatchesSegments(pattern: ParsedGlob, names: readonly string[]): boolean {
   let at = 0
   let name = 0
   let afterDeep = -1

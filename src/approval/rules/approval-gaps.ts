@@ -15,8 +15,8 @@ import {
 import type { EffectiveRule, Line, PersonKey, Rule } from '../documents/types.js'
 import type { Glob, Hex32, Id, Ms } from '../types.js'
 import { asksForDeviceBound } from './approvals.js'
-import { Filling, mayBindTogether } from './inspection.js'
-import { isGlobal, linesAt, seatsOf } from './quorum.js'
+import { TrialMatching, mayBindTogether } from './inspection.js'
+import { isGlobal, linesAt, requiredApprovalsOf } from './quorum.js'
 
 interface GapInput {
   readonly before: Governed
@@ -74,7 +74,7 @@ export function findApprovalGaps(input: GapInput): readonly ApprovalGap[] {
 }
 
 /** The people of one state, and how long each must wait until their approvals count. */
-interface Moments {
+interface ApproverTimeline {
   readonly governed: Governed
   readonly rules: readonly EffectiveRule[]
   readonly waits: ReadonlyMap<Id, Ms>
@@ -83,9 +83,9 @@ interface Moments {
   readonly sponsors: ReadonlySet<Id>
 }
 
-interface Both {
-  readonly now: Moments
-  readonly then: Moments
+interface TimelinePair {
+  readonly now: ApproverTimeline
+  readonly then: ApproverTimeline
 }
 
 /** Only device-bound keys count for a rule that overlaps one that requires them. */
@@ -104,7 +104,7 @@ function momentsOf(
   governed: Governed,
   keys: readonly PersonKey[],
   { registeredAt, coolOffMs, now }: GapInput,
-): Moments {
+): ApproverTimeline {
   const waits = new Map<Id, Ms>()
   const newcomers = new Set<Id>()
   for (const { keyId, person, status, uses } of keys) {
@@ -137,7 +137,12 @@ function rulesOf(governed: Governed): readonly EffectiveRule[] {
 function blockedFor(
   effective: EffectiveRule,
   was: EffectiveRule | undefined,
-  { now, then, steps, input }: Both & { readonly steps: readonly Ms[]; readonly input: GapInput },
+  {
+    now,
+    then,
+    steps,
+    input,
+  }: TimelinePair & { readonly steps: readonly Ms[]; readonly input: GapInput },
 ): ApprovalGap | undefined {
   const atOnce = stuckAuthors(then, effective, 0)
   // Waiting times only shrink, so what can be approved now can be approved later.
@@ -173,7 +178,7 @@ function blockedFor(
 function tightFor(
   effective: EffectiveRule,
   was: EffectiveRule | undefined,
-  { now, then }: Both,
+  { now, then }: TimelinePair,
 ): ApprovalGap | undefined {
   if (was === undefined || spareOf(then, effective.rule) !== 0) return undefined
   if (spareOf(now, was.rule) <= 0) return undefined
@@ -193,23 +198,30 @@ function aboutRule({
 const nobody: Id = ''
 
 /** Returns the sorted authors whose changes cannot be approved after `wait`. Includes `nobody` if no change can. */
-function stuckAuthors(moments: Moments, effective: EffectiveRule, wait: Ms): readonly Id[] {
+function stuckAuthors(
+  moments: ApproverTimeline,
+  effective: EffectiveRule,
+  wait: Ms,
+): readonly Id[] {
   const together = boundWith(moments, effective)
-  const seats = together.flatMap((one) => seatsOf(one, 'high'))
+  const seats = together.flatMap((one) => requiredApprovalsOf(one, 'high'))
   if (seats.length === 0) return []
-  const filling = new Filling(seats, (group) => ableIn(moments, group, wait))
+  const filling = new TrialMatching(seats, (group) => ableIn(moments, group, wait))
   const authors = authorsOf(moments, effective.rule)
   if (filling.empty !== null) return [nobody, ...authors]
   return authors.filter((author) => filling.emptyWithout(author) !== null)
 }
 
 /** With `distinct: global`, a person counts only once across all rules of a change. */
-function boundWith({ rules }: Moments, effective: EffectiveRule): readonly EffectiveRule[] {
+function boundWith(
+  { rules }: ApproverTimeline,
+  effective: EffectiveRule,
+): readonly EffectiveRule[] {
   if (!isGlobal([effective])) return [effective]
   return rules.filter(({ rule }) => mayBindTogether(rule, effective.rule))
 }
 
-function ableIn({ governed, waits }: Moments, group: Id, wait: Ms): readonly Id[] {
+function ableIn({ governed, waits }: ApproverTimeline, group: Id, wait: Ms): readonly Id[] {
   return sortedIds(
     [...membersOf(governed, group)].filter((person) => {
       const own = waits.get(person)
@@ -218,7 +230,7 @@ function ableIn({ governed, waits }: Moments, group: Id, wait: Ms): readonly Id[
   )
 }
 
-function authorsOf({ governed, authors, sponsors }: Moments, rule: Rule): readonly Id[] {
+function authorsOf({ governed, authors, sponsors }: ApproverTimeline, rule: Rule): readonly Id[] {
   const groups = rule.propose?.groups ?? linesAt(rule, 'high').map(({ group }) => group)
   const isSponsored = rule.propose?.agents === 'sponsored'
   const able = [...authors, ...(isSponsored ? sponsors : [])].filter((person) =>
@@ -227,13 +239,13 @@ function authorsOf({ governed, authors, sponsors }: Moments, rule: Rule): readon
   return sortedIds(new Set(able))
 }
 
-function approversOf(moments: Moments, rule: Rule, wait: Ms): readonly Id[] {
+function approversOf(moments: ApproverTimeline, rule: Rule, wait: Ms): readonly Id[] {
   const groups = linesAt(rule, 'high').flatMap(({ group }) => ableIn(moments, group, wait))
   return sortedIds(new Set(groups))
 }
 
 /** Returns how many approvers of the scarcest line may be absent if one of them is the author. */
-function spareOf(moments: Moments, rule: Rule): number {
+function spareOf(moments: ApproverTimeline, rule: Rule): number {
   const spare = linesAt(rule, 'high').map(
     ({ count, group }) => ableIn(moments, group, Infinity).length - count - 1,
   )

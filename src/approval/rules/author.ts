@@ -1,6 +1,6 @@
 /** Decides who may propose a change, and who counts as its author and so cannot approve it. */
 import { refusal, type Refusal } from '../../base/errors.js'
-import { globTakes, namesOf, parsedGlobs } from '../forms/path.js'
+import { globMatchesSegments, namesOf, parsedGlobs } from '../forms/path.js'
 import { isActiveHuman, isMember, type Governed } from '../governed.js'
 import type { EffectiveRule, Person } from '../documents/types.js'
 import type { Glob, Id, Path } from '../types.js'
@@ -53,7 +53,7 @@ function whyNotAdmitted(
     case 'agent': {
       if (rule.propose?.agents !== 'sponsored') return 'it admits no agents'
       const covered = parsedGlobs(author.scope ?? noGlobs).some((glob) =>
-        globTakes(glob, namesOf(path)),
+        globMatchesSegments(glob, namesOf(path)),
       )
       if (!covered) return `the scope of ${author.id} does not cover it`
       if (sponsor === undefined) return 'an agent names its sponsor'

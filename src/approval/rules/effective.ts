@@ -4,7 +4,7 @@
  */
 import { canonicalText, compareCodeUnits, messageDigest, payloadType } from '../../signing/index.js'
 import { durationMs } from '../forms/duration.js'
-import { globTakes, namesOf, parsedGlobs, type ParsedGlob } from '../forms/path.js'
+import { globMatchesSegments, namesOf, parsedGlobs, type ParsedGlob } from '../forms/path.js'
 import type { NamedPolicy } from '../governed.js'
 import type { Freeze } from '../documents/freeze.js'
 import type { EffectiveRule, Rule, RuleKind, RuleOrigin } from '../documents/types.js'
@@ -75,7 +75,7 @@ function rulesMatching(
   for (const rule of document.rules) {
     if (!kinds.includes(ruleKindOf(rule))) continue
     const globs = globsOf(rule)
-    if (names.some((path) => globs.some((glob) => globTakes(glob, path)))) {
+    if (names.some((path) => globs.some((glob) => globMatchesSegments(glob, path)))) {
       found.push({ policy: name, rule })
     }
   }
@@ -94,7 +94,7 @@ export function ruleKindOf(rule: Rule): RuleKind {
 
 export function ruleMatches(rule: Rule, path: Path): boolean {
   const names = namesOf(path)
-  return globsOf(rule).some((glob) => globTakes(glob, names))
+  return globsOf(rule).some((glob) => globMatchesSegments(glob, names))
 }
 
 export function globsOf(rule: Rule): readonly ParsedGlob[] {
@@ -166,7 +166,7 @@ export function isFrozenBy(freeze: Freeze, change: ChangeScope, at: Ms): boolean
   const globs = parsedGlobs(freeze.paths)
   return change.paths.some((path) => {
     const names = namesOf(path)
-    return globs.some((glob) => globTakes(glob, names))
+    return globs.some((glob) => globMatchesSegments(glob, names))
   })
 }
 

@@ -14,7 +14,7 @@ import {
 import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id } from '../types.js'
 import { globsOf, ruleKindOf } from './effective.js'
-import type { Floor, Seat } from './quorum.js'
+import type { Floor, RequiredApproval } from './quorum.js'
 
 /** What is being checked. It selects only the error code. */
 export type AfterWhat = 'policy' | 'identity' | 'genesis'
@@ -44,7 +44,7 @@ export interface Inspection {
   /** Results cached across rules. */
   readonly found: {
     readonly candidates: Map<Id, readonly Id[]>
-    readonly fillings: Map<string, Filling>
+    readonly fillings: Map<string, TrialMatching>
     readonly kinds: Map<Id, ReadonlySet<string>>
     readonly authored: Map<string, boolean>
   }
@@ -136,15 +136,15 @@ type CandidatesOf = (group: Id) => readonly Id[]
  * reports the first one that cannot. It can therefore prefer unassigned people to reassignment, which matters when one
  * log entry checks a thousand rules.
  */
-export class Filling {
+export class TrialMatching {
   /** The first required approval that no person is left for, or null. */
-  readonly empty: Seat | null
-  private readonly seats: readonly Seat[]
+  readonly empty: RequiredApproval | null
+  private readonly seats: readonly RequiredApproval[]
   private readonly candidatesOf: CandidatesOf
   private readonly seatOf = new Map<Id, number>()
   private readonly spareIn = new Map<Id, boolean>()
 
-  constructor(seats: readonly Seat[], candidatesOf: CandidatesOf) {
+  constructor(seats: readonly RequiredApproval[], candidatesOf: CandidatesOf) {
     this.seats = seats
     this.candidatesOf = candidatesOf
     const unfilled = seats.findIndex((_, seat) => !fill(this.room, seat, this.seatOf, new Set()))
@@ -157,15 +157,18 @@ export class Filling {
   }
 
   /** Returns the required approval that fails without `person`, or null. The full matching must have succeeded. */
-  emptyWithout(person: Id): Seat | null {
+  emptyWithout(person: Id): RequiredApproval | null {
     const seat = this.seatOf.get(person)
-    if (seat === undefined || this.hasSpare((this.seats[seat] as Seat).group)) return null
+    if (seat === undefined || this.hasSpare((this.seats[seat] as RequiredApproval).group))
+      return null
     const others = new Map(this.seatOf)
     others.delete(person)
-    return fill(this.room, seat, others, new Set([person])) ? null : (this.seats[seat] as Seat)
+    return fill(this.room, seat, others, new Set([person]))
+      ? null
+      : (this.seats[seat] as RequiredApproval)
   }
 
-  private get room(): Room {
+  private get room(): MatchingInput {
     return { seats: this.seats, candidatesOf: this.candidatesOf }
   }
 
@@ -179,14 +182,14 @@ export class Filling {
   }
 }
 
-interface Room {
-  readonly seats: readonly Seat[]
+interface MatchingInput {
+  readonly seats: readonly RequiredApproval[]
   readonly candidatesOf: CandidatesOf
 }
 
 /** Assigns one required approval to a free person, or else to one whose current assignment another can take. */
-function fill(room: Room, seat: number, held: Map<Id, number>, tried: Set<Id>): boolean {
-  const candidates = room.candidatesOf((room.seats[seat] as Seat).group)
+function fill(room: MatchingInput, seat: number, held: Map<Id, number>, tried: Set<Id>): boolean {
+  const candidates = room.candidatesOf((room.seats[seat] as RequiredApproval).group)
   const free = candidates.find((person) => !held.has(person) && !tried.has(person))
   if (free !== undefined) {
     held.set(free, seat)

@@ -4,7 +4,13 @@
  * agents.
  */
 import { durationMs } from '../forms/duration.js'
-import { globCovers, globTakes, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
+import {
+  globCovers,
+  globMatchesSegments,
+  isSystemPath,
+  namesOf,
+  parsedGlobs,
+} from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
 import type { EffectiveRule, Genesis, Line, PersonKind, Rule } from '../documents/types.js'
 import type { Id, Ms, Path, Tier } from '../types.js'
@@ -13,26 +19,26 @@ import type { ChangeScope } from './effective.js'
 export type Floor = Genesis['floor']
 
 /** An emergency needs two humans, including the author. */
-const emergencyFloor = 1
+const emergencyApprovalsMin = 1
 /** On low-risk paths, a human author needs one approval. */
-const lowRiskFloor = 1
+const lowRiskApprovalsMin = 1
 
 /** Returns how many humans besides the author must approve a change, whatever its rules say. */
-export function floorOf(floor: Floor, change: ChangeScope, authorKind: PersonKind): number {
-  if (change.kind === 'emergency') return emergencyFloor
+export function approvalsMinOf(floor: Floor, change: ChangeScope, authorKind: PersonKind): number {
+  if (change.kind === 'emergency') return emergencyApprovalsMin
   if (change.paths.some(isSystemPath)) return floor.sys
   if (authorKind !== 'human') return floor.config
   const lowRisk = parsedGlobs(floor.lowRisk)
   const isLowRisk = change.paths.every((path) => {
     const names = namesOf(path)
-    return lowRisk.some((glob) => globTakes(glob, names))
+    return lowRisk.some((glob) => globMatchesSegments(glob, names))
   })
-  return isLowRisk ? lowRiskFloor : floor.config
+  return isLowRisk ? lowRiskApprovalsMin : floor.config
 }
 
 /** Returns the highest minimum of any path that the rule opens. The rule must require at least that many approvals. */
-export function floorOfRule(floor: Floor, rule: Rule): number {
-  if (rule.kind === 'emergency') return emergencyFloor
+export function approvalsMinOfRule(floor: Floor, rule: Rule): number {
+  if (rule.kind === 'emergency') return emergencyApprovalsMin
   const sponsored = rule.propose?.agents === 'sponsored'
   return Math.max(
     ...parsedGlobs(rule.paths).map((glob) => {
@@ -40,7 +46,7 @@ export function floorOfRule(floor: Floor, rule: Rule): number {
       if (first?.kind === 'literal' && first.text === 'sys') return floor.sys
       const opensSystem = first?.kind !== 'literal'
       const isLowRisk = parsedGlobs(floor.lowRisk).some((low) => globCovers(low, glob))
-      const ordinary = isLowRisk && !sponsored ? lowRiskFloor : floor.config
+      const ordinary = isLowRisk && !sponsored ? lowRiskApprovalsMin : floor.config
       return opensSystem ? Math.max(floor.sys, ordinary) : ordinary
     }),
   )
@@ -49,7 +55,7 @@ export function floorOfRule(floor: Floor, rule: Rule): number {
 export interface Quorum {
   /** All required approvals are given, and the minimum is reached. */
   readonly reached: boolean
-  readonly seats: readonly FilledSeat[]
+  readonly seats: readonly AssignedApproval[]
   /** The minimum counts distinct humans who are in at least one required group. */
   readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
 }
@@ -60,7 +66,7 @@ interface QuorumInput {
   readonly governed: Pick<Governed, 'group'>
   /** Humans whose approvals count, in any order. */
   readonly approvers: Iterable<Id>
-  /** The result of {@link floorOf} for this change. */
+  /** The result of {@link approvalsMinOf} for this change. */
   readonly floorNeed: number
 }
 
@@ -70,7 +76,7 @@ export function evaluateQuorum(input: QuorumInput): Quorum {
   const seats = matchRules(rules, tier, persons, (person, group) =>
     isMember(governed, group, person),
   )
-  const groups = seatGroups(rules, tier)
+  const groups = requiredGroups(rules, tier)
   const by = persons.filter((person) => groups.some((group) => isMember(governed, group, person)))
   return {
     reached: allFilled(seats) && by.length >= floorNeed,
@@ -80,7 +86,7 @@ export function evaluateQuorum(input: QuorumInput): Quorum {
 }
 
 /** Returns the required groups. A person in none of them cannot approve (NOT_IN_GROUP). */
-export function seatGroups(rules: readonly EffectiveRule[], tier: Tier): readonly Id[] {
+export function requiredGroups(rules: readonly EffectiveRule[], tier: Tier): readonly Id[] {
   const groups = new Set<Id>()
   for (const { rule } of rules) {
     for (const { count, group } of linesAt(rule, tier)) if (count > 0) groups.add(group)
@@ -106,7 +112,7 @@ export function isVetoed(
   )
 }
 
-interface FilledSeat extends Seat {
+interface AssignedApproval extends RequiredApproval {
   readonly filledBy?: Id
 }
 
@@ -120,11 +126,11 @@ type Holds = (person: Id, group: Id) => boolean
  * Success does not depend on order, but the assignment does, and it is recorded. Required approvals must therefore be
  * in rule and line order, and `persons` sorted by code units.
  */
-export function matchSeats(
-  seats: readonly Seat[],
+export function matchApprovals(
+  seats: readonly RequiredApproval[],
   persons: readonly Id[],
   holds: Holds,
-): readonly FilledSeat[] {
+): readonly AssignedApproval[] {
   const seatOf = new Map<Id, number>()
   for (let seat = 0; seat < seats.length; seat++) augment(seat, new Set())
   const personOf = new Map([...seatOf].map(([person, seat]) => [seat, person]))
@@ -135,7 +141,7 @@ export function matchSeats(
 
   /** Finds a person for one required approval, reassigning others if necessary. */
   function augment(seat: number, tried: Set<Id>): boolean {
-    const group = (seats[seat] as Seat).group
+    const group = (seats[seat] as RequiredApproval).group
     for (const person of persons) {
       if (tried.has(person) || !holds(person, group)) continue
       tried.add(person)
@@ -157,23 +163,23 @@ export function matchRules(
   tier: Tier,
   persons: readonly Id[],
   holds: Holds,
-): readonly FilledSeat[] {
-  const seats = rules.map((rule) => seatsOf(rule, tier))
+): readonly AssignedApproval[] {
+  const seats = rules.map((rule) => requiredApprovalsOf(rule, tier))
   return isGlobal(rules)
-    ? matchSeats(seats.flat(), persons, holds)
-    : seats.flatMap((own) => matchSeats(own, persons, holds))
+    ? matchApprovals(seats.flat(), persons, holds)
+    : seats.flatMap((own) => matchApprovals(own, persons, holds))
 }
 
 export function isGlobal(rules: readonly EffectiveRule[]): boolean {
   return rules.some(({ rule }) => rule.distinct === 'global')
 }
 
-export function allFilled(seats: readonly FilledSeat[]): boolean {
+export function allFilled(seats: readonly AssignedApproval[]): boolean {
   return seats.every((seat) => seat.filledBy !== undefined)
 }
 
 /** One approval that a rule requires. A line with count c gives c of these for its group. */
-export interface Seat {
+export interface RequiredApproval {
   readonly policy: Id
   readonly rule: Id
   /** The line's index in {@link linesAt}. */
@@ -211,14 +217,17 @@ function mergeLines(rule: Rule, tier: Tier): readonly Line[] {
   return [...counts].map(([group, count]) => ({ count, group }))
 }
 
-export function seatsOf(effective: EffectiveRule, tier: Tier): readonly Seat[] {
-  return seatsOfLines(effective, linesAt(effective.rule, tier))
+export function requiredApprovalsOf(
+  effective: EffectiveRule,
+  tier: Tier,
+): readonly RequiredApproval[] {
+  return approvalsOfLines(effective, linesAt(effective.rule, tier))
 }
 
-export function seatsOfLines(
+export function approvalsOfLines(
   { policy, rule }: EffectiveRule,
   lines: readonly Line[],
-): readonly Seat[] {
+): readonly RequiredApproval[] {
   return lines.flatMap(({ count, group }, line) =>
     Array.from({ length: count }, () => ({ policy, rule: rule.id, line, group })),
   )
@@ -246,14 +255,14 @@ export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
 }
 
 /** Returns the minimum number of ratifiers. An emergency's author is always human. */
-export function ratifyFloorOf(floor: Floor, paths: readonly Path[]): number {
-  return floorOf(floor, { kind: 'config', paths }, 'human')
+export function ratifiersMinOf(floor: Floor, paths: readonly Path[]): number {
+  return approvalsMinOf(floor, { kind: 'config', paths }, 'human')
 }
 
 /**
  * Returns the fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs
  * say.
  */
-export function ratifyFloorOfRule(floor: Floor, { id, paths }: Rule): number {
-  return floorOfRule({ ...floor, sys: 0 }, { id, paths })
+export function ratifiersMinOfRule(floor: Floor, { id, paths }: Rule): number {
+  return approvalsMinOfRule({ ...floor, sys: 0 }, { id, paths })
 }

@@ -19,7 +19,7 @@ import { asksForDeviceBound } from './approvals.js'
 import { ruleByOrigin, ruleMatches } from './effective.js'
 import {
   candidatesIn,
-  Filling,
+  TrialMatching,
   inspectionOf,
   kindsIn,
   mayBindSystem,
@@ -30,14 +30,14 @@ import {
   type Inspection,
 } from './inspection.js'
 import {
-  floorOfRule,
+  approvalsMinOfRule,
   isGlobal,
   linesAt,
-  ratifyFloorOfRule,
-  seatsOf,
-  seatsOfLines,
+  ratifiersMinOfRule,
+  requiredApprovalsOf,
+  approvalsOfLines,
   type Floor,
-  type Seat,
+  type RequiredApproval,
 } from './quorum.js'
 import { nextOpening } from './terms.js'
 
@@ -56,10 +56,10 @@ export function checkAfterState(
   for (const rule of inspection.rules) {
     const fault =
       checkGroups(inspection, rule) ??
-      checkSeatCount(inspection, rule) ??
-      checkRatifySeats(inspection, rule) ??
+      checkApprovalCount(inspection, rule) ??
+      checkRatifyCount(inspection, rule) ??
       checkRollbackLines(inspection, rule) ??
-      checkSeats(inspection, rule) ??
+      checkSatisfiable(inspection, rule) ??
       checkOrigins(inspection, rule)
     if (fault !== null) return fault
   }
@@ -77,7 +77,7 @@ function checkDeviceBound(inspection: Inspection): Refusal | null {
   for (const effective of inspection.rules) {
     const cause = asking.find(({ rule }) => mayBindTogether(rule, effective.rule))
     if (cause === undefined) continue
-    const fault = checkSeats(narrowed, effective) ?? checkOrigins(narrowed, effective)
+    const fault = checkSatisfiable(narrowed, effective) ?? checkOrigins(narrowed, effective)
     if (fault === null) continue
     const { group = '', without } = fault.details as Readonly<Partial<Record<string, Id>>>
     const when = without === undefined ? '' : ` when ${without} proposes`
@@ -142,15 +142,15 @@ function namedGroups(rule: Rule): readonly Id[] {
 }
 
 /** A rule with `propose` opens paths, so it must require at least their minimum number of approvals. */
-function checkSeatCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
+function checkApprovalCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { rule } = effective
-  const most = countSeats(rule, 'high')
+  const most = countApprovals(rule, 'high')
   if (most > limits.seatsPerRuleMax) {
     const why = `has ${most} seats; a rule has at most ${limits.seatsPerRuleMax}`
     return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: most })
   }
   if (rule.propose === undefined) return null
-  const [seats, need] = [countSeats(rule, 'low'), floorOfRule(inspection.floor, rule)]
+  const [seats, need] = [countApprovals(rule, 'low'), approvalsMinOfRule(inspection.floor, rule)]
   if (seats >= need) return null
   const why = `opens paths whose floor is ${need}, but has ${seats} seats`
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {
@@ -165,19 +165,19 @@ function checkOrigins(inspection: Inspection, { policy, rule }: EffectiveRule): 
     const other = { policy, rule: ruleByOrigin(rule, origin) }
     const fault =
       checkGroups(inspection, other) ??
-      checkSeatCount(inspection, other) ??
-      checkSeats(inspection, other)
+      checkApprovalCount(inspection, other) ??
+      checkSatisfiable(inspection, other)
     if (fault !== null) return fault
   }
   return null
 }
 
 /** If `ratify` required fewer approvals than the minimum, an emergency might never be ratified. */
-function checkRatifySeats(inspection: Inspection, effective: EffectiveRule): Refusal | null {
+function checkRatifyCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { ratify } = effective.rule
   if (ratify === undefined || !inspection.hasEmergencies) return null
   const seats = ratify.need.reduce((sum, line) => sum + line.count, 0)
-  const need = ratifyFloorOfRule(inspection.floor, effective.rule)
+  const need = ratifiersMinOfRule(inspection.floor, effective.rule)
   if (seats >= need) return null
   const why = `asks for ${seats} in \`ratify\`; the floor of its paths is ${need}`
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {
@@ -186,7 +186,7 @@ function checkRatifySeats(inspection: Inspection, effective: EffectiveRule): Ref
   })
 }
 
-function countSeats(rule: Rule, tier: Tier): number {
+function countApprovals(rule: Rule, tier: Tier): number {
   return linesAt(rule, tier).reduce((sum, line) => sum + line.count, 0)
 }
 
@@ -215,11 +215,11 @@ function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): R
 }
 
 /** Checks the required approvals at every tier, and those of `ratify`. */
-function checkSeats(inspection: Inspection, effective: EffectiveRule): Refusal | null {
+function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const together = rulesFilledWith(inspection, effective)
   const out = mayBeOut(inspection, effective)
   for (const tier of tiersOf(together)) {
-    const seats = together.flatMap((one) => seatsOf(one, tier))
+    const seats = together.flatMap((one) => requiredApprovalsOf(one, tier))
     if (seats.length > limits.seatsTogetherMax) {
       const why = `is judged together with ${seats.length} seats; the most is ${limits.seatsTogetherMax}`
       return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: seats.length })
@@ -227,34 +227,34 @@ function checkSeats(inspection: Inspection, effective: EffectiveRule): Refusal |
     const fault = checkFillable(inspection, seats, out, `at tier ${tier}`)
     if (fault !== null) return fault
   }
-  const ratify = seatsOfLines(effective, effective.rule.ratify?.need ?? [])
+  const ratify = approvalsOfLines(effective, effective.rule.ratify?.need ?? [])
   return checkFillable(inspection, ratify, out, 'to ratify')
 }
 
 /** Checks with all approvers, and then without each assigned person for whom `out` is true. */
 function checkFillable(
   inspection: Inspection,
-  seats: readonly Seat[],
+  seats: readonly RequiredApproval[],
   out: (person: Id) => boolean,
   when: string,
 ): Refusal | null {
   const filling = fillingOf(inspection, seats)
-  if (filling.empty !== null) return missingSeat(inspection, filling.empty, when)
+  if (filling.empty !== null) return missingApproval(inspection, filling.empty, when)
   for (const person of sortedIds(filling.persons)) {
     const seat = out(person) ? filling.emptyWithout(person) : null
-    if (seat !== null) return missingSeat(inspection, seat, when, person)
+    if (seat !== null) return missingApproval(inspection, seat, when, person)
   }
   return null
 }
 
 /** Caches matchings, because rules that are checked together produce the same list each time. */
-function fillingOf(inspection: Inspection, seats: readonly Seat[]): Filling {
+function fillingOf(inspection: Inspection, seats: readonly RequiredApproval[]): TrialMatching {
   // With one more required approval than there are people, the matching already fails.
   const tried = seats.slice(0, inspection.approvers.size + 1)
   const places = tried.map(({ policy, rule, group }) => `${policy}/${rule}/${group}`).join()
   let filling = inspection.found.fillings.get(places)
   if (filling === undefined) {
-    filling = new Filling(tried, (group) => candidatesIn(inspection, group))
+    filling = new TrialMatching(tried, (group) => candidatesIn(inspection, group))
     inspection.found.fillings.set(places, filling)
   }
   return filling
@@ -283,7 +283,12 @@ function mayBeOut(inspection: Inspection, { rule }: EffectiveRule): (person: Id)
     groups.some((name) => isMember(inspection.after, name, person))
 }
 
-function missingSeat(inspection: Inspection, seat: Seat, when: string, out?: Id): Refusal {
+function missingApproval(
+  inspection: Inspection,
+  seat: RequiredApproval,
+  when: string,
+  out?: Id,
+): Refusal {
   const { policy, rule, group } = seat
   const who = out === undefined ? '' : `, when ${out} is the author or sponsor`
   const message = `rule ${policy}/${rule}: nobody is left for a seat of ${group} ${when}${who}`

@@ -1,7 +1,7 @@
 /** Validates configuration values against the schemas that apply to their paths. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
-import { globTakes, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
+import { globMatchesSegments, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
 import { limits } from '../limits.js'
 import type { SchemaDocument } from '../documents/types.js'
 import type { Id, Path } from '../types.js'
@@ -19,7 +19,7 @@ export function schemasOver(schemas: Schemas, path: Path, work: Work): readonly 
   const found: Id[] = []
   for (const [name, { paths }] of schemas) {
     work.left -= paths.length
-    if (parsedGlobs(paths).some((glob) => globTakes(glob, names))) found.push(name)
+    if (parsedGlobs(paths).some((glob) => globMatchesSegments(glob, names))) found.push(name)
   }
   return found.sort(compareCodeUnits)
 }
@@ -36,7 +36,7 @@ export function validateEntry(
 ): Refusal | null {
   for (const name of schemasOver(schemas, path, work)) {
     const schema = schemas.get(name)?.schema ?? true
-    const { faults } = validateAgainst(schema, value, work, { faultsMax: saidMax })
+    const { faults } = validateAgainst(schema, value, work, { faultsMax: faultsPerMessageMax })
     if (work.left < 0) return tooMuchWork(path)
     if (faults.length === 0) continue
     // A detached value may be deleted later, so its member names must not end up in the log.
@@ -55,7 +55,7 @@ export function validateEntry(
 }
 
 /** Errors per message. A misspelled name alone gives two: one name is missing and one is unknown. */
-const saidMax = 3
+const faultsPerMessageMax = 3
 
 export function tooMuchWork(path: Path): Refusal {
   const message = `Judging values by schemas takes more than ${limits.schemaStepsMax} steps, at ${path}.`

@@ -16,7 +16,7 @@ import {
   shownList,
   shownMax,
   top,
-  type Place,
+  type ValueLocation,
 } from './fault-text.js'
 import { referred, type SchemaKeywords } from './check-schema.js'
 
@@ -78,8 +78,8 @@ export function validateAgainst(
 const whyMax = 600
 
 /** Messages are built lazily, because most errors occur in alternatives and are never shown. */
-interface Found {
-  readonly at: Place
+interface PendingFault {
+  readonly at: ValueLocation
   readonly say: () => string
   /** No alternative matched. If this is nested in another such error, its details are omitted. */
   readonly isOfForms: boolean
@@ -89,17 +89,22 @@ interface Checking {
   readonly root: ValueSchema
   readonly work: Work
   readonly faultsMax: number
-  readonly faults: Found[]
+  readonly faults: PendingFault[]
   readonly deprecated: {
-    readonly at: Place
+    readonly at: ValueLocation
     readonly value: Json
     readonly replacedBy: string | undefined
   }[]
 }
 
-type KeywordCheck = (schema: SchemaKeywords, value: Json, at: Place, checking: Checking) => void
+type KeywordCheck = (
+  schema: SchemaKeywords,
+  value: Json,
+  at: ValueLocation,
+  checking: Checking,
+) => void
 
-function checkOne(schema: ValueSchema, value: Json, at: Place, checking: Checking): void {
+function checkOne(schema: ValueSchema, value: Json, at: ValueLocation, checking: Checking): void {
   if (--checking.work.left < 0 || checking.faults.length >= checking.faultsMax) return
   if (schema === true) return
   if (schema === false) {
@@ -185,7 +190,7 @@ function isSame(a: Json, b: Json, work: Work): boolean {
 function validateNumber(
   schema: SchemaKeywords,
   value: number,
-  at: Place,
+  at: ValueLocation,
   checking: Checking,
 ): void {
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum } = schema
@@ -201,7 +206,12 @@ function validateNumber(
   }
 }
 
-function validateText(schema: SchemaKeywords, value: string, at: Place, checking: Checking): void {
+function validateText(
+  schema: SchemaKeywords,
+  value: string,
+  at: ValueLocation,
+  checking: Checking,
+): void {
   const { minLength, maxLength } = schema
   if (minLength === undefined && maxLength === undefined) return
   const length = charactersOf(value, checking.work)
@@ -229,7 +239,7 @@ function checkCount(
   count: number,
   [least, most]: readonly [number | undefined, number | undefined],
   what: string,
-  at: Place,
+  at: ValueLocation,
   checking: Checking,
 ): void {
   const counted = (number: number): string => `${number} ${what}${number === 1 ? '' : 's'}`
@@ -242,7 +252,7 @@ function checkCount(
 function checkItems(
   schema: SchemaKeywords,
   items: readonly Json[],
-  at: Place,
+  at: ValueLocation,
   checking: Checking,
 ): void {
   checkCount(items.length, [schema.minItems, schema.maxItems], 'item', at, checking)
@@ -255,7 +265,7 @@ function checkItems(
   }
 }
 
-function checkUnique(items: readonly Json[], at: Place, checking: Checking): void {
+function checkUnique(items: readonly Json[], at: ValueLocation, checking: Checking): void {
   const seen = new Set<string>()
   for (const [i, item] of items.entries()) {
     const text = canonicalText(item)
@@ -272,7 +282,7 @@ function checkUnique(items: readonly Json[], at: Place, checking: Checking): voi
 function checkMembers(
   schema: SchemaKeywords,
   value: JsonObject,
-  at: Place,
+  at: ValueLocation,
   checking: Checking,
 ): void {
   const { required = [], properties = {}, additionalProperties, propertyNames } = schema
@@ -295,14 +305,18 @@ function checkMembers(
   }
 }
 
-const member = (above: Place, name: string, isKnown: boolean): Place => ({ above, name, isKnown })
+const member = (above: ValueLocation, name: string, isKnown: boolean): ValueLocation => ({
+  above,
+  name,
+  isKnown,
+})
 
 function notKnown(properties: NamedSchemas): string {
   const names = Object.keys(properties)
   return `is not a known name${names.length === 0 ? '' : `; known are ${shownList(names)}`}`
 }
 
-function checkName(schema: ValueSchema, name: string, at: Place, checking: Checking): void {
+function checkName(schema: ValueSchema, name: string, at: ValueLocation, checking: Checking): void {
   const fault = faultApart(schema, name, at, checking)
   if (fault !== undefined)
     fail(checking, at, () => `has a name that does not fit: it ${fault.say()}`)
@@ -329,7 +343,7 @@ const checkCombined: KeywordCheck = (schema, value, at, checking) => {
 function checkForms(
   forms: readonly ValueSchema[],
   value: Json,
-  at: Place,
+  at: ValueLocation,
   checking: Checking,
   isOne: boolean,
 ): void {
@@ -347,7 +361,7 @@ function checkForms(
 }
 
 /** Describes why an alternative failed, with a location relative to `at`. */
-function why(fault: Found | undefined, at: Place): string {
+function why(fault: PendingFault | undefined, at: ValueLocation): string {
   if (fault === undefined) return ''
   const place = barePlaceText(fault.at).slice(barePlaceText(at).length)
   const said = fault.isOfForms ? 'fits none of its forms' : fault.say()
@@ -358,9 +372,9 @@ function why(fault: Found | undefined, at: Place): string {
 function faultApart(
   schema: ValueSchema,
   value: Json,
-  at: Place,
+  at: ValueLocation,
   checking: Checking,
-): Found | undefined {
+): PendingFault | undefined {
   const before = checking.deprecated.length
   const apart: Checking = { ...checking, faultsMax: 1, faults: [] }
   checkOne(schema, value, at, apart)
@@ -375,7 +389,7 @@ const titleOf = (schema: ValueSchema): string | undefined =>
 const isOver = ({ work, faults, faultsMax }: Checking): boolean =>
   work.left < 0 || faults.length >= faultsMax
 
-function fail(checking: Checking, at: Place, say: () => string, isOfForms = false): void {
+function fail(checking: Checking, at: ValueLocation, say: () => string, isOfForms = false): void {
   if (checking.faults.length >= checking.faultsMax) return
   checking.faults.push({ at, say, isOfForms })
 }

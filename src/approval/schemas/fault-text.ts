@@ -4,23 +4,23 @@ import { isList } from '../forms/shape.js'
 import type { Json } from '../../signing/index.js'
 
 /** A location in a value, linked to its parent. */
-export interface Place {
-  readonly above: Place | null
+export interface ValueLocation {
+  readonly above: ValueLocation | null
   readonly name: string | number
   /** The name appears in the schema, or is an array index. */
   readonly isKnown: boolean
 }
 
-export const top: Place = { above: null, name: '', isKnown: true }
+export const top: ValueLocation = { above: null, name: '', isKnown: true }
 
 /** Formats a location such as `limits.retries[0]`. It is empty for the whole value. */
-export const placeText = (at: Place): string => textOf(at, ({ name }) => cut(String(name)))
+export const placeText = (at: ValueLocation): string => textOf(at, ({ name }) => cut(String(name)))
 
 /** Like {@link placeText}, with `*` for each name that is not in the schema. */
-export const barePlaceText = (at: Place): string =>
+export const barePlaceText = (at: ValueLocation): string =>
   textOf(at, ({ name, isKnown }) => (isKnown ? cut(String(name)) : '*'))
 
-function textOf(at: Place, nameOf: (place: Place) => string): string {
+function textOf(at: ValueLocation, nameOf: (place: ValueLocation) => string): string {
   if (at.above === null) return ''
   const above = textOf(at.above, nameOf)
   if (typeof at.name === 'number') return `${above}[${at.name}]`

@@ -7,9 +7,9 @@ import {
   decodePolicy,
   durationMs,
   featureLevelMax,
-  floorOf,
+  approvalsMinOf,
   evaluateQuorum,
-  seatGroups,
+  requiredGroups,
   termsOf,
   whyNotCounted,
   type DecisionBody,
@@ -195,7 +195,7 @@ function checkRules(
   const asked = checkTier({ risk: receipt.risk, facts, rules, genesis, past })
   if (asked.kind === 'wrong') return asked.finding
   const { tier } = asked
-  const unknown = seatGroups(rules, tier).find((group) => past.group(group) === undefined)
+  const unknown = requiredGroups(rules, tier).find((group) => past.group(group) === undefined)
   if (unknown !== undefined) {
     return missing('rules', `the members of the group ${unknown} are not in the receipt`)
   }
@@ -206,7 +206,7 @@ function checkRules(
     tier,
     governed: past,
     approvers: facts.counted.map(({ person }) => person),
-    floorNeed: floorOf(genesis.floor, { kind, paths: ops.map(({ path }) => path) }, author),
+    floorNeed: approvalsMinOf(genesis.floor, { kind, paths: ops.map(({ path }) => path) }, author),
   })
   const filled = seats.filter(({ filledBy }) => filledBy !== undefined).length
   const found = `${filled} of ${seats.length} required approvals; approvers: ${floor.have}, minimum: ${floor.need}${asked.found}`

@@ -9,13 +9,13 @@ import {
   effectiveRules,
   evaluateQuorum,
   featureLevelMax,
-  floorOf,
+  approvalsMinOf,
   isMember,
   isSystemPath,
-  ratifyFloorOf,
+  ratifiersMinOf,
   ratifyingRules,
   rulesDigest,
-  seatGroups,
+  requiredGroups,
   whyNotCounted,
   type DecisionBody,
   type EffectiveRule,
@@ -69,7 +69,7 @@ export function proveApproved(
   if (refused !== null) throw new Unproven(refused.message)
   const asked: ExpectedDecision = { word: 'approve', rules, rulesDigest: rulesDigest(rules) }
   const decisions = approvals.map((each) => decisionIn(each, proposal, asked, authority))
-  const floorNeed = floorOf(authority.floor, { kind: body.kind, paths }, author.kind)
+  const floorNeed = approvalsMinOf(authority.floor, { kind: body.kind, paths }, author.kind)
   checkQuorum(decisions, { rules, tier: tierOf(risk, decisions), governed, floorNeed })
   return rules
 }
@@ -86,7 +86,7 @@ export function proveRatified(
   const asked: ExpectedDecision = { word: 'ratify', rules, rulesDigest: rulesDigest(binding) }
   const decisions = ratifications.map((each) => decisionIn(each, proposal, asked, authority))
   const paths = proposal.body.ops.map(({ path }) => path)
-  checkQuorum(decisions, { rules, tier: 'low', governed, floorNeed: ratifyFloorOf(floor, paths) })
+  checkQuorum(decisions, { rules, tier: 'low', governed, floorNeed: ratifiersMinOf(floor, paths) })
   return decisions.map(({ person }) => person)
 }
 
@@ -155,7 +155,7 @@ function decisionIn(
     coolOffMs: 0,
   })
   if (why !== null) throw new Unproven(why.message)
-  if (seatGroups(rules, 'high').some((group) => isMember(governed, group, person))) return named
+  if (requiredGroups(rules, 'high').some((group) => isMember(governed, group, person))) return named
   throw new Unproven(`no approved change puts ${person} into a group that the rules ask for`)
 }
 

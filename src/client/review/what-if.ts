@@ -5,7 +5,7 @@
 import {
   authorSetOf,
   effectiveRules,
-  floorOf,
+  approvalsMinOf,
   isActiveHuman,
   isKeyAdmitted,
   isVetoed,
@@ -13,7 +13,7 @@ import {
   evaluateQuorum,
   membersOf,
   rulesDigest,
-  seatGroups,
+  requiredGroups,
   type EffectiveRule,
   type Genesis,
   type Governed,
@@ -112,7 +112,7 @@ interface Binding {
 function bindingOf(change: ChangeView, { governed }: GovernanceSnapshot, atRisk: Tier): Binding {
   const rules = effectiveRules(governed, change)
   const tier = rules.some(({ rule }) => rule.risk !== undefined) ? atRisk : 'low'
-  return { rules, tier, groups: seatGroups(rules, tier) }
+  return { rules, tier, groups: requiredGroups(rules, tier) }
 }
 
 function whyNotAdmitted(
@@ -140,7 +140,7 @@ function whyNotReached(
   approvers: readonly Id[],
 ): Refusal | null {
   const kind = governed.person(change.author)?.kind ?? 'agent'
-  const floorNeed = floorOf(genesis.floor, change, kind)
+  const floorNeed = approvalsMinOf(genesis.floor, change, kind)
   const { reached, seats, floor } = evaluateQuorum({ rules, tier, governed, approvers, floorNeed })
   if (reached) return null
   const empty = seats.filter(({ filledBy }) => filledBy === undefined)

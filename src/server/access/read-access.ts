@@ -7,7 +7,7 @@ import {
   restoreProofId,
   decodeBody,
   featureLevelMax,
-  globTakes,
+  globMatchesSegments,
   isSystemPath,
   namesOf,
   parsedGlobs,
@@ -291,7 +291,7 @@ function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermis
   const sees = (path: Path): boolean => {
     if (globs.length === 0 || isSystemPath(path)) return true
     const names = namesOf(path)
-    return !globs.some((glob) => globTakes(glob, names))
+    return !globs.some((glob) => globMatchesSegments(glob, names))
   }
   return {
     seesAll: globs.length === 0,
@@ -356,5 +356,6 @@ function isNamed(documents: Documents, { people, groups }: Readers, person: Id):
  */
 export function pathsOpenTo(documents: Documents, person: Id | null): (path: Path) => boolean {
   const globs = restrictedGlobs(documents, person)
-  return (path) => isSystemPath(path) || !globs.some((glob) => globTakes(glob, namesOf(path)))
+  return (path) =>
+    isSystemPath(path) || !globs.some((glob) => globMatchesSegments(glob, namesOf(path)))
 }

@@ -7,7 +7,7 @@ import {
   features,
   restoreId,
   restoreProofId,
-  seatGroups,
+  requiredGroups,
   type EffectiveRule,
   type Genesis,
   type Hex16,
@@ -183,7 +183,7 @@ function recordsOf(
   }
   const analyser = riskOf(state, activation)?.keyId
   if (analyser !== undefined) add(`/sys/keys/${analyser}`)
-  for (const group of seatGroups(rules, 'high')) add(`/sys/groups/${group}`)
+  for (const group of requiredGroups(rules, 'high')) add(`/sys/groups/${group}`)
   for (const [key, row] of restoredRecords(state, change, activation)) records.set(key, row)
   return records
 }

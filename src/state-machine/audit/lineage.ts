@@ -10,7 +10,7 @@ import {
   rulesThatBind,
   boundBy,
   ratifyingRules,
-  seatGroups,
+  requiredGroups,
   type EffectiveRule,
   type Hex32,
   type Id,
@@ -150,7 +150,7 @@ class LineageFinder {
     const approvers = counted.map(({ person }) => person)
     const keys = [body.keyId, ...counted.map(({ keyId }) => keyId)]
     const { rules, needs } = this.#rulesAt(body, at)
-    const approving = seatGroups([...rules, ...ratifyingRules(rules)], 'high')
+    const approving = requiredGroups([...rules, ...ratifyingRules(rules)], 'high')
     const proposing = new Set(rules.flatMap(({ rule }) => rule.propose?.groups ?? []))
     return [
       ...needs,

@@ -12,7 +12,7 @@ import {
   linesAt,
   matchRules,
   membersOf,
-  seatsOf,
+  requiredApprovalsOf,
   type Id,
   type Ms,
   type ProposeBody,
@@ -197,7 +197,7 @@ function activatedSeats(
 }
 
 function seatsAt({ rules, tier }: BindingRules): readonly Omit<SeatView, 'candidates'>[] {
-  return rules.flatMap((rule) => seatsOf(rule, tier))
+  return rules.flatMap((rule) => requiredApprovalsOf(rule, tier))
 }
 
 function withdrawers(context: ReadContext, change: ChangeRow): readonly Id[] {

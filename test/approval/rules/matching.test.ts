@@ -4,17 +4,17 @@ import {
   allFilled,
   linesAt,
   matchRules,
-  matchSeats,
-  seatsOf,
+  matchApprovals,
+  requiredApprovalsOf,
   type EffectiveRule,
   type Id,
   type Rule,
-  type Seat,
+  type RequiredApproval,
 } from '../../../src/approval/index.js'
-import { Filling } from '../../../src/approval/rules/inspection.js'
+import { TrialMatching } from '../../../src/approval/rules/inspection.js'
 import '../../support/property-seed.js'
 
-const seat = (group: Id, line = 0): Seat => ({ policy: 'p', rule: 'r', line, group })
+const seat = (group: Id, line = 0): RequiredApproval => ({ policy: 'p', rule: 'r', line, group })
 
 type Memberships = Readonly<Record<Id, readonly Id[]>>
 const holdsBy =
@@ -24,7 +24,7 @@ const holdsBy =
 
 await t.test('greedy filling would say no: Ana must move to make room for Ben', (t) => {
   const holds = holdsBy({ platform: ['ana', 'ben'], security: ['ana'] })
-  const filled = matchSeats([seat('platform'), seat('security', 1)], ['ana', 'ben'], holds)
+  const filled = matchApprovals([seat('platform'), seat('security', 1)], ['ana', 'ben'], holds)
   t.same(
     filled.map((one) => one.filledBy),
     ['ben', 'ana'],
@@ -34,13 +34,13 @@ await t.test('greedy filling would say no: Ana must move to make room for Ben', 
 
 await t.test('two seats, one person: one stays empty', (t) => {
   const holds = holdsBy({ a: ['ana'], b: ['ana'] })
-  const filled = matchSeats([seat('a'), seat('b', 1)], ['ana'], holds)
+  const filled = matchApprovals([seat('a'), seat('b', 1)], ['ana'], holds)
   t.same(
     filled.map((one) => one.filledBy),
     ['ana', undefined],
   )
   t.notOk(allFilled(filled))
-  t.ok(allFilled(matchSeats([], [], holds)))
+  t.ok(allFilled(matchApprovals([], [], holds)))
   t.end()
 })
 
@@ -94,7 +94,9 @@ await t.test('effective seats: per group the largest count up to the tier', (t) 
     { count: 3, group: 'legal' },
   ])
   t.same(
-    seatsOf({ policy: 'p', rule: payments }, 'high').map(({ line, group }) => `${line} ${group}`),
+    requiredApprovalsOf({ policy: 'p', rule: payments }, 'high').map(
+      ({ line, group }) => `${line} ${group}`,
+    ),
     ['0 payments', '0 payments', '1 security', '2 legal', '2 legal', '2 legal'],
   )
   t.end()
@@ -111,7 +113,7 @@ const seats = fc
 
 /** Every assignment of different persons to the seats is tried. */
 function fillable(
-  open: readonly Seat[],
+  open: readonly RequiredApproval[],
   free: readonly Id[],
   holds: ReturnType<typeof holdsBy>,
 ): boolean {
@@ -133,7 +135,7 @@ await t.test('property: agrees with brute force over all assignments', (t) => {
   fc.assert(
     fc.property(seats, memberships, fc.subarray(persons), (open, members, present) => {
       const holds = holdsBy(members)
-      const filled = matchSeats(open, present, holds)
+      const filled = matchApprovals(open, present, holds)
       const expected = fillable(open, present, holds)
       if (expected && open.length > 1) yes++
       t.equal(allFilled(filled), expected)
@@ -154,11 +156,11 @@ await t.test('property: taking one person out agrees with matching anew', (t) =>
   fc.assert(
     fc.property(seats, memberships, fc.constantFrom(...persons), (open, members, out) => {
       const holds = holdsBy(members)
-      const filling = new Filling(open, (group) => persons.filter((one) => holds(one, group)))
-      t.equal(filling.empty === null, allFilled(matchSeats(open, persons, holds)))
+      const filling = new TrialMatching(open, (group) => persons.filter((one) => holds(one, group)))
+      t.equal(filling.empty === null, allFilled(matchApprovals(open, persons, holds)))
       if (filling.empty !== null) return
       const others = persons.filter((person) => person !== out)
-      const without = allFilled(matchSeats(open, others, holds))
+      const without = allFilled(matchApprovals(open, others, holds))
       if (!without) critical++
       t.equal(filling.emptyWithout(out) === null, without)
     }),

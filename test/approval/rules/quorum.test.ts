@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import t from 'tap'
 import {
-  floorOf,
+  approvalsMinOf,
   isVetoed,
   evaluateQuorum,
-  seatGroups,
+  requiredGroups,
   type EffectiveRule,
   type Genesis,
   type Governed,
@@ -13,7 +13,7 @@ import {
   type Rule,
   type Tier,
 } from '../../../src/approval/index.js'
-import { floorOfRule } from '../../../src/approval/rules/quorum.js'
+import { approvalsMinOfRule } from '../../../src/approval/rules/quorum.js'
 import { governed, group, human } from '../example.js'
 import '../../support/property-seed.js'
 
@@ -34,7 +34,7 @@ await t.test('the floor of a change', (t) => {
   ]
   for (const [kind, paths, author, need] of rows) {
     const change = { kind: kind as 'config', paths }
-    t.equal(floorOf(floor, change, author), need, `${kind} ${paths.join()} ${author}`)
+    t.equal(approvalsMinOf(floor, change, author), need, `${kind} ${paths.join()} ${author}`)
   }
   t.end()
 })
@@ -53,9 +53,9 @@ await t.test('the floor of a rule is the highest of what it opens', (t) => {
     ['/prod/**', { kind: 'emergency' }, 1],
   ]
   for (const [glob, more, need] of rows) {
-    t.equal(floorOfRule(floor, { id: 'r', paths: [glob], ...more }), need, glob)
+    t.equal(approvalsMinOfRule(floor, { id: 'r', paths: [glob], ...more }), need, glob)
   }
-  t.equal(floorOfRule(floor, { id: 'r', paths: ['/dev/**', '/prod/x'] }), 3)
+  t.equal(approvalsMinOfRule(floor, { id: 'r', paths: ['/dev/**', '/prod/x'] }), 3)
   t.end()
 })
 
@@ -82,7 +82,7 @@ await t.test('the floor counts different holders of any seat group, seats do not
   t.match(judge(['dan', 'ana'], 2), { reached: false, floor: { have: 1 } })
   t.match(judge(['ben', 'ana'], 2), { reached: true, floor: { have: 2, by: ['ana', 'ben'] } })
   t.match(judge(['ben', 'ana'], 3), { reached: false })
-  t.same(seatGroups(rules, 'low'), ['a'])
+  t.same(requiredGroups(rules, 'low'), ['a'])
   t.end()
 })
 
