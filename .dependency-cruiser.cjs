@@ -39,7 +39,7 @@ const layers = {
     types: ['storage', 'client'],
     npm: [
       ...['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql'],
-      '@opentelemetry',
+      ...['@opentelemetry', 'fastest-levenshtein'],
     ],
     node: 'any',
   },
