@@ -6,18 +6,11 @@
 import {
   decodeBody,
   limits,
-  type AckBody,
-  type ActionBody,
-  type DecisionBody,
-  type DetectBody,
   type Hex32,
-  type NodeDetectBody,
   type Op,
   type Person,
   type PersonKey,
-  type ProposeBody,
-  type RiskBody,
-  type StageBody,
+  type SignedBody,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import {
@@ -105,14 +98,7 @@ function noise(refused: Refusal): Admission {
 
 type Submit = Extract<Command, { kind: 'submit' }>
 
-export type Message =
-  | { readonly word: 'propose'; readonly body: ProposeBody }
-  | { readonly word: 'approve' | 'reject' | 'revoke' | 'ratify'; readonly body: DecisionBody }
-  | { readonly word: 'withdraw' | 'activate' | 'rollback'; readonly body: ActionBody }
-  | { readonly word: 'stage'; readonly body: StageBody }
-  | { readonly word: 'risk'; readonly body: RiskBody }
-  | { readonly word: 'detect'; readonly body: DetectBody | NodeDetectBody }
-  | { readonly word: 'ack'; readonly body: AckBody }
+export type Message = Exclude<SignedBody, { readonly word: 'stamp' }>
 
 type ParseResult = { readonly kind: 'ok'; readonly parsed: ParsedMessage } | Refused
 

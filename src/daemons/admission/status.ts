@@ -5,14 +5,9 @@
 import Fastify, { type FastifyInstance } from 'fastify'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'
-import type { CopyStatus } from '../edge/index.js'
+import { addStatusRoutes, type CopyStatus } from '../edge/index.js'
 import { collectProcessMetrics } from '../../server/admin/index.js'
-import {
-  addFailures,
-  answerError,
-  securityHeaders,
-  type RouteRow,
-} from '../../server/http/index.js'
+import { addFailures, securityHeaders, type RouteRow } from '../../server/http/index.js'
 import { allowingReasons, denyingReasons, type Decision } from './decide.js'
 import { deadlines, limitConnections } from './in-flight.js'
 import type { PolicyState } from './state.js'
@@ -59,19 +54,11 @@ export function createStatusServer(
     void reply.headers(securityHeaders)
     done()
   })
-  server.get('/healthz', () => ({ status: 'ok' }))
-  server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs, stuck } = status()
-    if (ready) return { ready, viewAgeMs }
-    const message = stuck
-      ? `The webhook cannot follow the cluster. ${stuck.message}`
-      : 'The webhook is still fetching the approvals.'
-    return answerError(reply, new CountersignError('NODE_STARTING', message))
-  })
-  server.get('/status', status)
-  server.get('/metrics', async (_request, reply) =>
-    reply.type(metrics.contentType).send(await metrics.metrics()),
-  )
+  const notReady = {
+    stuck: 'The webhook cannot follow the cluster.',
+    loading: 'The webhook is still fetching the approvals.',
+  }
+  addStatusRoutes(server, { status, metrics, notReady })
   addFailures(server, routes, unexpected)
   return server
 }

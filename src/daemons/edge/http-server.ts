@@ -9,7 +9,6 @@ import type { Callers } from '../../server/access/index.js'
 import {
   addConfigRoutes,
   addFailures,
-  answerError,
   followRequests,
   nodeConfigLimits,
   requestIdFor,
@@ -18,6 +17,7 @@ import {
 } from '../../server/http/index.js'
 import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
+import { addStatusRoutes } from './status-routes.js'
 
 const routes: readonly RouteRow[] = [
   {
@@ -68,19 +68,11 @@ export function createEdgeServer(options: {
     done()
   })
   const metrics = createEdgeMetrics(status)
-  server.get('/healthz', () => ({ status: 'ok' }))
-  server.get('/readyz', (_request, reply) => {
-    const { ready, viewAgeMs, stuck } = status()
-    if (ready) return { ready, viewAgeMs }
-    const message = stuck
-      ? `This edge cannot follow the cluster. ${stuck.message}`
-      : 'This edge does not have the full configuration yet.'
-    return answerError(reply, new CountersignError('NODE_STARTING', message))
-  })
-  server.get('/status', status)
-  server.get('/metrics', async (_request, reply) =>
-    reply.type(metrics.contentType).send(await metrics.metrics()),
-  )
+  const notReady = {
+    stuck: 'This edge cannot follow the cluster.',
+    loading: 'This edge does not have the full configuration yet.',
+  }
+  addStatusRoutes(server, { status, metrics, notReady })
   addFailures(server, routes, options.unexpected)
   return server
 }
