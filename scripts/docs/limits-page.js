@@ -484,8 +484,8 @@ const sections = [
     title: 'Edge replicas',
     source: 'src/daemons/edge/limits.ts',
     intro: 'The other limits of its gRPC port are those of a node.',
-    values: ({ edge: { edgeApiLimits, usualPace, ...others } }) => ({
-      ...{ ...edgeApiLimits, ...usualPace },
+    values: ({ edge: { edgeApiLimits, defaultPace, ...others } }) => ({
+      ...{ ...edgeApiLimits, ...defaultPace },
       ...others,
     }),
     rows: {
