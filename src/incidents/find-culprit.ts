@@ -270,10 +270,7 @@ interface BlameRecord {
 interface ActionContext {
   /** False if the change is only one of several suspects. */
   readonly isBlamed: boolean
-  /**
-   * True if the alert comes from a signed rule (a threshold, or silence of a critical signal), not from anomaly
-   * detection.
-   */
+  /** True for a signed rule (a threshold, or a silent critical signal), and false for anomaly detection. */
   readonly isSignedRule: boolean
   readonly record: BlameRecord
   /** True if the change cannot be rolled back because one of its paths was written since. */

@@ -254,7 +254,6 @@ function scoreOf({ excess }: Finding): number {
   return Math.max(0.5, excess / (1 + excess))
 }
 
-/** A voter as its leader knows it. */
 interface Follower {
   readonly id: string
   /** The last index that the follower is known to hold. */

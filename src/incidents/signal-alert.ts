@@ -103,7 +103,6 @@ export interface HealthProblem {
   readonly confirmed: number | null
 }
 
-/** What a node knows of one of its signals at one moment. */
 export interface SignalState {
   readonly name: string
   /** The service that the signal measures. Empty if none is described. */

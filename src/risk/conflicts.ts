@@ -133,7 +133,6 @@ function andMore(paths: readonly string[]): string {
   return paths.length > 1 ? ` (and ${paths.length - 1} more)` : ''
 }
 
-/** The part of a change that says which paths it writes. */
 interface Writer {
   readonly edits: readonly { readonly path: string }[]
 }

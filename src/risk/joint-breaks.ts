@@ -52,7 +52,6 @@ export function jointBreak(
 
 interface OpenChanges {
   readonly configuration: ConfigurationView
-  /** The other open changes, by the paths that they write. */
   readonly others: ReadonlyMap<string, readonly OpenChange[]>
   readonly dependencies: Dependencies
 }

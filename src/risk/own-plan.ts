@@ -1,7 +1,4 @@
-/**
- * A change may specify the values that its rollback writes. The change's approvals cover those values too, so they are
- * rated with it.
- */
+/** A change may specify what its rollback writes. Its approvals cover those values too, so they are rated with it. */
 import { afterChanges, isSame, type Finding, type Subject } from './subject.js'
 
 /**

@@ -10,7 +10,6 @@ import {
   type Subject,
 } from './subject.js'
 
-/** How a change can be rolled back. */
 interface RollbackPlan {
   /** The previous values, sorted by path. An undefined value means that the path is deleted. */
   readonly steps: readonly { readonly path: string; readonly value: Json | undefined }[]

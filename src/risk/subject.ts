@@ -5,7 +5,6 @@
 import type { ApprovalGap } from '../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
 
-/** One path that a change writes. */
 export interface Edit {
   readonly path: string
   /** Undefined if the path has no value. */
@@ -22,7 +21,6 @@ export interface ConfigurationView {
   under(prefix: string): Iterable<readonly [path: string, value: Json]>
 }
 
-/** A change that is not active yet. */
 export interface OpenChange {
   readonly changeId: string
   readonly title: string
@@ -105,7 +103,6 @@ export interface Finding {
   readonly path?: string
   /** The problem, with the values or numbers that show it. It never contains a secret. */
   readonly message: string
-  /** How to fix the problem. */
   readonly advice: string
 }
 

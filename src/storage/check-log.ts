@@ -284,7 +284,6 @@ export interface SurveyedLog {
   readonly damages: readonly Damage[]
 }
 
-/** Returns the survey of a store that cannot be opened. */
 export function surveyOfNothing(damage: Damage): SurveyedLog {
   return {
     identity: undefined,

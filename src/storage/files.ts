@@ -182,10 +182,7 @@ function isNoSuchPath(thrown: unknown): boolean {
   )
 }
 
-/**
- * Serializes the work on a store. After a failed write the state of the disk is unknown, so all further writes are
- * refused.
- */
+/** Serializes the work on a store. A failed write leaves the disk in an unknown state, so later writes are refused. */
 export class OneWriter {
   /** The end of the queue. This promise never rejects. */
   #last: Promise<void> = Promise.resolve()

@@ -47,10 +47,7 @@ import {
 } from './record.js'
 import type { SnapshotStore } from './snapshots/snapshot-store.js'
 
-/**
- * The bytes to encode in one turn of the event loop. A follower that catches up gets several times as much in one
- * write.
- */
+/** The bytes to encode in one turn of the event loop. One write of a follower that catches up is several times this. */
 const encodedAtOnceBytes = 1024 * 1024
 
 export class LevelLogStore implements LogStore, VerifiableLog {

@@ -60,10 +60,7 @@ export const checkedAtStartBytes = 4 * 1024 * 1024
 export interface StateStoreSizes {
   /** If the tables are larger than this in total, checking them is left to the scrub. */
   readonly checkedBytesMax: number
-  /**
-   * The store becomes large after this many bytes of records are written. One that was too big to check is large at
-   * once.
-   */
+  /** The store becomes large after this many bytes of records, or at once if it was too big to check. */
   readonly smallBytesMax: number
   readonly pageFileBytes: number
 }
@@ -74,7 +71,6 @@ const defaultSizes: StateStoreSizes = {
   pageFileBytes: 8 * 1024 * 1024,
 }
 
-/** The location and settings of a store. */
 interface StoreLocation {
   readonly file: string
   readonly disk: Disk
@@ -152,7 +148,6 @@ async function recreate(location: StoreLocation): Promise<Opened> {
   }
 }
 
-/** The state of one open reader. */
 interface View {
   /** The copy that the reader uses after the store was cleared. */
   copy?: OutgoingState

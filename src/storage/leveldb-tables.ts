@@ -222,10 +222,7 @@ function applyEdit(edit: Buffer, live: Set<number>): boolean {
 
 const snappyBytesMax = 64 * 1024 * 1024
 
-/**
- * Decodes Snappy's raw format (google/snappy, format_description.txt). Returns null for an invalid or incomplete
- * stream.
- */
+/** Decodes Snappy's raw format (google/snappy, format_description.txt). Returns null for an invalid stream. */
 function snappyDecode(input: Buffer): Buffer | null {
   let position = 0
   let length = 0

@@ -1,7 +1,4 @@
-/**
- * Opens and checks a node's data directory, and returns any damage as data. Checks whose cost grows with history are
- * left to the scrub.
- */
+/** Opens and checks a node's data directory. Checks whose cost grows with history are left to the scrub. */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import type { LogIndex, Term } from '../raft/index.js'

@@ -11,10 +11,7 @@ const infix = '.outgoing-'
 
 export class OutgoingState {
   readonly db: BinaryLevel
-  /**
-   * The store's page files, closed with the copy. They need no copying, because an open file stays readable after
-   * removal.
-   */
+  /** The store's page files, closed with the copy. They are not copied: an open file stays readable after removal. */
   pages: PageFiles | null = null
   readonly #remove: () => Promise<void>
   #removal: Promise<void> | undefined

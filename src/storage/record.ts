@@ -56,7 +56,6 @@ export interface GuardRecord extends LogHead {
   readonly incarnation: string
 }
 
-/** A position in the log, with its chain value. */
 export interface ChainPoint {
   readonly index: number
   readonly term: number
@@ -71,7 +70,6 @@ export interface Anchor extends ChainPoint {
 
 const entryKinds = ['noop', 'command', 'configuration'] as const satisfies readonly EntryKind[]
 
-/** The chain value before the first entry. */
 export function chainStart(clusterId: string): Buffer {
   return Buffer.from(sha256(Buffer.from('countersign raft log'), Buffer.from(clusterId, 'hex')))
 }

@@ -61,7 +61,6 @@ export async function repairStores(
   return { kind: 'repaired', fetched, dropped, snapshot }
 }
 
-/** A log without holes. */
 export interface ReassembledLog {
   readonly anchor: Anchor
   readonly entries: readonly Entry[]

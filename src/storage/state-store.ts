@@ -57,7 +57,6 @@ export interface StateStore {
   close(): Promise<void>
 }
 
-/** The part of a state store that the scrub uses. */
 export interface VerifiableState {
   /** True if the files were too large to be checked on opening. */
   readonly isUnchecked: boolean

@@ -5,7 +5,6 @@ export interface Alert {
   readonly at: number
   readonly service: string
   readonly signal: string
-  /** The direction in which the signal moved. */
   readonly direction: Direction
 }
 
@@ -30,7 +29,6 @@ export interface Call {
   readonly callee: string
 }
 
-/** A step of a rollout. */
 export interface Stage {
   readonly at: number
   /** The time by which all units of the stage had the change. Absent if the stage is in progress or was instant. */
@@ -55,7 +53,6 @@ export interface Incident {
   readonly series: readonly Series[]
 }
 
-/** The incident as it was known when the alert was raised. */
 export function untilAlert({ alert, suspects, calls, series }: Incident): Incident {
   const known = <T extends { readonly at: number }>(moments: readonly T[]): readonly T[] =>
     moments.filter(({ at }) => at <= alert.at)
@@ -85,10 +82,7 @@ export interface Onset {
 /** The sampling interval to assume if the samples do not reveal it, in milliseconds. */
 const usualInterval = 60_000
 
-/**
- * Returns the series that show the symptom: those of the alerted service or, if there are none, those of its calls to
- * other services.
- */
+/** Returns the alerted service's series of the signal or, if it has none, those of its calls to other services. */
 export function symptomSeries(
   { service, signal }: Alert,
   series: readonly Series[],

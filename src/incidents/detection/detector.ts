@@ -126,10 +126,7 @@ export class Detector {
     return { kind: 'unlike', ...clearest, deviations }
   }
 
-  /**
-   * If both aspects are suspicious, prefers the larger distance, which people can see in a chart. Otherwise prefers the
-   * rarer one.
-   */
+  /** Prefers the rarer aspect or, if both are suspicious, the larger distance, which people can see in a chart. */
   #isClearer(one: Comparison, other: Comparison): boolean {
     const areSuspicious = Math.min(one.onceIn, other.onceIn) >= this.#settings.onceIn
     if (!areSuspicious) return one.onceIn > other.onceIn
@@ -146,10 +143,7 @@ export class Detector {
   }
 }
 
-/**
- * As in a signal document: the limit is `milli` thousandths of the unit, and must be crossed in `of` of the last
- * `samples` samples.
- */
+/** A limit of `milli` thousandths of the unit, which must be crossed in `of` of the last `samples` samples. */
 export interface Threshold {
   readonly milli: number
   readonly of: number

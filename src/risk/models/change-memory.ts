@@ -145,10 +145,7 @@ function shapeOf(files: readonly TouchedFile[]): Shape {
   return shape
 }
 
-/**
- * Returns how evenly a change is spread over its files, in bits: 0 for one file, and log2 n for n files with equal
- * shares (Hassan 2009).
- */
+/** Returns a change's spread over its files in bits: 0 for one file, log2 n for n equal shares (Hassan 2009). */
 function entropyOf(amounts: readonly number[]): number {
   const total = amounts.reduce((sum, amount) => sum + amount, 0)
   return amounts.reduce((sum, amount) => {

@@ -7,7 +7,6 @@ import { isSame, type Edit } from '../subject.js'
 import { ChangeMemory, type TouchedFile } from './change-memory.js'
 import type { Features } from './features.js'
 
-/** The fields that a proposed change and a past change share. */
 export interface ConfigurationChange {
   readonly author: string
   /** Log time, in milliseconds since the Unix epoch. */

@@ -6,7 +6,6 @@
 import { sigmoid } from './portable-math.js'
 import { LinearModel, type Example, type LinearState, type Prediction } from './linear-model.js'
 
-/** The estimate for a change, made before its outcome is known. */
 export interface RiskEstimate {
   /** The probability of a bad outcome, from 0 to 1. */
   readonly chance: number
@@ -45,10 +44,7 @@ export class RiskLearner {
     return { chance: chanceOf(this.#calibration, opinion.logOdds), opinion }
   }
 
-  /**
-   * Schedules an activated change for learning. Changes must be added in the order in which their labels become
-   * available.
-   */
+  /** Schedules an activated change for learning. Changes must be added in order of `knownAt`. */
   expect({ opinion }: RiskEstimate, example: Example, knownAt: number): void {
     this.#model.observe(example.features)
     this.#pending.add({ ...example, logOdds: opinion.logOdds }, knownAt)

@@ -136,10 +136,7 @@ export class LinearModel {
 /** After this many changes, a cluster's own feature statistics count as much as those of the prior. */
 const changesOfPrior = 30
 
-/**
- * Returns the initial model for these features, which was trained on code changes. Features that it does not know start
- * with weight zero.
- */
+/** Returns the initial model, which was trained on code changes. Features unknown to it start with weight zero. */
 export function priorFor(names: readonly string[]): LinearState {
   const known = names.map((name) => codeChangeModel.features.findIndex((each) => each === name))
   const take = (values: readonly number[], otherwise: number): number[] =>

@@ -72,10 +72,7 @@ function collect(
   }
 }
 
-/**
- * Returns the members of an object, or of a list that contains non-scalars. Returns null for a value that is compared
- * as a whole.
- */
+/** Returns the members of an object or of a list with non-scalars, and null for a value that is compared whole. */
 function membersOf(value: Json | undefined): ReadonlyMap<string, Json> | null {
   if (typeof value !== 'object' || value === null) return null
   if (!Array.isArray(value)) return new Map(Object.entries(value as JsonObject))
@@ -109,7 +106,6 @@ function wordsOf(name: string): readonly string[] {
     .filter((word) => word !== '')
 }
 
-/** The parts of a finding that a security rule supplies. */
 interface FindingWords {
   readonly rule: string
   readonly severity: Severity

@@ -116,10 +116,7 @@ const isOff = ({ text, note = '' }: Setting): boolean =>
 const isBelow = (name: string, stem: string): boolean =>
   name.startsWith(stem) && /^[._-]/.test(name.slice(stem.length))
 
-/**
- * Reports keys that have no effect because their switch is off. `usual` lists the switches for which good
- * configurations do the same.
- */
+/** Reports keys whose switch is off. `usual` lists the switches for which good configurations have such keys too. */
 export function checkIdle(
   settings: readonly Setting[],
   usual: ReadonlySet<string>,

@@ -213,16 +213,12 @@ function pathMismatch(text: string): Mismatch | undefined {
     : undefined
 }
 
-/**
- * Reports a malformed value that can only be a path, whatever its key is called. The test is narrow because base64
- * contains slashes too.
- */
+/** Reports a malformed path under any key. The test is narrow, because base64 contains slashes too. */
 export function brokenPath(text: string): Mismatch | undefined {
   const looksLikePath = /^[\w.~\\/-]+$/.test(text) && /^[/~.]|\/{3}/.test(text)
   return looksLikePath ? pathMismatch(text) : undefined
 }
 
-/** Why a value does not fit its form. */
 export interface Mismatch {
   /** The last part of the finding's rule id. */
   readonly rule: 'type' | 'unit' | 'range' | 'address' | 'path' | 'choice'

@@ -8,7 +8,6 @@ import { readSwitch, readValue, type Reading } from './read-value.js'
 /** Knowledge learned from previously accepted values. The order of the examples does not matter. */
 export interface KnownValues {
   names(): Iterable<string>
-  /** Returns every accepted value of a key, with repetitions. */
   accepted(name: string): readonly string[]
   /** Infers a key's form from its values, its name, and similarly named keys. */
   formOf(setting: Setting): Form | undefined
@@ -150,19 +149,13 @@ const byPhrase: readonly (readonly [RegExp, Form])[] = [
 
 const list = (words: string): ReadonlySet<string> => new Set(words.split(' '))
 
-/**
- * Prepositions that start a phrase to drop. `in` and `of` are not listed, because `in.ms` and `of.threads` name the
- * unit.
- */
+/** Prepositions that start a phrase to drop. `in` and `of` are not listed: `in.ms` and `of.threads` name the unit. */
 const joining = list('per as for by with before after from')
 
 /** Words that mark the value as a number without saying what it counts. */
 const bounds = list('max maximum min minimum limit softlimit hardlimit num number')
 
-/**
- * Qualifiers that are never the subject. `gb` is here because it means a size only after another size word, unlike in
- * `en-GB`.
- */
+/** Qualifiers that are never the subject. `gb` means a size only after another size word, unlike in `en-GB`. */
 const grades = list('low high lower upper soft hard initial default total time gb')
 
 /** Words that mark a switch anywhere in a name, unless the name ends with a quantity. */

@@ -16,7 +16,6 @@ export type Reading =
   | { readonly kind: 'measure'; readonly amount: number; readonly unit: Unit }
   /** A number followed by letters that are not a known unit. */
   | { readonly kind: 'odd-measure'; readonly unit: string }
-  /** A time of day. */
   | { readonly kind: 'clock' }
   | { readonly kind: 'ip' }
   | { readonly kind: 'url' }
@@ -82,10 +81,7 @@ export function amountOf(reading: Reading): number | undefined {
   }
 }
 
-/**
- * A unit of time or size. Time units must be lower case, and size units may have any case. `m` is both a minute and a
- * megabyte.
- */
+/** A unit of time (lower case only) or of size (any case). `m` is both a minute and a megabyte. */
 interface Unit {
   /** The length in milliseconds, for a unit of time. */
   readonly ms?: number

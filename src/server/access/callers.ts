@@ -199,7 +199,6 @@ export interface ReaderIdentity {
 
 export interface NotCounted {
   readonly why: string
-  /** Advice that tells the person how to fix the problem. */
   readonly next: string
 }
 

@@ -39,10 +39,7 @@ export function* deploymentsView(
   return { deployments: deployments.sort((a, b) => b.revision - a.revision), next: cursorOf(next) }
 }
 
-/**
- * Returns the writes newest first. The list is short: a path stands for one digest and target, so it is written once or
- * twice.
- */
+/** Returns the writes newest first. There are few, because each digest and target has its own path. */
 function* writesSince(
   now: () => ConfigReads,
   path: Path,

@@ -1,7 +1,4 @@
-/**
- * `POST /v1/metrics` receives metrics from OpenTelemetry exporters (OTLP over HTTP). The token is checked before the
- * body is read.
- */
+/** `POST /v1/metrics` receives OpenTelemetry metrics (OTLP over HTTP). The token is checked before the body is read. */
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import type { FastifyInstance, FastifyRequest } from 'fastify'

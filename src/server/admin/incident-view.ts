@@ -152,10 +152,7 @@ export function* signalsAround(
   return { ...window, signals: shown, wentLive: yield* activationsIn(now, incident, window) }
 }
 
-/**
- * The window starts before the activation, or before the first bad sample if that came much later. It ends shortly
- * after the incident.
- */
+/** The window spans from before the activation (or a much later first bad sample) to just after the incident. */
 function windowOf(incident: IncidentView, nowMs: number): Window {
   const { activatedAt, firstBadAt, detectedAt, endedAt } = incident
   const began = firstBadAt ?? detectedAt

@@ -25,7 +25,6 @@ export const findingsShownMax = 20
 
 /** The approximate number of changes that one search request examines. The response has a cursor to continue. */
 export const changesSearchedMax = 5000
-/** The length of a search text. */
 export const searchLengthMax = 200
 /** How long the page announces a rollback, and how many it announces at once. */
 export const rollbackNoticeMs = 6 * 3_600_000

@@ -1,4 +1,3 @@
-/** Serves the static files of the web page. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,7 +1,4 @@
-/**
- * The status endpoint while a node repairs its log. It reports the damaged and missing data, also as metrics, and
- * serves nothing else.
- */
+/** The status endpoint while a node repairs its log. It serves only the repair's progress and its metrics. */
 import Fastify from 'fastify'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'

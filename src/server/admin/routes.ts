@@ -186,7 +186,6 @@ interface ChangesQuery {
   readonly state?: string
   readonly prefix?: string
   readonly author?: string
-  /** A prefix of a change id. */
   readonly id?: string
 }
 

@@ -57,7 +57,6 @@ export interface StatusOptions {
   readonly listen: string
   /** The callers that may read the configuration on this port. The default is loopback only. */
   readonly config?: ConfigCallers
-  /** If absent, this port accepts no signed messages. */
   readonly messages?: MessagesPort
   /** Fetches the status of another node. If absent, the page shows only this node. */
   readonly askNode?: AskNode
@@ -83,7 +82,7 @@ export interface StatusServer {
   close(): Promise<void>
 }
 
-/** Starts listening. Throws CONFIG_INVALID if the address cannot be used. */
+/** Throws CONFIG_INVALID if the address cannot be used. */
 export async function startStatus(options: StatusOptions): Promise<StatusServer> {
   const server = createStatusServer(options)
   const url = await listenOn(server, options.listen, 'status')

@@ -135,10 +135,7 @@ export function addValueRoutes(
   )
 }
 
-/**
- * Builds a {@link HistoryAnswer} in steps. Past writes never change, so the result is consistent with the first
- * revision.
- */
+/** Builds a {@link HistoryAnswer} in steps, as of the first revision, since past writes never change. */
 function* history(
   now: () => ConfigReads,
   path: string,

@@ -23,10 +23,7 @@ import { toGrpcStatus } from './to-grpc-status.js'
 const logFullEveryMs = 60_000
 /** This many connections above the limit are accepted only to be redirected to another node. Any more are closed. */
 const surplusMax = 16
-/**
- * A new connection is not evicted for this long. Otherwise a burst of clients would evict each other during their
- * handshakes.
- */
+/** A new connection is not evicted for this long, or a burst of clients would evict each other mid-handshake. */
 const handshakeMs = 1000
 /** A client that is told to leave has this long to close its connection before we close it. */
 const leaveMs = 250
@@ -43,7 +40,6 @@ export interface Listener {
   cut(peer: string): void
   /** Uses these credentials for new connections. Existing connections keep theirs. */
   renew(credentials: ServerCredentials): void
-  /** Stops accepting connections. */
   close(): void
   /** Gives clients a moment to read their last responses, then closes the remaining connections. */
   finish(): Promise<void>

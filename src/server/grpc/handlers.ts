@@ -37,7 +37,6 @@ export interface ServiceContext {
   readonly wallMs: () => number
   /** Throws if clients should use another node. If absent, all calls are served. */
   readonly refuse?: () => void
-  /** Closes the connection of a peer. */
   readonly cut?: (peer: string) => void
   readonly tracing?: Tracing
 }

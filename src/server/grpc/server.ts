@@ -92,7 +92,6 @@ export interface ServerIdentity {
 export interface Api {
   /** The bound address, as host:port. */
   readonly address: string
-  /** Returns the counters for metrics. */
   counters(): ApiCounters
   /** Ends watches with NODE_STOPPING, gives running calls a moment to finish, and closes the rest. */
   stop(): Promise<void>

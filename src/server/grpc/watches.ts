@@ -371,10 +371,7 @@ function restored(goesOnAt: number): CountersignError {
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
 }
 
-/**
- * On a node, a restore is the first revision of an epoch. Its change id is no proof, since an ordinary change may use
- * the same id.
- */
+/** On a node, a restore is an epoch's first revision. The id proves nothing: an ordinary change may use it too. */
 function isRestore(batch: WatchBatch): boolean {
   return batch.isRestore === true || batch.revision === beginningOf(batch.revision)
 }

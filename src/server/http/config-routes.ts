@@ -35,7 +35,6 @@ import {
 export interface ConfigRoutes {
   /** Returns the number of open streams and long polls. */
   readonly readers: () => number
-  /** Ends all streams and long polls. */
   close(): void
 }
 
@@ -158,10 +157,7 @@ export function addConfigRoutes(
     }
   }
 
-  /**
-   * Responds immediately, unless `wait` is given and the client's ETag still matches. Then it waits for a change or the
-   * timeout.
-   */
+  /** Responds immediately, or with `wait` and a matching ETag, after the next change or the timeout. */
   async function read(
     request: Request,
     reply: FastifyReply,
@@ -277,10 +273,7 @@ const streamHeaders = { 'content-type': 'text/event-stream; charset=utf-8' } as 
 /** A path without a value has revision 0, so a reader can wait for its first value. */
 const absentTag = '"0"'
 
-/**
- * Parses the path and the reader. The raw URL is used, so that percent-encoding cannot give a path a second name.
- * Throws INPUT_INVALID.
- */
+/** Parses the raw URL, so that percent-encoding cannot give a path a second name. Throws INPUT_INVALID. */
 function parseRequest({ url, query }: Request): Omit<ConfigRequest, 'source'> {
   const prefix = url.slice(routePrefix.length).split('?')[0] ?? ''
   if (prefix !== '/' && !isPath(prefix.endsWith('/') ? prefix.slice(0, -1) : prefix)) {

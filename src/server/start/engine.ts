@@ -128,10 +128,7 @@ export async function startEngine(
   return { node, machine, tracing }
 }
 
-/**
- * Records the feature level in the data directory, now and whenever it rises, so that an older build does not open the
- * stores.
- */
+/** Keeps the feature level current in the data directory, so that an older build does not open the stores. */
 function keepFeatureLevel(
   { config, log }: NodeParts,
   node: ClusterNode,

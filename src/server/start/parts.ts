@@ -112,10 +112,7 @@ interface ConnectionsMax {
   readonly status: number
 }
 
-/**
- * Fits the connection limits to the open file limit. Throws FILE_LIMIT at startup, so that a store does not run out of
- * files later.
- */
+/** Fits the connection limits to the open file limit. Throws FILE_LIMIT now, before a store runs out of files. */
 function connectionsThatFit(log: Logger): ConnectionsMax {
   const filesMax = openFilesMax()
   const wanted = defaultLimits.connectionsMax

@@ -22,7 +22,6 @@ export interface AuditLeaf {
 
 /** A tree in the form in which the replicated state stores it. */
 export interface TreePoint {
-  /** The number of leaves. */
   readonly size: number
   /** The roots of the perfect subtrees, largest first. There is one for each set bit of `size`. */
   readonly frontier: readonly Uint8Array[]
@@ -60,10 +59,7 @@ export interface AuditLogStore {
   /** Like `continueAt`, for the state of a snapshot. Missing leaves before it become a gap. */
   startAt(snapshot: TreePoint): Promise<void>
 
-  /**
-   * Moves the damaged files aside, where they stay until the next damage. After the next `startAt`, the whole log is a
-   * gap.
-   */
+  /** Moves the damaged files aside until the next damage. After the next `startAt`, the whole log is a gap. */
   setAside(): Promise<void>
 
   /** Appends leaves. Calls must not overlap. Once it resolves, the leaves survive a killed process. */
@@ -77,10 +73,7 @@ export interface AuditLogStore {
    * gap does not begin at `from`. Throws TILES_DAMAGED if the leaves before the gap do not lead to that frontier.
    */
   fill(from: number, leaves: readonly AuditLeaf[]): Promise<void>
-  /**
-   * Like `fill`, for a bundle whose content was removed. It stores the leaf hashes, and the leaves in `kept` that
-   * receipts need.
-   */
+  /** Like `fill`, for a removed bundle. It stores the leaf hashes, and the leaves in `kept` that receipts need. */
   fillHashes(
     from: number,
     hashes: readonly Uint8Array[],

@@ -37,7 +37,6 @@ export interface SignedCheckpoint {
   readonly checkpoint: ParsedCheckpoint
 }
 
-/** The only writer of a mirror. */
 export class LogMirror {
   readonly directory: string
   /** The first leaf whose content is mirrored, at the start of a tile. Earlier leaves have only their hashes. */

@@ -409,10 +409,7 @@ export class StoredAuditLog implements AuditLogStore {
   }
 }
 
-/**
- * Returns a node's audit log. It reads nothing before `continueAt` or `startAt`, and creates nothing before the first
- * leaf.
- */
+/** Returns a node's audit log, which reads nothing before `continueAt` or `startAt`. */
 export function openAuditLog(directory: string, disk: Disk = systemDisk): AuditLogStore {
   const parts = new DetachedParts(join(directory, 'parts'), disk)
   return new StoredAuditLog({ directory, files: disk.files, parts, after })

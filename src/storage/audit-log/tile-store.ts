@@ -27,7 +27,6 @@ import { guarded } from '../failure.js'
 import { publicFiles, replaceFile, type Files } from '../files.js'
 import { StoredTiles, tilesDamaged } from './stored-tiles.js'
 
-/** The contents of the record. */
 export interface TreeHead {
   readonly size: bigint
   readonly root: Uint8Array

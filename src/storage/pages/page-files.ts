@@ -70,10 +70,7 @@ export class PageFiles {
     this.#folder = folder
   }
 
-  /**
-   * Loads the pages that `db` lists. All pages are dropped if the files do not match the listings, or if `isKept` is
-   * false.
-   */
+  /** Loads the pages that `db` lists. All are dropped if they do not match the listings, or if `isKept` is false. */
   static async open(db: BinaryLevel, folder: PageFolder, isKept: boolean): Promise<PageFiles> {
     const names = (await folder.files.list(folder.directory)).filter((name) => fileName.test(name))
     let pages = new PageFiles(folder)

@@ -149,7 +149,6 @@ function readIds(reader: FieldReader): readonly string[] {
   return ids
 }
 
-/** One record of a snapshot's record stream. */
 export type SnapshotRecord = readonly [key: string, value: Uint8Array]
 
 /**
@@ -284,10 +283,7 @@ export async function infoAtEnds(
   return { ...head, size, digest: last.block.digest.toString('hex') }
 }
 
-/**
- * Yields the blocks of an open file, with one read for each. Stops at the end block, at damage, or at the end of the
- * file.
- */
+/** Yields the blocks of a file, one per read, up to the end block, the first damage or the end of the file. */
 export async function* blocksOf(
   file: { read(position: number, length: number): Promise<Buffer> },
   scan: SnapshotScan,

@@ -11,7 +11,6 @@ import type { SnapshotInfo, SnapshotReceiver, StateCheck } from './snapshot-stor
 
 interface ReceiverOptions {
   readonly files: Files
-  /** The path of the unfinished file. */
   readonly draft: string
   readonly info: SnapshotInfo
   /** Returns null if `isState` rejects the snapshot. */

@@ -4,7 +4,6 @@
  */
 import type { SnapshotMeta } from '../../raft/index.js'
 
-/** The contents of a snapshot's head block. */
 export interface SnapshotHead extends SnapshotMeta {
   /** 32 bytes in hex. A snapshot of another cluster is refused. */
   readonly clusterId: string
@@ -41,7 +40,6 @@ export interface SnapshotReceiver {
    * not match, it is discarded and FETCHED_DAMAGED is thrown.
    */
   finish(isState?: StateCheck): Promise<SnapshotInfo>
-  /** Discards the received data. */
   abort(): Promise<void>
 }
 
