@@ -14,7 +14,6 @@ import {
   type OpenedRisk,
 } from '../raw.js'
 import type { ClaimedDiff } from '../shown-diff.js'
-import { isOpenState } from './change-state.js'
 import { shownReport } from './shown-report.js'
 import { isOpenState } from './change-state.js'
 
