@@ -8,7 +8,10 @@
  * - `node`: the allowed built-in modules, or `'any'`.
  */
 const layers = {
-  base: { node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers'] },
+  base: {
+    npm: ['fastest-levenshtein'],
+    node: ['crypto', 'diagnostics_channel', 'fs', 'path', 'perf_hooks', 'timers'],
+  },
   raft: { pure: true },
   signing: {
     npm: ['sodium-native', '@noble/curves', '@noble/hashes', 'bcrypt-pbkdf'],
@@ -39,7 +42,7 @@ const layers = {
     types: ['storage', 'client'],
     npm: [
       ...['@grpc/grpc-js', 'pino', '@secretlint', '@prometheus-io/lezer-promql'],
-      ...['@opentelemetry', 'fastest-levenshtein'],
+      '@opentelemetry',
     ],
     node: 'any',
   },
@@ -90,7 +93,7 @@ const doors = [
   ...innerDoors,
 ]
 
-/** A node is wired here; only these files and the front door before them reach into node/. */
+/** A node is assembled here. Only these files and src/server/index.ts import src/node/index.ts. */
 const compose = '^src/server/(compose\\.ts$|start/)'
 const wiring = '^src/server/((compose|index)\\.ts$|start/)'
 
@@ -161,7 +164,7 @@ const rulesForAll = [
   {
     name: 'front-door',
     comment: 'A folder is entered by its index.ts (or a named side door). Export it there.',
-    from: { path: '^src/([^/]+)/', pathNot: wiring },
+    from: { path: '^src/([^/]+)/' },
     to: { path: '^src/[^/]+/', pathNot: ['^src/$1/', ...doors] },
   },
   {
@@ -175,6 +178,13 @@ const rulesForAll = [
     comment: 'The ports of a node see it through the types of src/node/ports/.',
     from: { path: '^src/(node/transport|server/[^/]+)/', pathNot: wiring },
     to: { path: '^src/node/', pathNot: '^src/node/(ports|config|transport)/' },
+  },
+  {
+    name: 'node-index-loads-a-node',
+    comment:
+      'src/node/index.ts loads the whole node. Import node/ports, node/config or node/tracing.',
+    from: { pathNot: [wiring, '^test/'] },
+    to: { path: '^src/node/index\\.ts$' },
   },
   {
     name: 'only-the-node-is-wired',

@@ -20,6 +20,7 @@ export {
   hasFeature,
   requireKnownLevel,
   signatureFormsAt,
+  type Feature,
 } from './bodies/features.js'
 export {
   decodeDocument,

@@ -77,6 +77,8 @@ const rulesForAll: readonly Violation[] = [
     file: 'src/server/grpc/door.ts',
     content: type('../../node/index.js'),
   },
+  { rule: 'front-door', file: 'src/server/start/deep.ts', content: value('../../raft/inner.js') },
+  { rule: 'node-index-loads-a-node', file: 'src/cli/heavy.ts', content: value('../node/index.js') },
   { rule: 'only-the-node-is-wired', file: 'src/server/other.ts', content: value('./compose.js') },
   {
     rule: 'only-the-node-is-wired',

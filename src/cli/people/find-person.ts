@@ -1,7 +1,7 @@
 /** Who is meant by what somebody typed: an id, or a name that only one person has. */
 import type { Person, PersonKey } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
-import { nearest } from '../../node/config/index.js'
+import { nearest } from '../../base/nearest.js'
 import type { Governance } from '../governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'

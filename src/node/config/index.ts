@@ -1,5 +1,4 @@
 export type { ConfigCallers, NodeConfig, WebhookEvent } from './types.js'
 export { loadNodeConfig } from './load.js'
 export { renderConfigurationDocs } from './render-docs.js'
-export { nearest } from './nearest.js'
 export { pageUrlOf } from './page-url.js'

@@ -8,7 +8,7 @@ import { CountersignError } from '../../base/errors.js'
 import { decodeText, listIn } from '../../base/text.js'
 import { isObject } from '../../base/unknown-json.js'
 import { firstFault, type Fault } from './first-fault.js'
-import { nearest } from './nearest.js'
+import { nearest } from '../../base/nearest.js'
 import {
   configurationSchema,
   environmentName,
