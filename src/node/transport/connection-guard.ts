@@ -8,6 +8,9 @@ import { CountersignError } from '../../base/errors.js'
 import { strangersMax } from './limits.js'
 import { parseAddress } from '../../base/address.js'
 
+/** The time for a refusal to reach the peer before its socket is destroyed. It must outlast a stall of either side. */
+const dismissAfterMs = 1000
+
 interface Connection {
   readonly socket: net.Socket
   timer: NodeJS.Timeout | null
@@ -78,7 +81,7 @@ export class ConnectionGuard {
     const connection = this.#connections.get(remote)
     if (connection === undefined) return
     if (connection.timer !== null) clearTimeout(connection.timer)
-    connection.timer = setTimeout(() => connection.socket.destroy(), 100)
+    connection.timer = setTimeout(() => connection.socket.destroy(), dismissAfterMs)
   }
 
   async close(): Promise<void> {
