@@ -3,7 +3,7 @@
  * start must find the log as it was before or after the running step, all that was acknowledged, and a state that
  * matches its applied index.
  */
-import { cp, rm } from 'node:fs/promises'
+import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { openStores, type OpenedStores } from '../../src/storage/index.js'
 import { powerCutDisk } from '../../src/storage/power-cut-disk.js'
@@ -40,12 +40,13 @@ export async function crashPointsOf(life: Life, folder: string): Promise<CrashPo
   for (const [name, cut] of Object.entries(cuts)) {
     for (let point = 1; ; point += 1) {
       const directory = join(folder, 'life')
-      await cp(empty, directory, { recursive: true })
+      // The asynchronous functions would wait for the thread pool a hundred times per point.
+      cpSync(empty, directory, { recursive: true })
       const { done, isOver } = await livedUntil(life, directory, point, cut(point))
       const wrong = await wrongIn(directory, states.slice(done, done + 2))
       const where = `${life.name}, ${name}, point ${point}, step ${done + 1}`
       if (wrong !== null) failures.push(`${where}: ${wrong}`)
-      await rm(directory, { recursive: true })
+      rmSync(directory, { recursive: true })
       if (isOver) break
       points += 1
     }
@@ -59,7 +60,7 @@ async function statesOf(
   empty: string,
   directory: string,
 ): Promise<readonly string[]> {
-  await cp(empty, directory, { recursive: true })
+  cpSync(empty, directory, { recursive: true })
   const states = [await logIn(directory)]
   for (const step of steps) {
     const stores = await openStores({ directory, identity, reserveBytes })
