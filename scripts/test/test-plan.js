@@ -40,9 +40,11 @@ const waiting = [
   { folders: ['system/cluster'] },
   { folders: ['faults/formal'] },
   { folders: ['system/install'], parts: Infinity },
-  // In one process these files would share a browser, and the first would close it.
-  { folders: ['web'], parts: Infinity },
+  { folders: ['web'], parts: 4 },
 ]
+
+/** These files change the time zone, which the browser tests must share with their browser. */
+const ownProcess = ['test/web/sentences.test.ts', 'test/web/typed.test.ts']
 
 /** These tests use virtual time or none, so they may run at a low priority. */
 const computing = [
@@ -55,7 +57,7 @@ const computing = [
 const folderOf = (file) => /^test\/((?:system\/|faults\/)?[^/]+)/.exec(file)[1]
 
 function groupsOf(files, { folders, parts = 1 }) {
-  const own = files.filter((file) => folders.includes(folderOf(file)))
+  const own = files.filter((file) => folders.includes(folderOf(file)) && !ownProcess.includes(file))
   const count = Math.min(parts, own.length)
   return Array.from({ length: count }, (_, part) => ({
     name: `${folders[0]}-${part + 1}`,
@@ -70,7 +72,10 @@ export function planOf(files) {
     .filter((folder) => !named.has(folder))
     .map((folder) => ({ folders: [folder] }))
   return {
-    waiting: [...waiting, ...others].flatMap((row) => groupsOf(files, row)),
+    waiting: [
+      ...[...waiting, ...others].flatMap((row) => groupsOf(files, row)),
+      ...files.filter((file) => ownProcess.includes(file)).map((file) => ({ name: file, files: [file] })),
+    ],
     computing: computing.flatMap((row) => groupsOf(files, row)),
   }
 }

@@ -34,7 +34,8 @@ export interface PageOptions {
 }
 
 const browser = await launch()
-t.teardown(() => browser.close())
+// The files of a process share the browser. `t.after` runs when the last has ended, `t.teardown` after each.
+t.after(() => browser.close())
 
 /** Launches a browser with a temporary profile. */
 async function launch(): Promise<Browser> {

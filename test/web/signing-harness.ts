@@ -16,7 +16,7 @@ import { FakeNode } from '../support/fake-admin-node.js'
 import { pageHarness, type PageHarness } from './browser.js'
 
 const folder = mkdtempSync(path.join(os.tmpdir(), 'countersign-page-'))
-t.teardown(() => {
+t.after(() => {
   rmSync(folder, { recursive: true, force: true })
 })
 /** The key files of carol, of carol with a passphrase, and of dave. */
