@@ -3,7 +3,7 @@ import { uptime } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { bootId, readClockAnchor, writeClockAnchor } from '../../src/storage/index.js'
-import { found, openAt } from './data.js'
+import { found, openAt } from './data-directories.js'
 
 const anchor = { uptimeMs: 1000, timeMs: 1_900_000_000_000 }
 

@@ -5,7 +5,7 @@ import t from 'tap'
 import { examineStores, repairStores } from '../../src/storage/index.js'
 import { Original, hurts, kinds, type Outcome } from './corruption.js'
 import { damagedMinority } from './damaged-minority.js'
-import { copyOf, cutTo, fileIn, identity, openAt, reserveBytes } from './data.js'
+import { copyOf, cutTo, fileIn, identity, openAt, reserveBytes } from './data-directories.js'
 import { noPeer } from './healthy-peer.js'
 
 const original = await Original.found(t.testdir())

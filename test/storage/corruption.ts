@@ -25,7 +25,7 @@ import {
   sizeOf,
   writtenEntries,
   zero,
-} from './data.js'
+} from './data-directories.js'
 import { healthyPeer } from './healthy-peer.js'
 
 export type Outcome = 'whole' | 'repaired' | 'refused'

@@ -5,7 +5,7 @@
 import { Buffer } from 'node:buffer'
 import { logIndex, type Entry } from '../../src/raft/index.js'
 import type { OpenedStores } from '../../src/storage/index.js'
-import { batch, entry, saveSnapshot } from './log-store.js'
+import { batch, entry, saveSnapshot } from './log-store-contract.js'
 
 export interface Step {
   readonly run: (stores: OpenedStores) => Promise<unknown>

@@ -17,7 +17,7 @@ import {
   identity,
   reserveBytes,
   writtenEntries,
-} from './data.js'
+} from './data-directories.js'
 import { healthyPeer } from './healthy-peer.js'
 import { StoppingDisk } from './stopping-disk.js'
 

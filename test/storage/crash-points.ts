@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { openStores, type OpenedStores } from '../../src/storage/index.js'
 import { powerCutDisk } from '../../src/storage/power-cut-disk.js'
 import type { Life } from './crash-lives.js'
-import { closeAll, found, identity, reserveBytes } from './data.js'
+import { closeAll, found, identity, reserveBytes } from './data-directories.js'
 import { StoppingDisk } from './stopping-disk.js'
 
 /** The kinds of power cut. Each gives the share of an unsynced write that survives, write by write. */

@@ -7,7 +7,7 @@ import { copyFile, cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { CountersignError } from '../../src/base/errors.js'
-import { batch, entry } from './log-store.js'
+import { batch, entry } from './log-store-contract.js'
 import {
   closeAll,
   copyOf,
@@ -20,7 +20,7 @@ import {
   openAt,
   sizeOf,
   zero,
-} from './data.js'
+} from './data-directories.js'
 
 const base = t.testdir()
 const withLog = join(base, 'log')

@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises'
 import { examineStores, soundEntry, type RepairSources } from '../../src/storage/index.js'
 import { hurts, kinds, type Original } from './corruption.js'
-import { copyOf, identity, reserveBytes } from './data.js'
+import { copyOf, identity, reserveBytes } from './data-directories.js'
 
 export interface Swept {
   readonly points: number

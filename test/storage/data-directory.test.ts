@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import t from 'tap'
 import { initialiseDataDirectory, openStores } from '../../src/storage/index.js'
 import { openFailure } from '../../src/storage/failure.js'
-import { batch, entry } from './log-store.js'
+import { batch, entry } from './log-store-contract.js'
 import { repositoryRoot } from '../support/repository.js'
-import { found, identity, openAt, reserveBytes } from './data.js'
+import { found, identity, openAt, reserveBytes } from './data-directories.js'
 
 const base = t.testdir()
 

@@ -1,6 +1,6 @@
 /** A process that writes entries until it is killed, and sends each acknowledged index to its parent. */
-import { batch, entry } from './log-store.js'
-import { openAt } from './data.js'
+import { batch, entry } from './log-store-contract.js'
+import { openAt } from './data-directories.js'
 
 const { logStore } = await openAt(process.argv[2] ?? '')
 await logStore.write(batch({ term: 1 }))

@@ -5,7 +5,7 @@ import type { LogBatch, LogStore } from '../../src/storage/index.js'
 import { initialiseDataDirectory, openStores } from '../../src/storage/index.js'
 import { MemoryLogDisk, MemorySnapshotDisk } from '../support/memory-stores.js'
 import { caseFails } from './failing-run.js'
-import { clusterId, logStoreCases, type LogDisk } from './log-store.js'
+import { clusterId, logStoreCases, type LogDisk } from './log-store-contract.js'
 
 const identity = { clusterId, nodeId: 'node-1', incarnation: '1c'.repeat(16) }
 

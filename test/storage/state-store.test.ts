@@ -5,7 +5,7 @@ import { openLevelStateStore } from '../../src/storage/level-state-store.js'
 import { powerCutDisk, powerCutStateStore, type StateStore } from '../../src/storage/index.js'
 import { MemoryStateDisk } from '../support/memory-stores.js'
 import { caseFails } from './failing-run.js'
-import { stateStoreCases, type StateDisk } from './state-store.js'
+import { stateStoreCases, type StateDisk } from './state-store-contract.js'
 
 const pointAt = (index: number) => ({ index, term: 1, digest: 'ab'.repeat(32) })
 

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { logIndex, type LogIndex } from '../../src/raft/index.js'
 import type { VerifiableLog } from '../../src/storage/index.js'
-import { batch, entry, saveSnapshot } from './log-store.js'
-import { closeAll, fileIn, foundWithTable, openAt, sizeOf, writtenEntries } from './data.js'
+import { batch, entry, saveSnapshot } from './log-store-contract.js'
+import { closeAll, fileIn, foundWithTable, openAt, sizeOf, writtenEntries } from './data-directories.js'
 
 async function verifyAll(log: VerifiableLog, entriesMax: number): Promise<number> {
   let portions = 0

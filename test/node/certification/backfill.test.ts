@@ -13,7 +13,7 @@ import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, FetchQuery } from '../../../src/wire/index.js'
 import { auditHarness, holderOf, tell, treeIn } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 /** Pauses that take no time. */
 const hurried: Clock = {

@@ -18,7 +18,7 @@ import {
 } from '../../../src/signing/index.js'
 import { checkReceiptFile, decodeReceiptFile } from '../../../src/audit/receipt/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { write } from '../engine/work.js'
+import { write } from '../engine/write-changes.js'
 
 await t.test('what is applied is certified, also after the leader is gone', async (t) => {
   const cluster = new InProcessCluster({ certifies: true })

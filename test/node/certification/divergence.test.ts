@@ -10,7 +10,7 @@ import { MultisetDigest, recordHash } from '../../../src/state-machine/index.js'
 import { Diverged, type Divergence } from '../../../src/node/certification/divergence.js'
 import { encodeCanonical, fromBase64, type Json } from '../../../src/signing/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 /** Those of `wrong` do not take what bob has signed when they apply it. */
 function clusterWith(wrong: ReadonlySet<string>, nodes: number): InProcessCluster {

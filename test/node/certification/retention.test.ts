@@ -8,7 +8,7 @@ import { removeOldEntries } from '../../../src/node/snapshots/snapshots.js'
 import { group, json, nodeAt } from '../../support/state-machine/harness.js'
 import { auditHarness, holderOf, tell } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 const log = pino({ level: 'silent' })
 const path = '/sys/cluster/auditFrom'

@@ -5,7 +5,7 @@ import { composePropose, sign } from '../../../src/client/index.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { steadyClock } from '../../support/steady-clock.js'
-import { allAgree } from './work.js'
+import { allAgree } from './write-changes.js'
 
 const hourMs = 3_600_000
 const stages: readonly Stage[] = [

@@ -7,7 +7,7 @@ import type { Json } from '../../../src/signing/index.js'
 import { autopilot } from '../../support/state-machine/healing-harness.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { steadyClock } from '../../support/steady-clock.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 /** A clock whose wall time can jump by hours. Its monotonic time, which the nodes use to measure each other, does not. */
 class LeapingClock implements Clock {

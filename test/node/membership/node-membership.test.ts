@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Json } from '../../../src/signing/index.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 const pathOf = (id: string): string => `/sys/nodes/${id}`
 const rolesOn = (cluster: InProcessCluster, id: string): Readonly<Record<string, string>> =>

@@ -11,7 +11,7 @@ import { logIndex, term, type Configuration, type Entry } from '../../../src/raf
 import type { RepairSources } from '../../../src/storage/index.js'
 import { MemorySnapshotDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, Holding, FetchQuery } from '../../../src/wire/index.js'
-import { entry } from '../../storage/log-store.js'
+import { entry } from '../../storage/log-store-contract.js'
 import { StateMachineHarness } from '../../support/state-machine/harness.js'
 
 const clusterId = 'c1'.repeat(32)

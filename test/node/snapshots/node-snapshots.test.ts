@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 await t.test(
   'a node that is far behind is fed a snapshot; its watchers miss nothing',

@@ -14,7 +14,7 @@ import {
   MemorySnapshotDisk,
   MemoryStateDisk,
 } from '../../support/memory-stores.js'
-import { leavesOf, pointAt } from '../../storage/audit-log/audit-log-store.js'
+import { leavesOf, pointAt } from '../../storage/audit-log/audit-log-store-contract.js'
 
 const clusterId = 'c1'.repeat(32)
 

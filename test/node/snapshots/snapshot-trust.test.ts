@@ -15,7 +15,7 @@ import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import { json, nodeAt, StateMachineHarness } from '../../support/state-machine/harness.js'
 import { auditHarness, holderOf, tell, type ToldLog } from '../certification/audited-log.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
-import { allAgree, write } from '../engine/work.js'
+import { allAgree, write } from '../engine/write-changes.js'
 
 const log = pino({ level: 'silent' })
 const encoder = new TextEncoder()

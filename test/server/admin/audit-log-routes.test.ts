@@ -9,7 +9,7 @@ import type { AuditFacts } from '../../../src/state-machine/index.js'
 import { detachedDigest } from '../../../src/signing/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
-import { leafAt, leavesOf, partOf } from '../../storage/audit-log/audit-log-store.js'
+import { leafAt, leavesOf, partOf } from '../../storage/audit-log/audit-log-store-contract.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 const note = 'example/c1\n300\nnot checked here\n\n— key signature\n'

@@ -10,7 +10,7 @@ import { PowerCutFiles } from '../../../src/storage/power-cut-disk.js'
 import type { PartStore } from '../../../src/storage/audit-log/detached-parts.js'
 import { StoredAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
 import { detachedDigest } from '../../../src/signing/index.js'
-import { leavesOf, pointAt, wrongIn } from './audit-log-store.js'
+import { leavesOf, pointAt, wrongIn } from './audit-log-store-contract.js'
 import { cuts, type CrashPoints } from '../crash-points.js'
 import { StoppingDisk } from '../stopping-disk.js'
 

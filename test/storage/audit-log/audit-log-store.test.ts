@@ -5,7 +5,7 @@ import { DetachedParts } from '../../../src/storage/audit-log/detached-parts.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import { StoredAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
-import { auditLogCases, type AuditLogDisk } from './audit-log-store.js'
+import { auditLogCases, type AuditLogDisk } from './audit-log-store-contract.js'
 import { caseFails } from '../failing-run.js'
 
 const never = () => () => undefined

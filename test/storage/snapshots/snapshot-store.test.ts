@@ -7,7 +7,7 @@ import { openSnapshotStore } from '../../../src/storage/snapshots/file-snapshot-
 import { systemFiles } from '../../../src/storage/files.js'
 import { configurationOf, logIndex, term } from '../../../src/raft/index.js'
 import { caseFails } from '../failing-run.js'
-import { clusterId, snapshotStoreCases, type SnapshotDisk } from './snapshot-store.js'
+import { clusterId, snapshotStoreCases, type SnapshotDisk } from './snapshot-store-contract.js'
 
 function memoryDisk(): SnapshotDisk {
   let now = 100_000

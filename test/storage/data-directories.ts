@@ -9,7 +9,7 @@ import {
   type OpenedStores,
   type RecoveredLog,
 } from '../../src/storage/index.js'
-import { batch, entry, saveSnapshot } from './log-store.js'
+import { batch, entry, saveSnapshot } from './log-store-contract.js'
 
 export const identity = {
   clusterId: 'c1'.repeat(32),
