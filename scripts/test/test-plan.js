@@ -74,7 +74,9 @@ export function planOf(files) {
   return {
     waiting: [
       ...[...waiting, ...others].flatMap((row) => groupsOf(files, row)),
-      ...files.filter((file) => ownProcess.includes(file)).map((file) => ({ name: file, files: [file] })),
+      ...files
+        .filter((file) => ownProcess.includes(file))
+        .map((file) => ({ name: file, files: [file] })),
     ],
     computing: computing.flatMap((row) => groupsOf(files, row)),
   }

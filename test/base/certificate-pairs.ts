@@ -12,7 +12,7 @@ export const dayMs = 24 * 3_600_000
 export const authorityOf = (nowMs: number, days = 3650): Promise<Authority> =>
   makeAuthority('test', { wallMs: nowMs, validForMs: days * dayMs })
 
-export interface Wish {
+export interface CertificateOptions {
   readonly id?: string
   /** Days until the certificate expires; negative if it has expired. */
   readonly days?: number
@@ -23,7 +23,7 @@ export interface Wish {
 export async function identityOf(
   authority: Authority,
   nowMs: number,
-  { id = 'node-1', days = 100, names = [] }: Wish = {},
+  { id = 'node-1', days = 100, names = [] }: CertificateOptions = {},
 ): Promise<Identity> {
   const notAfter = new Date(nowMs + days * dayMs)
   const validity = { notBefore: new Date(Math.min(nowMs, notAfter.getTime()) - dayMs), notAfter }

@@ -76,7 +76,7 @@ await t.test(
     const on = await grpcHarness(t, { size: 1 })
     const message = await on.propose('alice', put('/prod/a'))
     const never = () => new Promise<never>(() => undefined)
-    on.cluster.first.twists.push(never, never, never)
+    on.cluster.first.scripted.push(never, never, never)
     await makeBusy(on.client)
     const stop = new AbortController()
     const cancelled = on.client.propose(message, { signal: stop.signal })
@@ -91,7 +91,7 @@ await t.test('a node that stops answers what it has taken', async (t) => {
   const on = await grpcHarness(t, { size: 1, limits: { stopGraceMs: 60_000 } })
   const message = await on.propose('alice', put('/prod/a'))
   let stopped: Promise<void> | undefined
-  on.cluster.first.twists.push(async (_command, run) => {
+  on.cluster.first.scripted.push(async (_command, run) => {
     stopped = on.apis[0]!.stop()
     await turn()
     return run()

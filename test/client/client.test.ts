@@ -10,7 +10,7 @@ import {
 } from '../../src/client/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { signerOf } from '../support/state-machine/harness.js'
-import type { Twist } from '../support/fake-cluster.js'
+import type { ScriptedAnswer } from '../support/fake-cluster.js'
 import { proposal, grpcHarness, type GrpcHarness } from '../support/grpc-harness.js'
 import { callClock, plentyMs } from './call-clock.js'
 
@@ -179,7 +179,7 @@ await t.test('a lost answer is asked for again with the same bytes', async (t) =
   const on = await grpcHarness(t)
   const { client, cluster } = on
   const message = await on.propose('alice', [put('/prod/a', 1)])
-  cluster.first.twists.push(async (_command, run) => {
+  cluster.first.scripted.push(async (_command, run) => {
     run()
     cluster.elect('node-2')
     throw new CountersignError('UNKNOWN_OUTCOME', 'Leadership was lost.')
@@ -205,7 +205,7 @@ await t.test(
     const endTime = callClock(t)
     const asked = new Set<string>()
     for (const node of cluster.nodes) {
-      node.twists.push(async () => {
+      node.scripted.push(async () => {
         asked.add(node.id)
         if (asked.size === cluster.nodes.length) endTime()
         throw node.notLeader()
@@ -222,7 +222,7 @@ await t.test(
       const old = new CountersignError('NOT_LEADER', 'old news', {
         details: { leaderId: 'node-1', term: 1, clientAddress: '127.0.0.1:1' },
       })
-      cluster.node(node).twists.push(() => Promise.reject(old))
+      cluster.node(node).scripted.push(() => Promise.reject(old))
     }
     await client.status()
     t.match(await client.propose(message), { state: 'OPEN' })
@@ -271,7 +271,7 @@ await t.test('nobody there: UNREACHABLE names what was tried; a lost write is op
   await on.restart(on.cluster.first)
   // Three attempts: one that a busy machine ends before it was sent proves nothing.
   for (let at = 0; at < 3; at += 1) {
-    on.cluster.first.twists.push(() => new Promise(() => undefined))
+    on.cluster.first.scripted.push(() => new Promise(() => undefined))
   }
   t.equal(await codeOf(on.client.propose(message, { deadlineMs: 1_500 })), 'UNKNOWN_OUTCOME')
 })
@@ -279,7 +279,7 @@ await t.test('nobody there: UNREACHABLE names what was tried; a lost write is op
 await t.test('abort and close end a call with CANCELLED', async (t) => {
   const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
-  on.cluster.first.twists.push(() => new Promise(() => undefined))
+  on.cluster.first.scripted.push(() => new Promise(() => undefined))
   const abort = new AbortController()
   const call = on.client.propose(message, { signal: abort.signal })
   setImmediate(() => {
@@ -293,7 +293,7 @@ await t.test('abort and close end a call with CANCELLED', async (t) => {
 await t.test('BUSY waits and sends again', async (t) => {
   const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
-  on.cluster.first.twists.push(() =>
+  on.cluster.first.scripted.push(() =>
     Promise.reject(new CountersignError('BUSY', 'full', { details: { retryAfterMs: 1 } })),
   )
   t.match(await on.client.propose(message), { state: 'OPEN', repeated: false })
@@ -316,14 +316,14 @@ await t.test('a stream of proposals moves to the next leader and loses none', as
     messages.push(await on.propose('alice', [put(`/prod/p${i}`, i)]))
   }
   let seen = 0
-  const moving: Twist = async (_command, run) => {
+  const moving: ScriptedAnswer = async (_command, run) => {
     const result = run()
     seen += 1
     if (seen < 10) return Promise.resolve(result)
     cluster.elect('node-2')
     throw new CountersignError('UNKNOWN_OUTCOME', 'Leadership was lost.')
   }
-  cluster.first.twists.push(...Array.from({ length: 10 }, () => moving))
+  cluster.first.scripted.push(...Array.from({ length: 10 }, () => moving))
   const stream = client.proposeStream()
   const results = await Promise.all(messages.map((message) => stream.submit(message)))
   await stream.end()

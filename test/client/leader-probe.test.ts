@@ -55,7 +55,7 @@ await t.test('the same bytes go to the new leader, and are applied once', async 
   const message = await on.propose('alice', [{ action: 'put', path: '/prod/a', value: 1 }])
   // Frozen when it has taken the command: it never answers.
   const taken = new Promise<void>((resolve) => {
-    on.cluster.first.twists.push(() => {
+    on.cluster.first.scripted.push(() => {
       resolve()
       return new Promise(() => undefined)
     })

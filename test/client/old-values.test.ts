@@ -51,7 +51,7 @@ await t.test(
     harness.activated({ '/prod/a': 1, '/prod/b': 2 })
     harness.tick(minute)
     harness.tick(20 * minute)
-    harness.askBack('bob', harness.activated({ '/prod/b': 3 }))
+    harness.askRollback('bob', harness.activated({ '/prod/b': 3 }))
     harness.certify()
     const paths = ['/sys/people/bob', '/prod/a', '/prod/b', '/prod/none']
     t.match(await oldValues(harness, paths), [{ id: 'bob' }, 1, 2, null])

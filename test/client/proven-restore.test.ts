@@ -6,7 +6,7 @@ import { Proofs } from '../../src/client/proofs.js'
 import { ProvenCursor } from '../../src/client/watch.js'
 import { encodeCanonical, verifyStrict, type Json } from '../../src/signing/index.js'
 import { quorum, ReceiptHarness } from '../support/state-machine/receipt-harness.js'
-import { broken, withEmergencies } from '../support/state-machine/emergencies.js'
+import { activeEmergency, withEmergencies } from '../support/state-machine/emergencies.js'
 import { begun, restored } from '../support/state-machine/restores.js'
 import { stagedHarness } from '../support/state-machine/staged-changes.js'
 import { day, hour, json, minute, outcome } from '../support/state-machine/harness.js'
@@ -90,7 +90,7 @@ await t.test('every node refuses the grant from level 11 on, and an old log repl
     const harness = harnessOf(level)
     const changeId = harness.activated({ '/prod/new': 2 })
     harness.restore()
-    harness.askBack('alice', changeId)
+    harness.askRollback('alice', changeId)
     t.equal(harness.state(changeId), state)
   }
   t.end()
@@ -100,7 +100,7 @@ await t.test('a change after the restore has its grant', async (t) => {
   const harness = harnessOf()
   harness.restore()
   const changeId = harness.activated({ '/prod/a': 2 })
-  harness.askBack('alice', changeId)
+  harness.askRollback('alice', changeId)
   t.equal(harness.state(changeId), 'ROLLED_BACK')
   t.same(await provenValues(harness), before)
 })
@@ -136,7 +136,7 @@ await t.test('detectors do not roll back or freeze a change from before', (t) =>
 
 await t.test('an emergency that nobody ratifies becomes overdue', async (t) => {
   const harness = harnessOf()
-  const changeId = broken(harness, { '/prod/a': 9 })
+  const changeId = activeEmergency(harness, { '/prod/a': 9 })
   harness.tick(minute)
   harness.restore()
   const { events } = harness.tick(2 * day)
@@ -161,7 +161,7 @@ await t.test('a restore rolls back a rollout that has not reached everybody', as
   t.same(await provenValues(harness), before)
   const later = harness.activated({ '/prod/a': 3 })
   t.same(await provenValues(harness), { ...before, '/prod/a': 3 })
-  harness.askBack('alice', later)
+  harness.askRollback('alice', later)
   t.same(await provenValues(harness), before)
   harness.restore()
   t.same(await provenValues(harness), before, 'and after a second restore')
@@ -179,7 +179,7 @@ await t.test('a rollout that outlived a restore is held until people roll it bac
   harness.tick(minute)
   harness.tick(hour)
   t.match(harness.change(changeId).rollout, { state: 'held', stage: 0 })
-  broken(harness, { '/prod/a': 9 })
+  activeEmergency(harness, { '/prod/a': 9 })
   proposeRollback(harness, changeId, { '/prod/b': 1 })
   t.same(await provenValues(harness), { ...before, '/prod/a': 9 })
 })

@@ -5,7 +5,7 @@ import { Proofs } from '../../src/client/proofs.js'
 import { ProvenCursor } from '../../src/client/watch.js'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import type { WatchResponse } from '../../src/wire/index.js'
-import { broken, withEmergencies } from '../support/state-machine/emergencies.js'
+import { activeEmergency, withEmergencies } from '../support/state-machine/emergencies.js'
 import { minute } from '../support/state-machine/harness.js'
 import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 
@@ -51,10 +51,10 @@ const stories: Readonly<Record<string, (harness: ReceiptHarness, changeId: strin
     harness.tick(10 * minute)
   },
   'it is taken back before': (harness, changeId) => {
-    harness.askBack('alice', changeId)
+    harness.askRollback('alice', changeId)
   },
   'an emergency writes over a part of it': (harness, changeId) => {
-    broken(harness, { '/prod/a': 9 })
+    activeEmergency(harness, { '/prod/a': 9 })
     harness.steer('resume', 'alice', changeId)
     harness.tick(minute)
     harness.tick(10 * minute)

@@ -26,7 +26,7 @@ export const kinds = [
 ] as const
 export type Kind = (typeof kinds)[number]
 
-export interface MadeUp {
+export interface SyntheticIncident {
   readonly kind: Kind
   /** The id of the change that caused the incident, if one did. */
   readonly guilty: string | undefined
@@ -52,7 +52,7 @@ function randomOf(seed: number): () => number {
   }
 }
 
-export function makeIncident(kind: Kind, seed: number): MadeUp {
+export function makeIncident(kind: Kind, seed: number): SyntheticIncident {
   // Some faults are too small to raise an alert, so draw again until one does.
   for (let attempt = 0; ; attempt += 1) {
     const made = tryIncident(kind, randomOf(seed * 1000 + attempt))
@@ -60,7 +60,7 @@ export function makeIncident(kind: Kind, seed: number): MadeUp {
   }
 }
 
-function tryIncident(kind: Kind, random: () => number): MadeUp | undefined {
+function tryIncident(kind: Kind, random: () => number): SyntheticIncident | undefined {
   const between = (low: number, high: number): number => low + (high - low) * random()
   const pick = <T>(from: readonly T[]): T => from[Math.floor(random() * from.length)]!
   const calls = services.flatMap((caller, at): Call[] => {

@@ -19,7 +19,7 @@ import {
   year,
 } from '../support/state-machine/clock-jumps.js'
 import { emergency } from '../support/state-machine/emergencies.js'
-import { approvers, goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
+import { approvers, startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import {
   day,
   hour,
@@ -110,7 +110,7 @@ await t.test('whoever waits does not wait longer than the policies ask', (t) => 
   const ahead = harness.propose({ by: 'alice', set: { '/prod/ahead': 1 } })
   harness.tick(minute)
   const baking = harness.carry({ by: 'alice', set: { '/prod/a': 9 } }, approvers)
-  const staged = goingOut(harness, { '/prod/b': 9 })
+  const staged = startRollout(harness, { '/prod/b': 9 })
   const urgent = harness.carry(emergency({ '/prod/c': 6 }, 'dave'), ['erin'])
   const key = signerOf('bob later')
   const joining = { [`/sys/keys/${key.keyId}`]: json(harness.newKey('bob', key)) }
@@ -147,7 +147,7 @@ await t.test(
     const right = harness.now
     jump(harness, year)
     harness.carry({ by: 'alice', set: { '/prod/a': 9 } }, approvers)
-    goingOut(harness, { '/prod/b': 9 })
+    startRollout(harness, { '/prod/b': 9 })
     setBack(harness, right + minute)
     harness.tick(10 * minute)
     const [changed, staged] = harness.machine.reads.live().slice(-3)
@@ -165,7 +165,7 @@ await t.test('a freeze that people set is in force again, and what has ended sta
   const right = harness.now
   const freeze = { paths: ['/prod/**'], from: right, until: right + day, reason: 'Audit' }
   const back = harness.carry({ by: 'alice', set: { '/prod/a': 5 } }, approvers)
-  for (const by of ['dave', 'erin']) harness.askBack(by, back.changeId)
+  for (const by of ['dave', 'erin']) harness.askRollback(by, back.changeId)
   t.equal(harness.state(back.changeId), 'ROLLED_BACK')
   const open = harness.propose({ by: 'alice', set: { '/prod/z': 1 } })
   harness.carry({ by: 'alice', set: { '/sys/freezes/audit': freeze } }, approvers)
@@ -174,7 +174,7 @@ await t.test('a freeze that people set is in force again, and what has ended sta
   t.equal(harness.state(open.changeId), 'EXPIRED')
   setBack(harness, right + minute)
   t.equal(harness.state(open.changeId), 'EXPIRED')
-  t.match(outcome(harness.askBack('dave', back.changeId)), 'GRANT_USED')
+  t.match(outcome(harness.askRollback('dave', back.changeId)), 'GRANT_USED')
   const { changeId } = harness.propose({ by: 'alice', set: { '/prod/y': 1 } })
   for (const by of approvers) harness.approve(by, changeId)
   t.equal(harness.state(changeId), 'APPROVED')

@@ -1,6 +1,6 @@
 /** The moments for which a Tick is written: all at which time alters something, and no others. */
 import t from 'tap'
-import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
+import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import {
   StateMachineHarness,
   day,
@@ -35,7 +35,7 @@ await t.test('an open change needs no Tick before it expires', (t) => {
 
 await t.test('a rollout needs one for each stage', (t) => {
   const harness = stagedHarness()
-  goingOut(harness)
+  startRollout(harness)
   harness.tick()
   const from = harness.now
   t.same(ticksWithin(harness, day), [from + 5 * minute, from + 15 * minute])

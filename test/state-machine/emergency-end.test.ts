@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { casesOf } from '../support/property-seed.js'
-import { broken, operators, harnessOf } from '../support/state-machine/emergencies.js'
+import { activeEmergency, operators, harnessOf } from '../support/state-machine/emergencies.js'
 import { day, hour, minute, type StateMachineHarness } from '../support/state-machine/harness.js'
 
 const paths = fc.subarray(['/prod/a', '/prod/b'], { minLength: 1 })
@@ -36,7 +36,7 @@ function play(harness: StateMachineHarness, events: readonly Event[]): readonly 
         break
       }
       case 'break':
-        emergencies.push(broken(harness, valuesAt(each.paths, value)))
+        emergencies.push(activeEmergency(harness, valuesAt(each.paths, value)))
         break
       case 'write':
         harness.carry({ by: 'alice', set: valuesAt(each.paths, value) }, operators)

@@ -4,7 +4,7 @@ import { LogReplay, restoreMachine } from '../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict, type Json } from '../../src/signing/index.js'
 import {
   breakGlass,
-  broken,
+  activeEmergency,
   emergency,
   operators,
   why,
@@ -90,10 +90,10 @@ await t.test(
     for (const by of operators) harness.approve(by, other.changeId)
     t.match(harness.change(other.changeId).explanation.blocked, [{ code: 'OVERLAPS_BAKE' }])
     harness.carry({ by: 'alice', set: { '/sys/freezes/f': freeze(['ordinary']) } }, operators)
-    broken(harness)
+    activeEmergency(harness)
     t.equal(harness.state(other.changeId), 'STALE')
     harness.tick(2 * hour)
-    broken(harness)
+    activeEmergency(harness)
     const hard = { '/sys/freezes/f': freeze(['emergency', 'ordinary']) }
     harness.carry({ by: 'alice', set: hard }, operators)
     const { changeId } = harness.propose(emergency({ '/prod/a': 4 }))
@@ -105,7 +105,7 @@ await t.test(
 
 await t.test('ratified in time it stays for good', (t) => {
   const harness = harnessOf()
-  const changeId = broken(harness)
+  const changeId = activeEmergency(harness)
   t.equal(outcome(harness.decide('ratify', 'alice', changeId)), 'SELF_APPROVAL')
   t.equal(outcome(harness.decide('ratify', 'bob', changeId)), 'NOT_IN_GROUP')
   t.equal(
@@ -139,7 +139,7 @@ await t.test('only an active emergency can be ratified', (t) => {
 
 await t.test('overdue it is undone, exactly', (t) => {
   const harness = harnessOf()
-  const changeId = broken(harness, { '/prod/a': 2, '/prod/new': 1 })
+  const changeId = activeEmergency(harness, { '/prod/a': 2, '/prod/new': 1 })
   harness.decide('ratify', 'carol', changeId)
   // The day begins with the first Tick after the effect.
   t.match(harness.machine.timedPending(), { pending: true, startsWait: true })
@@ -161,8 +161,8 @@ await t.test('overdue it is undone, exactly', (t) => {
 
 await t.test('with a later write it stands, and the alarm too until somebody acts', (t) => {
   const harness = harnessOf()
-  const first = broken(harness)
-  const second = broken(harness, { '/prod/b': 2 })
+  const first = activeEmergency(harness)
+  const second = activeEmergency(harness, { '/prod/b': 2 })
   harness.carry({ by: 'alice', set: { '/prod/a': 3 } }, operators)
   harness.carry({ by: 'alice', set: { '/prod/b': 3 } }, operators)
   harness.tick(minute)
@@ -184,8 +184,8 @@ await t.test(
   'several that end at one Tick go in the order of their ids, before activations',
   (t) => {
     const harness = harnessOf()
-    const below = broken(harness)
-    const above = broken(harness, { '/prod/a': 3 })
+    const below = activeEmergency(harness)
+    const above = activeEmergency(harness, { '/prod/a': 3 })
     harness.tick(minute)
     const notBefore = harness.machine.logTime + day
     const waiting = harness.propose({ by: 'alice', set: { '/prod/a': 4 }, schedule: { notBefore } })
@@ -212,7 +212,7 @@ await t.test('a rule that too few people could ratify under is refused', (t) => 
 await t.test('an auditor comes to the same from the leaves alone, and so does a restart', (t) => {
   const harness = harnessOf()
   const [kept, undone, stuck] = ['/prod/a', '/prod/b', '/prod/c'].map((path) =>
-    broken(harness, { [path]: 2 }),
+    activeEmergency(harness, { [path]: 2 }),
   )
   for (const by of ['carol', 'dave']) harness.decide('ratify', by, kept ?? '')
   harness.carry({ by: 'alice', set: { '/prod/c': 3 } }, operators)

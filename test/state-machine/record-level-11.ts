@@ -39,7 +39,7 @@ export function recordLevelEleven(): string {
   carry({ [image(2)]: 1 })
   harness.tick()
   harness.tick(2 * hour)
-  harness.askBack('dave', carry({ [image(2)]: null }))
+  harness.askRollback('dave', carry({ [image(2)]: null }))
 
   const removal = harness.propose({ by: 'dave', set: revoking(harness, 'dave') }).changeId
   harness.withdraw('dave', removal)

@@ -77,15 +77,15 @@ function governed(harness: StateMachineHarness): void {
 function takenBack(harness: StateMachineHarness): void {
   const set = { '/watched/a': 1, '/watched/shop/port': 8081 }
   const first = harness.carry({ by: 'alice', set }, quorum)
-  harness.askBack('bob', first.changeId)
-  harness.askBack('dave', first.changeId)
-  harness.askBack('erin', first.changeId)
-  harness.askBack('erin', first.changeId)
+  harness.askRollback('bob', first.changeId)
+  harness.askRollback('dave', first.changeId)
+  harness.askRollback('erin', first.changeId)
+  harness.askRollback('erin', first.changeId)
   const second = harness.carry({ by: 'alice', set: { '/watched/a': 2 } }, quorum)
   harness.detect('detector', second.changeId)
   harness.tick(minute)
   harness.tick(20 * minute)
-  harness.askBack('dave', second.changeId)
+  harness.askRollback('dave', second.changeId)
   const { changeId, contentDigest } = second
   const target = { changeId, contentDigest }
   harness.carry({ by: 'bob', set: { '/watched/a': null }, kind: 'rollback', target }, [

@@ -71,12 +71,12 @@ function blamed(harness: StateMachineHarness): void {
   harness.detect('detector-1', frozen.changeId, { ...both, action: 'freeze' })
   harness.detect('detector-2', frozen.changeId, { ...both, action: 'freeze' })
   harness.tick(hour)
-  harness.askBack('dave', frozen.changeId)
+  harness.askRollback('dave', frozen.changeId)
   const off = { '/sys/cluster/automation': json('off') }
   harness.carry({ by: 'alice', set: off, kind: 'node' }, quorum)
   const third = harness.carry({ by: 'alice', set: { '/watched/c': 1 } }, quorum)
   for (const by of detectors) harness.detect(by, third.changeId, both)
-  harness.askBack('dave', third.changeId)
+  harness.askRollback('dave', third.changeId)
 }
 
 /** One emergency is ratified, one is undone, and one cannot be undone. */

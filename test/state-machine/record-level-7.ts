@@ -13,7 +13,7 @@ import { autopilot, HealingHarness, quorum } from '../support/state-machine/heal
 import { textOfLog } from './record-level-1.js'
 import {
   approvers,
-  goingOut,
+  startRollout,
   plan,
   stagedHarness,
 } from '../support/state-machine/staged-changes.js'
@@ -27,7 +27,7 @@ export function recordLevelSeven(): string {
   const signals = { '/sys/signals/errors': signalOf(['metrics', 'probe']) }
   harness.carry({ by: 'alice', set: signals, kind: 'policy' }, approvers)
 
-  const whole = goingOut(harness)
+  const whole = startRollout(harness)
   harness.tick(second)
   harness.steer('pause', 'dave', whole)
   harness.tick(6 * minute)
@@ -35,18 +35,18 @@ export function recordLevelSeven(): string {
   harness.steer('resume', 'erin', whole)
   for (const time of [minute, 6 * minute, 11 * minute, 21 * minute]) harness.tick(time)
 
-  const blamed = goingOut(harness, { '/prod/a': 3, '/prod/b': null })
+  const blamed = startRollout(harness, { '/prod/a': 3, '/prod/b': null })
   harness.tick(second)
   harness.detect('detector-1', blamed)
   harness.tick(minute)
   const both = { sources: ['metrics', 'probe'] }
   for (const by of ['detector-2', 'detector-3']) harness.detect(by, blamed, both)
 
-  const asked = goingOut(harness, { '/prod/c': 1 })
-  harness.askBack('dave', asked)
-  goingOut(harness, { '/prod/a': 5 })
+  const asked = startRollout(harness, { '/prod/c': 1 })
+  harness.askRollback('dave', asked)
+  startRollout(harness, { '/prod/a': 5 })
   harness.carry(emergency({ '/prod/a': 6 }, 'dave'), ['erin'])
-  const waits = goingOut(harness, { '/prod/d': 1 }, [{ share: 100, bake: '5m' }])
+  const waits = startRollout(harness, { '/prod/d': 1 }, [{ share: 100, bake: '5m' }])
   harness.propose({ by: 'alice', set: { '/prod/after': 1 }, dependsOn: [waits] })
   harness.propose({ by: 'alice', set: { '/prod/odd': 1 }, stages: plan.slice(0, 1) })
   harness.tick(minute)

@@ -88,7 +88,7 @@ for (const [what, setOf] of Object.entries({ revoking, suspending, leaving })) {
     harness.approve('bob', changeId)
     harness.approve('carol', changeId)
     t.equal(harness.change(changeId).state, 'ACTIVE')
-    t.equal(codeOf(harness.askBack('erin', changeId)), 'NO_GRANT')
+    t.equal(codeOf(harness.askRollback('erin', changeId)), 'NO_GRANT')
   })
 }
 
@@ -149,7 +149,7 @@ await t.test('an earlier edit of a person neither delays nor voids their removal
   const baking = harness.carry({ by: 'alice', set }, ['bob', 'carol']).changeId
   const { changeId } = harness.propose({ by: 'alice', set: suspending(harness, 'dave') })
   harness.approve('bob', changeId)
-  t.equal(codeOf(harness.askBack('dave', baking)), 'ROLLBACK_CONFLICT')
+  t.equal(codeOf(harness.askRollback('dave', baking)), 'ROLLBACK_CONFLICT')
   harness.approve('carol', changeId)
   t.equal(harness.change(changeId).state, 'ACTIVE')
 })
@@ -172,7 +172,7 @@ await t.test('a rollback undoes wider access, and never narrower access', async 
     harness.tick()
     harness.tick(day)
     const { changeId } = harness.carry({ by: 'alice', kind, set: after }, ['bob', 'carol'])
-    t.equal(codeOf(harness.askBack('dave', changeId)), answer, JSON.stringify(after))
+    t.equal(codeOf(harness.askRollback('dave', changeId)), answer, JSON.stringify(after))
   }
 })
 
@@ -229,7 +229,7 @@ await t.test('one person can revoke a deployment, and cannot bring one back', as
       harness.tick()
       harness.tick(2 * 60 * 60 * 1000)
       const ended = harness.carry({ by: 'alice', set: { [image(1)]: value } }, ['bob', 'carol'])
-      t.equal(codeOf(harness.askBack('dave', ended.changeId)), answer, `${value} at ${level}`)
+      t.equal(codeOf(harness.askRollback('dave', ended.changeId)), answer, `${value} at ${level}`)
     }
   }
   const harness = safeHarness()
@@ -237,14 +237,14 @@ await t.test('one person can revoke a deployment, and cannot bring one back', as
   harness.tick()
   harness.tick(2 * 60 * 60 * 1000)
   const set = { [image(1)]: null, [image(2)]: 'approved' }
-  harness.askBack('dave', harness.carry({ by: 'alice', set }, ['bob', 'carol']).changeId)
+  harness.askRollback('dave', harness.carry({ by: 'alice', set }, ['bob', 'carol']).changeId)
   t.same([harness.value(image(1)), harness.value(image(2))], [undefined, undefined])
   const plan = { plan: 'ops', ops: [{ action: 'put', path: image(3), value: 'approved' }] } as const
   const hidden = harness.carry({ by: 'alice', set: { [image(3)]: 0 }, rollback: plan }, [
     'bob',
     'carol',
   ])
-  t.equal(codeOf(harness.askBack('alice', hidden.changeId)), 'NO_GRANT', 'nor by its own plan')
+  t.equal(codeOf(harness.askRollback('alice', hidden.changeId)), 'NO_GRANT', 'nor by its own plan')
 })
 
 await t.test('comments and decisions are limited, before the log at every level', async (t) => {

@@ -115,7 +115,7 @@ function play(harness: AuditHarness, script: readonly Move[], after: (applied: A
       run(harness.steer(one.steer, 'dave', found?.changeId ?? ids.at(-1) ?? 'ee'.repeat(16)))
     } else if ('word' in one) {
       const id = ids.at(-1 - one.change) ?? 'ee'.repeat(16)
-      if (one.word === 'rollback') run(harness.askBack('dave', id))
+      if (one.word === 'rollback') run(harness.askRollback('dave', id))
       else if (one.word === 'ratify') {
         for (const by of ['alice', 'carol']) run(harness.decide('ratify', by, id))
       } else run(harness.detect('detector-1', id))

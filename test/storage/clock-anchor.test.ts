@@ -3,7 +3,7 @@ import { uptime } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { bootId, readClockAnchor, writeClockAnchor } from '../../src/storage/index.js'
-import { found, openAt } from './data-directories.js'
+import { createEmpty, openAt } from './data-directories.js'
 
 const anchor = { uptimeMs: 1000, timeMs: 1_900_000_000_000 }
 
@@ -46,7 +46,7 @@ await t.test('a container with an uptime of its own has no boot to remember', as
 await t.test('a new data directory begins with it, and opens without', async (t) => {
   const directory = join(t.testdir(), 'data')
   const before = Date.now()
-  await found(directory)
+  await createEmpty(directory)
   const boot = await bootId()
   if (boot === null) {
     t.notOk((await readdir(directory)).includes('clock.json'))

@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Original, hurts, kinds, type Outcome } from './corruption.js'
+import { Original, corruptions, kinds, type Outcome } from './corruption.js'
 import { damagedMinority } from './damaged-minority.js'
 
 const { values } = parseArgs({ options: { json: { type: 'boolean', default: false } } })
@@ -17,11 +17,11 @@ const folder = await mkdtemp(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir()
 const failures: string[] = []
 let points = 0
 try {
-  const original = await Original.found(folder)
+  const original = await Original.create(folder)
   for (const kind of kinds) {
     const outcomes = new Map<Outcome, number>()
-    for (const [name, hurt] of Object.entries(hurts)) {
-      const { outcome, wrong } = await original.afterHurting(kind, hurt)
+    for (const [name, hurt] of Object.entries(corruptions)) {
+      const { outcome, wrong } = await original.afterDamage(kind, hurt)
       points += 1
       outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1)
       failures.push(...wrong.map((sentence) => `${kind.name}, ${name}: ${sentence}`))
@@ -43,7 +43,7 @@ else {
   for (const failure of failures) console.log(`FAILED ${failure}`)
   console.log(
     `${points} damaged directories, ${kinds.length} kinds of files hurt in ` +
-      `${Object.keys(hurts).length} ways, in ${seconds} s; ` +
+      `${Object.keys(corruptions).length} ways, in ${seconds} s; ` +
       (failures.length === 0 ? 'none failed' : `${failures.length} FAILED`),
   )
 }

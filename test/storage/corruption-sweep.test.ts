@@ -3,12 +3,12 @@ import { cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { examineStores, repairStores } from '../../src/storage/index.js'
-import { Original, hurts, kinds, type Outcome } from './corruption.js'
+import { Original, corruptions, kinds, type Outcome } from './corruption.js'
 import { damagedMinority } from './damaged-minority.js'
 import { copyOf, cutTo, fileIn, identity, openAt, reserveBytes } from './data-directories.js'
 import { noPeer } from './healthy-peer.js'
 
-const original = await Original.found(t.testdir())
+const original = await Original.create(t.testdir())
 t.teardown(() => original.close())
 
 await t.test('undamaged: nothing is found', async (t) => {
@@ -24,9 +24,9 @@ for (const kind of kinds) {
   await t.test(kind.name, async (t) => {
     const outcomes: Outcome[] = []
     for (const name of shortHurts) {
-      const hurt = hurts[name]
-      if (hurt === undefined) throw new Error(`nothing hurts by ${name}`)
-      const { outcome, wrong } = await original.afterHurting(kind, hurt)
+      const hurt = corruptions[name]
+      if (hurt === undefined) throw new Error(`nothing corruptions by ${name}`)
+      const { outcome, wrong } = await original.afterDamage(kind, hurt)
       t.same(wrong, [], name)
       outcomes.push(outcome)
     }

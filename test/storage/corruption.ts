@@ -18,7 +18,7 @@ import {
   cutTo,
   fileIn,
   flipBit,
-  foundCompacted,
+  createCompacted,
   identity,
   openAt,
   reserveBytes,
@@ -36,9 +36,9 @@ export interface Seen {
   readonly wrong: readonly string[]
 }
 
-type Hurt = (path: string, relative: string, older: string) => Promise<void>
+type Corruption = (path: string, relative: string, older: string) => Promise<void>
 
-export const hurts: Readonly<Record<string, Hurt>> = {
+export const corruptions: Readonly<Record<string, Corruption>> = {
   'a bit at the beginning': (path) => flipBit(path, 5),
   'a bit in the middle': async (path) => flipBit(path, (await sizeOf(path)) / 2),
   'a bit near the end': async (path) => flipBit(path, (await sizeOf(path)) - 20),
@@ -105,10 +105,10 @@ export class Original {
     this.sources = healthyPeer({ entries: writtenEntries, firstKept: 51, snapshots })
   }
 
-  static async found(folder: string): Promise<Original> {
+  static async create(folder: string): Promise<Original> {
     const directory = join(folder, 'original')
     const older = join(folder, 'older')
-    await foundCompacted(directory, older)
+    await createCompacted(directory, older)
     return new Original(directory, older, await openAt(await copyOf(directory, 'peer')))
   }
 
@@ -116,7 +116,7 @@ export class Original {
     return closeAll(this.#peer)
   }
 
-  async afterHurting(kind: Kind, hurt: Hurt): Promise<Seen> {
+  async afterDamage(kind: Kind, hurt: Corruption): Promise<Seen> {
     const directory = await copyOf(this.directory, 'hurt')
     try {
       const path = await kind.find(directory)

@@ -13,7 +13,7 @@ import {
   closeAll,
   cutTo,
   fileIn,
-  foundCompacted,
+  createCompacted,
   identity,
   reserveBytes,
   writtenEntries,
@@ -71,7 +71,7 @@ async function lastIn(directory: string): Promise<string> {
 
 await t.test('every point of a repair', async (t) => {
   const whole = join(base, 'whole')
-  await foundCompacted(whole, join(base, 'before'))
+  await createCompacted(whole, join(base, 'before'))
   const peerDirectory = join(base, 'peer')
   await cp(whole, peerDirectory, { recursive: true })
   const peer = await openStores({ directory: peerDirectory, identity, reserveBytes })

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { openStores, type OpenedStores } from '../../src/storage/index.js'
 import { powerCutDisk } from '../../src/storage/power-cut-disk.js'
 import type { Life } from './crash-lives.js'
-import { closeAll, found, identity, reserveBytes } from './data-directories.js'
+import { closeAll, createEmpty, identity, reserveBytes } from './data-directories.js'
 import { StoppingDisk } from './stopping-disk.js'
 
 /** The kinds of power cut. Each gives the share of an unsynced write that survives, write by write. */
@@ -33,7 +33,7 @@ export interface CrashPoints {
 /** `folder` must be empty. */
 export async function crashPointsOf(life: Life, folder: string): Promise<CrashPoints> {
   const empty = join(folder, 'empty')
-  await found(empty)
+  await createEmpty(empty)
   const states = await statesOf(life, empty, join(folder, 'model'))
   const failures: string[] = []
   let points = 0

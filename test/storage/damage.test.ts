@@ -14,8 +14,8 @@ import {
   cutTo,
   fileIn,
   flipBit,
-  foundWithLog,
-  foundWithTable,
+  createWithLog,
+  createWithTable,
   isWhole,
   openAt,
   sizeOf,
@@ -25,8 +25,8 @@ import {
 const base = t.testdir()
 const withLog = join(base, 'log')
 const withTable = join(base, 'table')
-await foundWithLog(withLog)
-await foundWithTable(withTable)
+await createWithLog(withLog)
+await createWithTable(withTable)
 
 let copies = 0
 
@@ -91,14 +91,14 @@ await t.test('one bit anywhere in the write-ahead log', async (t) => {
 })
 
 await t.test('the write-ahead log cut, zeroed or gone', async (t) => {
-  const hurts: readonly ((wal: string) => Promise<void>)[] = [
+  const corruptions: readonly ((wal: string) => Promise<void>)[] = [
     (wal) => cutTo(wal, 0.99),
     (wal) => cutTo(wal, 0.6),
     (wal) => cutTo(wal, 0),
     (wal) => zero(wal, 4096, 4096),
     (wal) => rm(wal),
   ]
-  for (const hurt of hurts) {
+  for (const hurt of corruptions) {
     const outcome = await outcomeOf(t, withLog, async (directory) => hurt(await walOf(directory)))
     t.equal(outcome, 'refused')
   }
@@ -117,11 +117,11 @@ await t.test('one bit anywhere in a table', async (t) => {
 })
 
 await t.test('a table cut or gone', async (t) => {
-  const hurts: readonly ((table: string) => Promise<void>)[] = [
+  const corruptions: readonly ((table: string) => Promise<void>)[] = [
     (table) => cutTo(table, 0.5),
     (table) => rm(table),
   ]
-  for (const hurt of hurts) {
+  for (const hurt of corruptions) {
     const outcome = await outcomeOf(t, withTable, async (directory) =>
       hurt(await tableOf(directory)),
     )

@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises'
 import { examineStores, soundEntry, type RepairSources } from '../../src/storage/index.js'
-import { hurts, kinds, type Original } from './corruption.js'
+import { corruptions, kinds, type Original } from './corruption.js'
 import { copyOf, identity, reserveBytes } from './data-directories.js'
 
 export interface Swept {
@@ -17,7 +17,7 @@ const repairable = kinds.filter(({ allowed }) => allowed.includes('repaired'))
 
 /** Tries at most `pairsMax` pairs of damage. */
 export async function damagedMinority(original: Original, pairsMax: number): Promise<Swept> {
-  const ways = Object.entries(hurts)
+  const ways = Object.entries(corruptions)
   const pairs = repairable.flatMap((kind, k) =>
     ways.map((way, w) => [
       { kind, way },

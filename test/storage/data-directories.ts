@@ -24,7 +24,7 @@ export function openAt(directory: string): Promise<OpenedStores> {
   return openStores({ directory, identity, reserveBytes })
 }
 
-export async function found(directory: string): Promise<void> {
+export async function createEmpty(directory: string): Promise<void> {
   await initialiseDataDirectory({ directory, ...identity, reserveBytes })
 }
 
@@ -38,8 +38,8 @@ function incompressible(at: number): string {
 }
 
 /** Creates a directory with all entries in LevelDB's write-ahead log. */
-export async function foundWithLog(directory: string): Promise<void> {
-  await found(directory)
+export async function createWithLog(directory: string): Promise<void> {
+  await createEmpty(directory)
   const { logStore, stateStore } = await openAt(directory)
   await logStore.write(batch({ term: 3, vote: 'node-2' }))
   for (const each of writtenEntries) await logStore.write(batch({ entries: [each] }))
@@ -53,8 +53,8 @@ export async function foundWithLog(directory: string): Promise<void> {
 }
 
 /** Creates a directory and reopens it, which makes LevelDB move the write-ahead log into a table. */
-export async function foundWithTable(directory: string): Promise<void> {
-  await foundWithLog(directory)
+export async function createWithTable(directory: string): Promise<void> {
+  await createWithLog(directory)
   const { logStore, stateStore } = await openAt(directory)
   await logStore.close()
   await stateStore.close()
@@ -64,8 +64,8 @@ export async function foundWithTable(directory: string): Promise<void> {
  * Creates a directory whose log is compacted at 50 behind a snapshot at 60. Most entries are in tables, the rest in the
  * write-ahead log. `older` receives a copy from before the last entries.
  */
-export async function foundCompacted(directory: string, older: string): Promise<void> {
-  await found(directory)
+export async function createCompacted(directory: string, older: string): Promise<void> {
+  await createEmpty(directory)
   const first = await openAt(directory)
   const { logStore, snapshots } = first
   await logStore.write(batch({ term: 3, vote: 'node-2', entries: writtenEntries.slice(0, 90) }))

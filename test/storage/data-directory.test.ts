@@ -7,13 +7,13 @@ import { initialiseDataDirectory, openStores } from '../../src/storage/index.js'
 import { openFailure } from '../../src/storage/failure.js'
 import { batch, entry } from './log-store-contract.js'
 import { repositoryRoot } from '../support/repository.js'
-import { found, identity, openAt, reserveBytes } from './data-directories.js'
+import { createEmpty, identity, openAt, reserveBytes } from './data-directories.js'
 
 const base = t.testdir()
 
 await t.test('a founded directory opens empty, with guard and reserve', async (t) => {
   const directory = join(base, 'fresh')
-  await found(directory)
+  await createEmpty(directory)
   const { logStore, stateStore, recovered } = await openAt(directory)
   t.same(recovered, {
     hardState: { term: 0, votedFor: null, commit: 0 },
@@ -28,18 +28,18 @@ await t.test('a founded directory opens empty, with guard and reserve', async (t
 
 await t.test('a directory that holds anything is never founded again', async (t) => {
   const directory = join(base, 'twice')
-  await found(directory)
-  await t.rejects(found(directory), { code: 'ALREADY_INITIALISED' })
+  await createEmpty(directory)
+  await t.rejects(createEmpty(directory), { code: 'ALREADY_INITIALISED' })
   const other = join(base, 'other')
   await mkdir(other)
   await writeFile(join(other, 'notes.txt'), 'mine')
-  await t.rejects(found(other), { code: 'ALREADY_INITIALISED' })
+  await t.rejects(createEmpty(other), { code: 'ALREADY_INITIALISED' })
   t.same(await readdir(other), ['notes.txt'])
 })
 
 await t.test('founding leaves nothing half made beside the directory', async (t) => {
   const parent = join(base, 'tidy')
-  await found(join(parent, 'data'))
+  await createEmpty(join(parent, 'data'))
   t.same(await readdir(parent), ['data'])
 })
 
@@ -56,7 +56,7 @@ await t.test('a node never makes an identity', async (t) => {
 
 await t.test('the directory of another node, disk or cluster is refused', async (t) => {
   const directory = join(base, 'foreign')
-  await found(directory)
+  await createEmpty(directory)
   const strangers = [
     { ...identity, nodeId: 'node-2' },
     { ...identity, incarnation: '2c'.repeat(16) },
@@ -71,7 +71,7 @@ await t.test('the directory of another node, disk or cluster is refused', async 
 
 await t.test('a directory that is open is locked', async (t) => {
   const directory = join(base, 'locked')
-  await found(directory)
+  await createEmpty(directory)
   const first = await openAt(directory)
   await t.rejects(openAt(directory), { code: 'STORE_LOCKED' })
   await first.logStore.close()
@@ -83,7 +83,7 @@ await t.test('a directory that is open is locked', async (t) => {
 
 await t.test('a lost reserve is taken again at the next start', async (t) => {
   const directory = join(base, 'reserve')
-  await found(directory)
+  await createEmpty(directory)
   await rm(join(directory, 'reserve'))
   const { logStore, stateStore } = await openAt(directory)
   t.equal((await stat(join(directory, 'reserve'))).size, reserveBytes)
@@ -93,7 +93,7 @@ await t.test('a lost reserve is taken again at the next start', async (t) => {
 
 await t.test('what was written survives SIGKILL, unacknowledged tail or not', async (t) => {
   const directory = join(base, 'killed')
-  await found(directory)
+  await createEmpty(directory)
   const writer = fork(join(repositoryRoot, 'dist/test/storage/kill-writer.js'), [directory], {
     execArgv: [],
   })

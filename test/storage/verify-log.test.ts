@@ -4,7 +4,14 @@ import t from 'tap'
 import { logIndex, type LogIndex } from '../../src/raft/index.js'
 import type { VerifiableLog } from '../../src/storage/index.js'
 import { batch, entry, saveSnapshot } from './log-store-contract.js'
-import { closeAll, fileIn, foundWithTable, openAt, sizeOf, writtenEntries } from './data-directories.js'
+import {
+  closeAll,
+  fileIn,
+  createWithTable,
+  openAt,
+  sizeOf,
+  writtenEntries,
+} from './data-directories.js'
 
 async function verifyAll(log: VerifiableLog, entriesMax: number): Promise<number> {
   let portions = 0
@@ -18,7 +25,7 @@ await t.test(
   'a sound log is read to its end, portion by portion, from where it was cut',
   async (t) => {
     const directory = join(t.testdir(), 'data')
-    await foundWithTable(directory)
+    await createWithTable(directory)
     const stores = await openAt(directory)
     const { logStore, snapshots } = stores
     t.equal(await verifyAll(logStore, 50), 3, '120 entries')
@@ -35,7 +42,7 @@ await t.test(
 
 await t.test('what rots while the store is open is found', async (t) => {
   const directory = join(t.testdir(), 'data')
-  await foundWithTable(directory)
+  await createWithTable(directory)
   const stores = await openAt(directory)
   t.teardown(() => closeAll(stores))
   const table = await fileIn(directory, 'raft', /\.ldb$/)
@@ -54,7 +61,7 @@ await t.test('what rots while the store is open is found', async (t) => {
 
 await t.test('a log that is cut while it is read is no damaged one', async (t) => {
   const directory = join(t.testdir(), 'data')
-  await foundWithTable(directory)
+  await createWithTable(directory)
   const stores = await openAt(directory)
   t.teardown(() => closeAll(stores))
   const { logStore } = stores

@@ -139,7 +139,7 @@ export class FakeCluster {
   }
 }
 
-export type Twist = (command: Command, run: () => CommandResult) => Promise<CommandResult>
+export type ScriptedAnswer = (command: Command, run: () => CommandResult) => Promise<CommandResult>
 
 export class FakeNode implements NodePort {
   refuseClients = (): void => undefined
@@ -148,7 +148,7 @@ export class FakeNode implements NodePort {
   isReady = true
   clientAddress = ''
   /** Scripted handlers for the next commands, one each. */
-  readonly twists: Twist[] = []
+  readonly scripted: ScriptedAnswer[] = []
   /** Every command that arrived, in order. */
   readonly received: Command[] = []
   reads = 0
@@ -172,9 +172,9 @@ export class FakeNode implements NodePort {
   async submit(command: Command): Promise<CommandResult> {
     this.received.push(command)
     await Promise.resolve()
-    const twist = this.twists.shift()
+    const answer = this.scripted.shift()
     const run = (): CommandResult => this.#cluster.run(command)
-    if (twist !== undefined) return twist(command, run)
+    if (answer !== undefined) return answer(command, run)
     this.#mustLead()
     return run()
   }

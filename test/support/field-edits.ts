@@ -17,7 +17,7 @@ export interface FieldEdit<Document> {
   readonly after: Document
 }
 
-type Place = readonly (string | number)[]
+type JsonPath = readonly (string | number)[]
 
 export interface Editing<Document> {
   readonly form: Check
@@ -25,7 +25,7 @@ export interface Editing<Document> {
   /** Fields that are not edited, including their members, each with the reason. */
   readonly withoutEffect: Readonly<Record<string, string>>
   /** Custom edits for fields whose valid values cannot be guessed. */
-  readonly special?: Readonly<Record<string, (document: Document, place: Place) => unknown>>
+  readonly special?: Readonly<Record<string, (document: Document, place: JsonPath) => unknown>>
   /** Further checks that a node makes besides `form`. */
   readonly isTaken?: (document: Document) => boolean
   /** How many other values to try at each position. */
@@ -115,8 +115,8 @@ function* placesIn(
   value: Json,
   leaves: ReadonlySet<string>,
   field = '',
-  place: Place = [],
-): Iterable<{ readonly field: string; readonly place: Place; readonly value: Json }> {
+  place: JsonPath = [],
+): Iterable<{ readonly field: string; readonly place: JsonPath; readonly value: Json }> {
   if (place.length > 0) yield { field, place, value }
   if (leaves.has(field)) return
   if (isList(value)) {
@@ -130,7 +130,7 @@ function* placesIn(
 }
 
 /** Returns a copy with `other` at this path. If `other` is undefined, the member is removed. */
-export function replaced(value: unknown, [step, ...rest]: Place, other: unknown): Json {
+export function replaced(value: unknown, [step, ...rest]: JsonPath, other: unknown): Json {
   if (step === undefined) return other as Json
   const entries = Object.entries(value as Record<string, Json>)
     .map(

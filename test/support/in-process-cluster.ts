@@ -107,7 +107,7 @@ export class InProcessCluster {
     this.clock = options.clock ?? steadyClock()
     const signers = Object.fromEntries(examplePeople.map(({ id }) => [id, generateSigner()]))
     this.people = signers as Record<PersonId, Signer>
-    const nodes = Array.from({ length: options.nodes ?? 3 }, (_, at) => this.found(at + 1))
+    const nodes = Array.from({ length: options.nodes ?? 3 }, (_, at) => this.newNode(at + 1))
     const keys = examplePeople.map(({ id, uses }) => ({
       keyId: this.people[id as PersonId].keyId,
       person: id,
@@ -117,9 +117,8 @@ export class InProcessCluster {
       status: 'active' as const,
     }))
     const { analyses = false } = options
-    const analysers = analyses === false ? [] : nodes.map(({ id }) => this.#foundAnalyser(id))
-    const detectors =
-      options.detectors === true ? nodes.map(({ id }) => this.#foundDetector(id)) : []
+    const analysers = analyses === false ? [] : nodes.map(({ id }) => this.#newAnalyser(id))
+    const detectors = options.detectors === true ? nodes.map(({ id }) => this.#newDetector(id)) : []
     const founding = withDetectors(
       withAnalyser(
         { ...exampleGenesisPlan(keys), ...options.founding },
@@ -337,20 +336,20 @@ export class InProcessCluster {
     return sign(composeDecision({ clusterId, person, keyId, decision: 'approve', change }), signer)
   }
 
-  #foundDetector(node: string): { readonly node: string; readonly key: PersonKey } {
+  #newDetector(node: string): { readonly node: string; readonly key: PersonKey } {
     const signer = generateSigner()
     this.detectorKeys.set(node, signer)
     return { node, key: genesisKey(detectorOf(node), signer, ['detect']) }
   }
 
-  #foundAnalyser(id: string): PersonKey {
+  #newAnalyser(id: string): PersonKey {
     const signer = generateSigner()
     this.analyserKeys.set(id, signer)
     return genesisKey(analyserId, signer, ['analyse'])
   }
 
   /** Generates the keys of a new node and returns its document. */
-  found(number: number, role: 'voter' | 'learner' = 'voter'): GenesisNode {
+  newNode(number: number, role: 'voter' | 'learner' = 'voter'): GenesisNode {
     const id = `node-${number}`
     const nodeKey = generateSigner()
     this.#nodeKeys.set(id, nodeKey)

@@ -2,8 +2,8 @@
 import type { Locator, Page } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { shortCode } from '../../src/signing/index.js'
-import { broken, harnessOf } from '../support/state-machine/emergencies.js'
-import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
+import { activeEmergency, harnessOf } from '../support/state-machine/emergencies.js'
+import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { hour, second, signerOf } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
 import { ReviewHarness } from './review-harness.js'
@@ -242,11 +242,11 @@ await t.test('a link with a short id opens the change, or lists the candidates',
 
 await t.test('an emergency shows its deadline, and a rollout its stages', async (t) => {
   const hurried = harnessOf()
-  const emergency = broken(hurried)
+  const emergency = activeEmergency(hurried)
   hurried.tick(second)
   hurried.decide('ratify', 'dave', emergency)
   const staged = stagedHarness()
-  const rollout = goingOut(staged)
+  const rollout = startRollout(staged)
   staged.tick(second)
   staged.steer('pause', 'dave', rollout)
   for (const [name, harness, changeId, expected] of [

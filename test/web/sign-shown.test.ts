@@ -6,7 +6,7 @@ import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/si
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
 import { broken, harnessOf } from '../support/state-machine/emergencies.js'
-import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
+import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 
 /** What the node answers about a change. */
@@ -103,15 +103,15 @@ const setups: Readonly<
   },
   rollback: () => {
     const harness = stagedHarness()
-    return { harness, changeId: goingOut(harness) }
+    return { harness, changeId: startRollout(harness) }
   },
   pause: () => {
     const harness = stagedHarness()
-    return { harness, changeId: goingOut(harness) }
+    return { harness, changeId: startRollout(harness) }
   },
   resume: () => {
     const harness = stagedHarness()
-    const changeId = goingOut(harness)
+    const changeId = startRollout(harness)
     harness.steer('pause', 'dave', changeId)
     return { harness, changeId }
   },
@@ -142,7 +142,7 @@ for (const action of ['rollback', 'pause', 'resume'] as const) {
   await t.test(`${action}: signs nothing when others have rolled it back`, async (t) => {
     const { harness, changeId } = setups[action]()
     const { signed, sent } = await tried(action, harness, changeId, () =>
-      harness.askBack('dave', changeId),
+      harness.askRollback('dave', changeId),
     )
     t.match(signed, { kind: 'moved', now: { change: { state: 'ROLLED_BACK' } } })
     t.same(sent, [])

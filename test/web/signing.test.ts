@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { goingOut, stagedHarness } from '../support/state-machine/staged-changes.js'
+import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { second } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
 import { oncall, openKey, plain, pageHarnessOf, sealed, signing } from './signing-harness.js'
@@ -46,7 +46,7 @@ await t.test(
   'a change that goes out is paused, resumed and rolled back in the browser',
   async (t) => {
     const harness = stagedHarness()
-    const changeId = goingOut(harness)
+    const changeId = startRollout(harness)
     harness.tick(second)
     const { page, complaints } = await pageHarnessOf(t, harness, '/key')
     // The browser signs by its own clock.

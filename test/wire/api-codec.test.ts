@@ -15,7 +15,7 @@ import {
 import { countersign } from '../../src/wire/protobuf.js'
 import { founders } from '../support/state-machine/audit-harness.js'
 import {
-  broken,
+  activeEmergency,
   harnessOf as harnessWithEmergencies,
 } from '../support/state-machine/emergencies.js'
 import { StateMachineHarness } from '../support/state-machine/harness.js'
@@ -220,7 +220,7 @@ await t.test('answers survive the wire', (t) => {
 
 await t.test('an emergency says on the wire whether it was ratified', (t) => {
   const harness = harnessWithEmergencies()
-  const changeId = broken(harness)
+  const changeId = activeEmergency(harness)
   const [change, list] = [changesMethods.get.response, changesMethods.list.response]
   for (const state of ['open', 'ratified']) {
     const view = harness.change(changeId)
@@ -267,7 +267,7 @@ await t.test('changes in every state of a story survive the wire', (t) => {
   for (const by of ['bob', 'carol']) later.approve(by, fourth.changeId)
   later.tick()
   lookAgain()
-  later.askBack('bob', fourth.changeId)
+  later.askRollback('bob', fourth.changeId)
   lookAgain()
   const ways = views.map(({ wayBack }) => wayBack?.state)
   t.same(new Set(ways), new Set(['none', 'closed', undefined, 'planned', 'open']))

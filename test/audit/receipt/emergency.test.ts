@@ -1,7 +1,7 @@
 /** The receipt of an emergency says that it was one, and what became of it. */
 import t from 'tap'
 import { checkReceipt } from '../../../src/audit/receipt/index.js'
-import { broken, withEmergencies } from '../../support/state-machine/emergencies.js'
+import { activeEmergency, withEmergencies } from '../../support/state-machine/emergencies.js'
 import { day, minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
@@ -18,7 +18,10 @@ await t.test('whether people stand behind it, and that it was undone', async (t)
     const own = findings.filter(({ step }) => step !== 'lineage')
     return { change, said: own.slice(-2).map((each) => each.found) }
   }
-  const [kept, undone] = [broken(harness, { '/prod/a': 1 }), broken(harness, { '/prod/b': 1 })]
+  const [kept, undone] = [
+    activeEmergency(harness, { '/prod/a': 1 }),
+    activeEmergency(harness, { '/prod/b': 1 }),
+  ]
   t.match(await found(kept), {
     change: { approvers: ['bob'], emergency: { ratifiedBy: [] } },
     said: [/approvers: 1, minimum: 1/, /not ratified when/],

@@ -147,7 +147,7 @@ async function regranted(isPlanned = false): Promise<Receipt> {
   const ops = opsOf({ [path]: prodRule({ open: '3h' }) })
   const plan = isPlanned ? ({ rollback: { plan: 'ops', ops } } as const) : {}
   const set = { [path]: prodRule({ open: '2h' }) }
-  harness.askBack('erin', harness.carry({ by: 'alice', set, ...plan }, quorum).changeId)
+  harness.askRollback('erin', harness.carry({ by: 'alice', set, ...plan }, quorum).changeId)
   return carried(harness, quorum)
 }
 
@@ -191,7 +191,7 @@ async function restoredValues(): Promise<Receipt> {
   const [, changeId = ''] = [2, 3].map((n) => {
     const set = { '/prod/a': n, '/prod/b': null, '/prod/c': n }
     const change = harness.carry({ by: 'alice', set }, quorum)
-    harness.askBack('alice', change.changeId)
+    harness.askRollback('alice', change.changeId)
     return change.changeId
   })
   return receiptOf(harness, changeId)

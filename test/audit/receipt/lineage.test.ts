@@ -178,7 +178,7 @@ await t.test('the lineage of a rollback reveals no restricted path', async (t) =
       consistency: 'local',
     })
   await t.resolves(askedBy('erin'))
-  harness.askBack('alice', changeId)
+  harness.askRollback('alice', changeId)
   harness.certify()
   await t.rejects(askedBy('erin'), { code: 'NOT_A_READER' })
   await t.resolves(askedBy('bob'))
@@ -230,7 +230,7 @@ await t.test('every activation of a random history of governance is proven', asy
           return { changeId, contentDigest }
         }
         const target = attempt({ by, set })
-        if (then === 'granted') harness.askBack(by, target.changeId)
+        if (then === 'granted') harness.askRollback(by, target.changeId)
         if (then === 'proposed') attempt({ by, kind: 'rollback', target, set: before })
         if (harness.state(target.changeId) === 'ROLLED_BACK') rolledBack++
         settle(harness)

@@ -32,7 +32,7 @@ function harnessOf(): ReceiptHarness {
 /** Changes all of it, and it is taken back. */
 function takenBack(harness: ReceiptHarness, fields: Partial<ProposeFields> = {}): string {
   const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
-  harness.askBack('alice', changeId)
+  harness.askRollback('alice', changeId)
   t.equal(harness.state(changeId), 'ROLLED_BACK')
   harness.certify()
   return changeId

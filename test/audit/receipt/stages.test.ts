@@ -4,7 +4,11 @@ import type { Rule } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
 import { checkReceipt } from '../../../src/audit/receipt/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
-import { broken, operators, withEmergencies } from '../../support/state-machine/emergencies.js'
+import {
+  activeEmergency,
+  operators,
+  withEmergencies,
+} from '../../support/state-machine/emergencies.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
@@ -53,8 +57,8 @@ await t.test(
     ]
     const fields = { by: 'alice', set: { '/prod/a': 2 }, stages }
     const { changeId } = harness.carry(fields, operators)
-    broken(harness, { '/prod/a': 9 })
-    harness.askBack('carol', changeId)
+    activeEmergency(harness, { '/prod/a': 9 })
+    harness.askRollback('carol', changeId)
     t.equal(harness.state(changeId), 'ROLLED_BACK')
     t.equal(harness.value('/prod/a'), 9)
     harness.certify()

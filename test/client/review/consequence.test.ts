@@ -13,7 +13,7 @@ import {
 import type { ChangeView } from '../../../src/state-machine/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { broken, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
-import { goingOut, plan, stagedHarness } from '../../support/state-machine/staged-changes.js'
+import { startRollout, plan, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import {
   group,
   hour,
@@ -166,9 +166,9 @@ const table: readonly (readonly [name: string, () => Setup, ChangeAction, person
     'This rolls back 1 value at once, without further approvals.'],
   ['the first of two', () => proposed(['bob', 'carol'], grant, { stages: plan }), 'pause', 'dave',
     'Nothing changes yet. To pause it takes 1 more request from security.'],
-  ['alone', () => within(stagedHarness(), goingOut), 'pause', 'dave',
+  ['alone', () => within(stagedHarness(), startRollout), 'pause', 'dave',
     'No further stage begins. Units that have the change keep it.'],
-  ['alone', () => then(within(stagedHarness(), goingOut), 'pause', 'dave'), 'resume', 'dave',
+  ['alone', () => then(within(stagedHarness(), startRollout), 'pause', 'dave'), 'resume', 'dave',
     'The rollout goes on by itself, stage by stage.'],
 ]
 

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { openRevision } from '../../../src/client/index.js'
 import { movedSince, type ShownChange } from '../../../src/client/review/index.js'
-import { goingOut, stagedHarness } from '../../support/state-machine/staged-changes.js'
+import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import {
   json,
   policy,
@@ -90,7 +90,7 @@ await t.test('other policies matter to an approval, and to nothing else', (t) =>
 
 await t.test('a stage that was paused cannot be paused again', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   harness.tick(second)
   const before = shown(harness, changeId)
   t.same(movedSince(before, before, 'pause', String), [])

@@ -130,13 +130,13 @@ const stories: readonly Story[] = [
   ],
   [
     'The cluster is at feature level 1. Level 5 is needed for messages of type rollback.',
-    (w) => refused(w.askBack('bob', active(w))),
+    (w) => refused(w.askRollback('bob', active(w))),
     {},
   ],
-  ['This change has no pre-approved rollback.', (w) => refused(w.askBack('bob', active(w)))],
+  ['This change has no pre-approved rollback.', (w) => refused(w.askRollback('bob', active(w)))],
   [
     'Change 00000000 is OPEN, so there is nothing to roll back.',
-    (w) => refused(w.askBack('bob', opened(w))),
+    (w) => refused(w.askRollback('bob', opened(w))),
   ],
   [
     'A change with stages needs a pre-approved rollback of all its paths. Its rules do not allow one (`rollback`).',
@@ -151,8 +151,8 @@ const stories: readonly Story[] = [
     'Change 00000000 was already rolled back.',
     (w) => {
       const changeId = active(w)
-      w.askBack('bob', changeId)
-      return refused(w.askBack('carol', changeId))
+      w.askRollback('bob', changeId)
+      return refused(w.askRollback('carol', changeId))
     },
     withRollback,
   ],
@@ -162,7 +162,7 @@ const stories: readonly Story[] = [
       const changeId = active(w)
       w.tick()
       w.tick(2 * hour)
-      return refused(w.askBack('bob', changeId))
+      return refused(w.askRollback('bob', changeId))
     },
     withRollback,
   ],

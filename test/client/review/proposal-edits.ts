@@ -121,13 +121,13 @@ const envelopeOf = (body: ProposeBody) => ({
   body: encodeCanonical(body as unknown as Json),
 })
 
-type Place = Parameters<typeof replaced>[1]
+type JsonPath = Parameters<typeof replaced>[1]
 
-const otherPart = (body: ProposeBody, place: Place) =>
+const otherPart = (body: ProposeBody, place: JsonPath) =>
   replaced(body, place.slice(0, -1), detached(other))
 
 /** A put becomes a delete, and a delete a put. */
-function otherAction(body: ProposeBody, place: Place) {
+function otherAction(body: ProposeBody, place: JsonPath) {
   const op = (place[0] === 'ops' ? body.ops : body.rollback?.ops)?.[Number(place.at(-2))]
   const now = op?.action === 'put' ? { action: 'delete' } : { action: 'put', value: null }
   return replaced(body, place.slice(0, -1), { ...now, path: op?.path })

@@ -130,7 +130,7 @@ await t.test('it follows approvals, revocations, rollbacks and its policy', asyn
   t.equal(await webhook.reasonOf(4), 'revoked')
   const undone = await webhook.set(approvalsOf([5]))
   t.equal(await webhook.reasonOf(5), 'approved')
-  on.harness.askBack('bob', undone)
+  on.harness.askRollback('bob', undone)
   await webhook.set({ '/prod/a': 1 })
   t.equal(await webhook.reasonOf(5), 'revoked')
 

@@ -19,7 +19,7 @@ export function auditHarness(options: HarnessOptions = {}): StateMachineHarness 
   })
 }
 
-export interface ToldLog {
+export interface ReplayedLog {
   readonly machine: Machine
   readonly leaves: readonly Leaf[]
   /** The state's records, by key. */
@@ -27,7 +27,7 @@ export interface ToldLog {
 }
 
 /** Replays the first `entries` of the harness's log on a new machine. */
-export function tell(harness: StateMachineHarness, entries = harness.log.length): ToldLog {
+export function replay(harness: StateMachineHarness, entries = harness.log.length): ReplayedLog {
   const machine = createMachine(harness.genesis, harness.clusterId)
   const leaves = [...machine.genesisLeaves()]
   const records = new Map<string, Uint8Array>()
@@ -55,7 +55,7 @@ export function treeIn(machine: Machine): TreePoint {
 }
 
 /** Returns the audit log as a node holds it after applying all entries. */
-export async function holderOf({ machine, leaves }: ToldLog): Promise<ServedAuditLog> {
+export async function holderOf({ machine, leaves }: ReplayedLog): Promise<ServedAuditLog> {
   const store = new MemoryAuditLogDisk().open()
   await store.continueAt({ size: 0, frontier: [] })
   await store.append(leaves)

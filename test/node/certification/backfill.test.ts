@@ -11,7 +11,7 @@ import { encodeDetached } from '../../../src/signing/index.js'
 import type { AuditLogStore } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import type { FetchAnswer, FetchQuery } from '../../../src/wire/index.js'
-import { auditHarness, holderOf, tell, treeIn } from './audited-log.js'
+import { auditHarness, holderOf, replay, treeIn } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/write-changes.js'
 
@@ -37,7 +37,7 @@ harness.propose({
   detached: [long.bytes],
 })
 for (let at = 0; at < 280; at += 1) harness.propose({ by: 'alice', set: { '/prod/a': at } })
-const told = tell(harness)
+const told = replay(harness)
 const holder = await holderOf(told)
 const { machine } = told
 const whole = treeIn(machine)

@@ -139,7 +139,7 @@ await t.test('who knows only the nodes before a change can follow it', async (t)
   t.teardown(() => cluster.stopAll())
   const leader = await cluster.leader()
   const leaves = cluster.ids.find((id) => id !== leader.status().nodeId) ?? ''
-  const comes = cluster.found(4)
+  const comes = cluster.newNode(4)
   await cluster.start(comes.id)
   await until(() => certifiedSize(leader) > 0)
   const notes: string[] = []

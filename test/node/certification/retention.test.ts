@@ -6,7 +6,7 @@ import { treeAnswer } from '../../../src/node/recovery/peer-answers.js'
 import { firstCovering } from '../../../src/node/certification/receipts.js'
 import { removeOldEntries } from '../../../src/node/snapshots/snapshots.js'
 import { group, json, nodeAt } from '../../support/state-machine/harness.js'
-import { auditHarness, holderOf, tell } from './audited-log.js'
+import { auditHarness, holderOf, replay } from './audited-log.js'
 import { InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/write-changes.js'
 
@@ -28,7 +28,7 @@ await t.test('what a receipt or a snapshot still needs stays', async (t) => {
   fill(700)
   harness.apply(harness.checkpointCommand({ cosigners }))
   harness.carry({ by: 'alice', set: { [path]: 1100 } }, quorum)
-  const told = tell(harness)
+  const told = replay(harness)
   const { store } = await holderOf(told)
   await store.flush()
   const [member = 0] = told.machine.retention().members
@@ -71,9 +71,9 @@ await t.test('the leaves of an activation and of its rollback outlive their bund
   })
   harness.tick(60_000)
   const { changeId } = harness.carry({ by: 'alice', set: { '/prod/b': 1 } }, quorum)
-  harness.askBack('bob', changeId)
+  harness.askRollback('bob', changeId)
   for (let at = 0; at < 300; at += 1) harness.propose({ by: 'bob', set: { '/prod/a': at } })
-  const told = tell(harness)
+  const told = replay(harness)
   const { store } = await holderOf(told)
   await store.flush()
   await store.removeEntries(256, [])

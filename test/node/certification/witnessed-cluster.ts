@@ -26,7 +26,7 @@ import { monday, nodeAt, StateMachineHarness } from '../../support/state-machine
 const founders = [1, 2, 3].map((n) => nodeAt(`node-${n}`, 7100 + n))
 
 /** A clock that advances only in `pass`. */
-export class HandClock implements Clock {
+export class StepClock implements Clock {
   nowMs = 0
   #timers: { readonly at: number; readonly callback: () => void }[] = []
 
@@ -55,7 +55,7 @@ export class ClusterImage implements WitnessedNode {
   isLeader = true
   catchUp: WitnessedNode['catchUp'] = () => Promise.resolve()
 
-  static async founded(): Promise<ClusterImage> {
+  static async create(): Promise<ClusterImage> {
     const image = new ClusterImage()
     await image.leaves.startAt({ size: 0, frontier: [] })
     await image.leaves.append(image.harness.machine.genesisLeaves())
@@ -136,9 +136,9 @@ export interface LogLine {
 }
 
 /** Runs a node's witness clients under a manual clock. */
-export class Asking {
+export class WitnessClients {
   readonly witnesses: Witnesses
-  readonly clock: HandClock
+  readonly clock: StepClock
   readonly lines: LogLine[] = []
   #underWay = 0
 
@@ -146,7 +146,7 @@ export class Asking {
     t: Test,
     node: WitnessedNode,
     links: readonly WitnessLink[],
-    clock = new HandClock(),
+    clock = new StepClock(),
   ) {
     this.clock = clock
     const keep = {

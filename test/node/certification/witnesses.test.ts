@@ -14,7 +14,7 @@ import {
   verifierKey,
 } from '../../../src/signing/index.js'
 import { exampleCosigner, vkeyOf } from '../../support/example-log.js'
-import { Asking, ClusterImage, realWitness } from './witnessed-cluster.js'
+import { WitnessClients, ClusterImage, realWitness } from './witnessed-cluster.js'
 
 const minute = 60_000
 
@@ -54,9 +54,9 @@ const certifiedOf = (image: ClusterImage): string => image.audit()?.certified?.n
 await t.test(
   'what is certified is cosigned, and satisfies a policy that asks for it',
   async (t) => {
-    const image = await ClusterImage.founded()
+    const image = await ClusterImage.create()
     const { link, answers } = await realWitness(t, image)
-    const asking = new Asking(t, image, [link])
+    const asking = new WitnessClients(t, image, [link])
     await asking.pass(1000)
     t.same([answers, asking.witnesses.latest()], [[], null], 'nothing is certified yet')
 
@@ -83,9 +83,9 @@ await t.test(
 await t.test(
   'at most one checkpoint a second, the newest; and again before it is old',
   async (t) => {
-    const image = await ClusterImage.founded()
+    const image = await ClusterImage.create()
     const { link, answers } = await realWitness(t, image)
-    const asking = new Asking(t, image, [link])
+    const asking = new WitnessClients(t, image, [link])
     const sizes = [await image.grow(1)]
     await asking.pass(200)
     for (let i = 0; i < 10; i++) {
@@ -102,12 +102,12 @@ await t.test(
 )
 
 await t.test('two nodes: the leader proves, the other one asks for the same', async (t) => {
-  const image = await ClusterImage.founded()
-  const other = await ClusterImage.founded()
+  const image = await ClusterImage.create()
+  const other = await ClusterImage.create()
   other.isLeader = false
   const { link, answers } = await realWitness(t, image)
-  const leading = new Asking(t, image, [link])
-  const following = new Asking(t, other, [link], leading.clock)
+  const leading = new WitnessClients(t, image, [link])
+  const following = new WitnessClients(t, other, [link], leading.clock)
   const size = await image.grow(3)
   await other.follow(image)
   await leading.pass(200)
@@ -125,10 +125,10 @@ await t.test('two nodes: the leader proves, the other one asks for the same', as
 await t.test(
   'two nodes that both take themselves for the leader get their cosignatures',
   async (t) => {
-    const image = await ClusterImage.founded()
+    const image = await ClusterImage.create()
     const { link } = await realWitness(t, image)
-    const one = new Asking(t, image, [link])
-    const two = new Asking(t, image, [link], one.clock)
+    const one = new WitnessClients(t, image, [link])
+    const two = new WitnessClients(t, image, [link], one.clock)
     for (let i = 0; i < 5; i++) {
       const size = await image.grow(2)
       one.clock.pass(1000)
@@ -143,16 +143,16 @@ await t.test(
 await t.test(
   'a node that is behind what the witness knows catches up, without an alarm',
   async (t) => {
-    const image = await ClusterImage.founded()
-    const late = await ClusterImage.founded()
+    const image = await ClusterImage.create()
+    const late = await ClusterImage.create()
     const { link } = await realWitness(t, image)
     await image.grow(3)
     await late.follow(image)
     await image.grow(4)
-    await new Asking(t, image, [link]).settled()
+    await new WitnessClients(t, image, [link]).settled()
 
     late.catchUp = () => Promise.reject(new Error('no majority'))
-    const asking = new Asking(t, late, [link])
+    const asking = new WitnessClients(t, late, [link])
     await asking.pass(1000)
     t.match(asking.facts, { cosigned: null, problem: /no majority/, alarm: null })
     late.catchUp = () => late.follow(image)
@@ -166,18 +166,18 @@ await t.test(
 )
 
 await t.test('a cluster that was set back to an older image is found out at once', async (t) => {
-  const image = await ClusterImage.founded()
+  const image = await ClusterImage.create()
   const { link, answers } = await realWitness(t, image)
-  const older = await ClusterImage.founded()
+  const older = await ClusterImage.create()
   await image.grow(3)
   await older.follow(image)
   const size = await image.grow(4)
-  const before = new Asking(t, image, [link])
+  const before = new WitnessClients(t, image, [link])
   await before.settled()
   const seen = before.witnesses.latest() ?? ''
   await before.witnesses.stop()
 
-  const asking = new Asking(t, older, [link])
+  const asking = new WitnessClients(t, older, [link])
   await asking.settled()
   const { alarm } = asking.facts
   t.match(alarm, { kind: 'roll-back', own: certifiedOf(older) })
@@ -204,39 +204,39 @@ await t.test('a cluster that was set back to an older image is found out at once
 })
 
 await t.test('one that has grown again before its witness is asked is found out too', async (t) => {
-  const image = await ClusterImage.founded()
+  const image = await ClusterImage.create()
   const { link } = await realWitness(t, image)
-  const older = await ClusterImage.founded()
+  const older = await ClusterImage.create()
   await image.grow(3)
   await older.follow(image)
   const size = await image.grow(4)
-  await new Asking(t, image, [link]).settled()
+  await new WitnessClients(t, image, [link]).settled()
   older.harness.newChangeId()
   await older.grow(6, false)
   t.ok(older.treeSize() >= size && (older.certified()?.size ?? 0) < size)
-  const asking = new Asking(t, older, [link])
+  const asking = new WitnessClients(t, older, [link])
   await asking.settled()
   t.match(asking.facts, { cosigned: null, alarm: { kind: 'split-view' } })
 })
 
 await t.test('another tree of the same size is a contradiction too', async (t) => {
-  const image = await ClusterImage.founded()
-  const fork = await ClusterImage.founded()
+  const image = await ClusterImage.create()
+  const fork = await ClusterImage.create()
   const { link } = await realWitness(t, image)
   await image.grow(3)
   fork.harness.newChangeId()
   await fork.grow(3)
   t.equal(fork.audit()?.certified?.size, image.audit()?.certified?.size)
-  await new Asking(t, image, [link]).settled()
-  const asking = new Asking(t, fork, [link])
+  await new WitnessClients(t, image, [link]).settled()
+  const asking = new WitnessClients(t, fork, [link])
   await asking.settled()
   t.match(asking.facts, { cosigned: null, alarm: { kind: 'split-view' } })
 })
 
 await t.test('a proof out of tiles that have rotted is no contradiction', async (t) => {
-  const image = await ClusterImage.founded()
+  const image = await ClusterImage.create()
   const { link } = await realWitness(t, image)
-  const asking = new Asking(t, image, [link])
+  const asking = new WitnessClients(t, image, [link])
   await image.grow(3)
   await asking.pass(200)
   await image.grow(3)
@@ -254,7 +254,7 @@ const answering = (status: number, body: string): Partial<WitnessLink> => ({
 await t.test(
   'a witness that is down, slow or lies gives nothing, and is asked again',
   async (t) => {
-    const image = await ClusterImage.founded()
+    const image = await ClusterImage.create()
     const { link } = await realWitness(t, image)
     await image.grow(3)
     const stranger = exampleCosigner(2)
@@ -287,7 +287,7 @@ await t.test(
     t.not(vkeyOf(stranger), encodeVerifierKey(link.key))
     for (const [name, fault, problem] of faults) {
       let isFaulty = true
-      const asking = new Asking(t, image, [
+      const asking = new WitnessClients(t, image, [
         {
           ...link,
           submit: (question, signal) =>
@@ -310,7 +310,7 @@ await t.test(
 )
 
 await t.test('one that hangs holds up nobody else, and not the end of the node', async (t) => {
-  const image = await ClusterImage.founded()
+  const image = await ClusterImage.create()
   const links = [1, 2, 3].map((seed) => realWitness(t, image, seed))
   const [one, two, three] = await Promise.all(links)
   if (one === undefined || two === undefined || three === undefined) throw new Error('no witness')
@@ -320,7 +320,11 @@ await t.test('one that hangs holds up nobody else, and not the end of the node',
         reject(new Error('aborted'))
       })
     })
-  const asking = new Asking(t, image, [one.link, { ...two.link, submit: hangs }, three.link])
+  const asking = new WitnessClients(t, image, [
+    one.link,
+    { ...two.link, submit: hangs },
+    three.link,
+  ])
   await image.grow(3)
   asking.clock.pass(200)
   while (asking.witnesses.latest() === null) await new Promise((next) => setImmediate(next))

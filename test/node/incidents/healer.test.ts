@@ -26,7 +26,7 @@ await t.test('a dead voter is replaced, unless automation is off', async (t) => 
   const clock = new LeapingClock()
   const cluster = new InProcessCluster({ clock, detectors: true })
   await cluster.startAll()
-  const standby = cluster.found(4, 'learner')
+  const standby = cluster.newNode(4, 'learner')
   await cluster.start(standby.id)
   const healers = cluster.ids.map((id) => {
     const key = cluster.detectorKeys.get(id)

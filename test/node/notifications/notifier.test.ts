@@ -10,7 +10,7 @@ import type { AppliedListener, ConfigReads } from '../../../src/node/ports/index
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { HealingHarness } from '../../support/state-machine/healing-harness.js'
-import { goingOut, stagedHarness } from '../../support/state-machine/staged-changes.js'
+import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { minute, second } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
@@ -226,7 +226,7 @@ await t.test(
   async (t) => {
     const hook = await receiver((_, response) => ok(response))
     const harness = stagedHarness()
-    const changeId = goingOut(harness)
+    const changeId = startRollout(harness)
     harness.tick(second)
     harness.tick(5 * minute)
     const told = new Told(harness, hook)

@@ -8,7 +8,7 @@ import { MemorySnapshotDisk } from '../../support/memory-stores.js'
 const hourMs = 3_600_000
 
 /** Timers that the test lets go off. */
-class HandClock implements Clock {
+class StepClock implements Clock {
   waiting: { readonly ms: number; readonly callback: () => void }[] = []
 
   monotonicMs = (): number => 0
@@ -34,7 +34,7 @@ class HandClock implements Clock {
 }
 
 interface Setup {
-  readonly clock: HandClock
+  readonly clock: StepClock
   readonly scrub: Scrub
   readonly asked: number[]
   readonly failures: unknown[]
@@ -53,7 +53,7 @@ async function setup(
     readonly leaves?: (rest: () => Promise<void>) => Promise<CountersignError | null>
   },
 ): Promise<Setup> {
-  const clock = new HandClock()
+  const clock = new StepClock()
   const said: string[] = []
   const read: string[] = []
   const asked: number[] = []

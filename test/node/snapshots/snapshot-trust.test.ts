@@ -13,7 +13,7 @@ import { SnapshotTrust } from '../../../src/node/snapshots/snapshot-trust.js'
 import type { SnapshotInfo } from '../../../src/storage/index.js'
 import { MemoryAuditLogDisk } from '../../support/memory-stores.js'
 import { json, nodeAt, StateMachineHarness } from '../../support/state-machine/harness.js'
-import { auditHarness, holderOf, tell, type ToldLog } from '../certification/audited-log.js'
+import { auditHarness, holderOf, replay, type ReplayedLog } from '../certification/audited-log.js'
 import { command, InProcessCluster, until } from '../../support/in-process-cluster.js'
 import { allAgree, write } from '../engine/write-changes.js'
 
@@ -24,7 +24,7 @@ const encoder = new TextEncoder()
 type Shown = (size: number) => Promise<TreeEvidence | null>
 
 const showing =
-  (told: ToldLog): Shown =>
+  (told: ReplayedLog): Shown =>
   async (size) =>
     treeAnswer(await holderOf(told), size)
 
@@ -91,12 +91,12 @@ const harness = auditHarness()
 const fresh = new StateMachineHarness({ genesis: harness.genesis }).machine
 harness.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
 harness.apply(harness.checkpointCommand())
-const early = tell(harness)
+const early = replay(harness)
 harness.carry({ by: 'alice', set: { '/prod/a': 2 } }, quorum)
-const middle = tell(harness)
+const middle = replay(harness)
 harness.carry({ by: 'alice', set: { '/prod/a': 3 } }, quorum)
 harness.apply(harness.checkpointCommand())
-const late = tell(harness)
+const late = replay(harness)
 const silent: readonly Shown[] = [lacking, lacking]
 
 await t.test('what is certified needs nobody else', async (t) => {
@@ -226,10 +226,10 @@ await t.test('what is newer than the checkpoint must be known to all in contact'
   t.equal(await judged({ ...offered, shown: [soonCertified, behind] }), 'taken')
 
   const fork = auditHarness()
-  while (tell(fork).leaves.length < middle.leaves.length) {
+  while (replay(fork).leaves.length < middle.leaves.length) {
     fork.propose({ by: 'carol', set: { '/prod/other': fork.index } })
   }
-  t.equal(await judged({ ...offered, shown: [sender, showing(tell(fork))] }), 'SNAPSHOT_REFUSED')
+  t.equal(await judged({ ...offered, shown: [sender, showing(replay(fork))] }), 'SNAPSHOT_REFUSED')
 })
 
 await t.test(
@@ -237,7 +237,7 @@ await t.test(
   async (t) => {
     const young = auditHarness()
     young.carry({ by: 'alice', set: { '/prod/a': 7 } }, quorum)
-    const told = tell(young)
+    const told = replay(young)
     const offered = {
       records: told.records,
       machine: new StateMachineHarness({ genesis: young.genesis }).machine,
@@ -254,7 +254,7 @@ await t.test(
     }
     const cosigners = ['node-3', 'node-4', 'node-5', 'node-6']
     young.apply(young.checkpointCommand({ log: 'node-4', cosigners }))
-    const grown = tell(young)
+    const grown = replay(young)
     t.ok(grown.machine.audit()?.certified, 'its nodes have certified it')
     const later = { records: grown.records, machine: offered.machine }
     t.equal(await judged({ ...later, shown: [showing(grown), showing(grown)] }), 'taken')
@@ -268,7 +268,7 @@ await t.test(
 await t.test('below the feature level of the audit log the digest is all', async (t) => {
   const old = new StateMachineHarness()
   old.carry({ by: 'alice', set: { '/prod/a': 1 } }, quorum)
-  const { records, machine } = tell(old)
+  const { records, machine } = replay(old)
   t.equal(await judged({ records, machine, shown: [lacking] }), 'taken')
 })
 
@@ -366,10 +366,10 @@ for (const where of ['in', 'after']) {
   await t.test(`a node whose checkpoint lies ${where} a gap still shows its tree`, async (t) => {
     const harness = auditHarness()
     harness.apply(harness.checkpointCommand({ cosigners: ['node-1', 'node-2', 'node-3'] }))
-    const installed = treeOf(tell(harness).machine)
+    const installed = treeOf(replay(harness).machine)
     harness.propose({ by: 'bob', set: { '/prod/a': 1 } })
     if (where === 'after') harness.apply(harness.checkpointCommand())
-    const { machine, leaves } = tell(harness)
+    const { machine, leaves } = replay(harness)
     const store = new MemoryAuditLogDisk().open()
     await store.startAt(installed)
     await store.append(leaves.slice(installed.size))

@@ -45,7 +45,7 @@ const past = (after: Values, outcome: Outcome = 'quiet', changeId = 'past'): Pas
 const found = (subject: Subject): readonly string[] =>
   checkValues(subject).map(({ path = '', ruleId }) => `${path} ${ruleId.replace('values.', '')}`)
 
-await t.test('a value is judged by what its key had, and its neighbours have', async (t) => {
+await t.test('a value is checked by what its key had, and its neighbours have', async (t) => {
   const now = { '/prod/pay/timeout_ms': 2500, '/prod/pay/port': 443 }
   t.same(found(change(now, { '/prod/pay/timeout_ms': 3000 })), [])
   t.same(found(change(now, { '/prod/pay/port': 70000 })), ['/prod/pay/port range'])
@@ -84,7 +84,7 @@ await t.test('a value that did harm is no example, and is remembered', async (t)
   ])
 })
 
-await t.test('relations are judged as the change leaves them', async (t) => {
+await t.test('relations are checked as the change leaves them', async (t) => {
   const now = { '/a/min': 3, '/a/max': 5 }
   t.same(found(change(now, { '/a/min': 6 })), ['/a/min order'], 'only what it writes is its fault')
   t.same(found(change(now, { '/a/min': 6, '/a/max': 9 })), [])
@@ -121,6 +121,6 @@ await t.test('a new key that is nearly another', async (t) => {
   t.same(found(change(now, { '/a/intreval': 5 })), ['/a/intreval name'])
 })
 
-await t.test('documents of the cluster itself are not judged here', async (t) => {
+await t.test('documents of the cluster itself are not checked here', async (t) => {
   t.same(found(change({}, { '/sys/people/a': { port: 'none' } })), [])
 })

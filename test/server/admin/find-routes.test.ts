@@ -12,7 +12,7 @@ import type { SearchAnswer, WaitingAnswer } from '../../../src/server/admin/inde
 import { rollbackNoticeMs, searchLengthMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
-import { broken, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
+import { activeEmergency, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
 import { badChange, quorum, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import {
   day,
@@ -57,7 +57,7 @@ await t.test('each person is asked for what only they can move on', async (t) =>
   harness.reject('carol', rejected)
   propose('short', { open: '30m' })
   propose('planned', { schedule: { notBefore: monday + 2 * hour } })
-  const ratified = broken(harness)
+  const ratified = activeEmergency(harness)
   harness.propose({ ...emergency({ '/prod/fire': 1 }), title: 'fire' })
   harness.tick()
   const toRatify = [harness.change(ratified).title, 'ratification', 'reverts']
@@ -160,7 +160,7 @@ await t.test('a rollback is announced for some hours, and on its change for ever
   t.strictSame(await asked(), [])
   t.match(await asked(`?change=${changeId}`), told)
   const next = badChange(harness, 3)
-  harness.askBack('dave', next)
+  harness.askRollback('dave', next)
   t.match(await asked(), { length: 1, 0: { changeId: next, trigger: null, by: ['dave'] } })
 })
 
@@ -200,7 +200,7 @@ await t.test('nothing is told of a change that is closed to those who look on', 
     quorum,
   ).changeId
   harness.tick()
-  harness.askBack('bob', undone)
+  harness.askRollback('bob', undone)
   t.equal(harness.state(undone), 'ROLLED_BACK')
   const { changeId } = harness.propose({ by: 'alice', title, set: { '/prod/secret/b': 1 } })
   harness.revise(changeId, { by: 'alice', title, set: { '/prod/open': 1 } })
@@ -245,7 +245,7 @@ await t.test(
     )
     for (const target of ['secret', 'prod', 'production']) write(target)
     harness.tick(hour)
-    harness.askBack('bob', write('prod', true))
+    harness.askRollback('bob', write('prod', true))
     const { get } = portOf(t, harness)
     const listed = async (query: string) =>
       (await get<DeploymentsAnswer>(`/deployments${query}`)).deployments.map(

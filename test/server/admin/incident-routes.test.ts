@@ -7,7 +7,7 @@ import type { IncidentAnswer, IncidentSignals } from '../../../src/server/admin/
 import { incidentBeforeMs, seriesShownMax } from '../../../src/server/admin/limits.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import type { AuditHarness } from '../../support/state-machine/audit-harness.js'
-import { goingOut, stagedHarness, units } from '../../support/state-machine/staged-changes.js'
+import { startRollout, stagedHarness, units } from '../../support/state-machine/staged-changes.js'
 import { badChange, quorum, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { minute, second, type StateMachineHarness } from '../../support/state-machine/harness.js'
 import { FakeNode } from '../../support/fake-admin-node.js'
@@ -103,10 +103,10 @@ await t.test('the signals around it, with what else went live', async (t) => {
 
 await t.test('units that have the change beside those that have not', async (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   const at = harness.machine.logTime
   harness.tick(second)
-  harness.askBack('dave', changeId)
+  harness.askRollback('dave', changeId)
   const { plan = [], moves = [] } = harness.change(changeId).rollout ?? {}
   t.ok(plan.length > 1 && moves.length === 1)
   const values = new Map(

@@ -87,7 +87,7 @@ await t.test('every code crosses as its status, with code, sentence and facts', 
   const noise = new Set(['INTERNAL'])
   for (const code of errorCodes) {
     // A new connection's worth of noise for each: rate limits are tested below.
-    on.cluster.first.twists.push(() =>
+    on.cluster.first.scripted.push(() =>
       Promise.reject(new CountersignError(code, `about ${code}`, { details: { n: 7 } })),
     )
     const { grpc, refused, reason, words } = await send(client, changesMethods.propose.path, bytes)
@@ -259,7 +259,7 @@ await t.test('too many calls at once are BUSY, and room comes back', async (t) =
         reject(new CountersignError('FROZEN', 'held'))
       })
     })
-  on.cluster.first.twists.push(held, held)
+  on.cluster.first.scripted.push(held, held)
   const raw = rawClient(t, on.addresses[0])
   const bytes = changesMethods.propose.request.encode(message)
   const calls = [1, 2].map(() => send(raw, changesMethods.propose.path, bytes))
@@ -367,7 +367,7 @@ await t.test('ProposeStream answers in any order and keeps its window', async (t
   const raw = rawClient(t, on.addresses[0])
   const releases: (() => void)[] = []
   for (let i = 0; i < 6; i += 1) {
-    on.cluster.first.twists.push(
+    on.cluster.first.scripted.push(
       () =>
         new Promise((_resolve, reject) => {
           releases.push(() => {
@@ -468,7 +468,7 @@ await t.test('plaintext is for loopback only', async (t) => {
 await t.test('facts that do not fit the headers are left out, never the code', async (t) => {
   const on = await grpcHarness(t, { size: 1 })
   const message = await on.propose('alice', [put('/prod/a', 1)])
-  on.cluster.first.twists.push(() =>
+  on.cluster.first.scripted.push(() =>
     Promise.reject(
       new CountersignError('STALE_BASE', `a\u0001 lone \ud800 and ${'long '.repeat(2000)}`, {
         details: { paths: 'x'.repeat(100_000), count: 3 },

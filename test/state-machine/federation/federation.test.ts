@@ -18,7 +18,7 @@ import {
   usQuorum,
   usHarness,
   withProof,
-  type Brought,
+  type CourierFields,
 } from '../../support/state-machine/federation.js'
 import { nodesOf } from '../../support/state-machine/restores.js'
 import {
@@ -52,7 +52,7 @@ function pair(prod: Partial<Rule> = {}, document: Parameters<typeof documentOf>[
   return both
 }
 
-const bring = (both: Pair, proof: ReceiptExcerpt, fields: Brought = {}) =>
+const bring = (both: Pair, proof: ReceiptExcerpt, fields: CourierFields = {}) =>
   both.us.propose(bringFields(both, proof, fields))
 
 /** Time passes in both, and `eu` certifies where it stands. */
@@ -244,7 +244,7 @@ await t.test(
     } as const
     t.equal(outcome(bring(both, proof, back)), 'ORIGIN_INVALID', 'it stands there')
 
-    eu.askBack('carol', changeId)
+    eu.askRollback('carol', changeId)
     eu.certify()
     t.equal(eu.state(changeId), 'ROLLED_BACK')
     const taken = await proofOf(eu, changeId)

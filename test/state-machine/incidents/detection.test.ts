@@ -108,7 +108,7 @@ await t.test('with automation off they speak, and nothing follows', async (t) =>
   harness.carry({ by: 'alice', set: { '/sys/cluster/automation': 'off' } }, quorum)
   const changeId = bad(harness)
   for (const by of detectors) t.equal(outcome(harness.detect(by, changeId)), 'ACTIVE')
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ROLLED_BACK', 'people still can')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK', 'people still can')
 })
 
 await t.test('what cannot go back is frozen, by as many', async (t) => {
@@ -137,7 +137,7 @@ await t.test('what nodes are told of the changes that stand', (t) => {
   t.match(harness.machine.reads.live()[1], { mayFreeze: true, until: undefined })
   harness.tick(second)
   t.match(harness.machine.reads.live()[1], { until: harness.now + 15 * minute })
-  harness.askBack('dave', changeId)
+  harness.askRollback('dave', changeId)
   t.equal(told().length, 1, 'it has been taken back')
   t.end()
 })
@@ -156,7 +156,7 @@ await t.test('people say whether detectors were right, never detectors', (t) => 
   const agreed = next()
   harness.detect('detector-1', agreed)
   t.same(record(), { right: 0, wrong: 0 }, 'people may still look')
-  harness.askBack('dave', agreed)
+  harness.askRollback('dave', agreed)
   t.same(record(), { right: 1, wrong: 0 })
   const left = next()
   harness.detect('detector-1', left)

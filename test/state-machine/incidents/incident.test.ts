@@ -56,7 +56,7 @@ await t.test('detectors take a change back: when it began, was noticed and was o
 await t.test('people take one back, by its own approvals or by another change', (t) => {
   const harness = harnessOf()
   const changeId = bad(harness)
-  harness.askBack('dave', changeId)
+  harness.askRollback('dave', changeId)
   t.match(harness.machine.reads.incident(changeId), {
     state: 'rolled-back',
     timeline: [{ what: 'activated' }, { what: 'asked', by: ['dave'] }, { what: 'rolled-back' }],

@@ -54,7 +54,7 @@ await t.test('one of those who may takes the change back', async (t) => {
   const harness = harnessOf()
   const changeId = change(harness)
   const open = harness.propose({ by: 'carol', set: { '/prod/a': 3 } })
-  const taken = harness.askBack('dave', changeId)
+  const taken = harness.askRollback('dave', changeId)
   t.equal(outcome(taken), 'ROLLED_BACK')
   t.equal(harness.value('/prod/a'), 1)
   t.equal(harness.modRevision('/prod/a'), harness.index, 'as a new write')
@@ -64,7 +64,7 @@ await t.test('one of those who may takes the change back', async (t) => {
   ])
   const [batch] = [...harness.machine.writtenSince(harness.index - 1, '/prod/')]
   t.match(batch, { revision: harness.index, changeId, written: [{ path: '/prod/a' }] })
-  t.equal(outcome(harness.askBack('erin', changeId)), 'GRANT_USED')
+  t.equal(outcome(harness.askRollback('erin', changeId)), 'GRANT_USED')
   const next = harness.propose({ by: 'carol', set: { '/prod/a': 3 } })
   for (const by of ['alice', 'bob']) harness.approve(by, next.changeId)
   t.equal(harness.state(next.changeId), 'ACTIVE', 'its bake is over with it')
@@ -75,27 +75,27 @@ await t.test('a value from before a schema that it fails is not restored', async
   const changeId = change(harness)
   const schema = { paths: ['/prod/a'], schema: { minimum: 2 } }
   harness.carry({ by: 'alice', set: { '/sys/schemas/a': schema } }, quorum)
-  t.equal(outcome(harness.askBack('dave', changeId)), 'SCHEMA_INVALID')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'SCHEMA_INVALID')
   harness.carry({ by: 'alice', set: { '/sys/schemas/a': null } }, quorum)
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK')
 })
 
 await t.test('who may not, and when', async (t) => {
   const harness = harnessOf()
   const changeId = change(harness)
-  t.equal(outcome(harness.askBack('bob', changeId)), 'NOT_IN_GROUP')
+  t.equal(outcome(harness.askRollback('bob', changeId)), 'NOT_IN_GROUP')
   t.equal(
-    outcome(harness.askBack('dave', changeId, { contentDigest: '00'.repeat(32) })),
+    outcome(harness.askRollback('dave', changeId, { contentDigest: '00'.repeat(32) })),
     'CONTENT_MISMATCH',
   )
-  t.equal(outcome(harness.askBack('dave', 'ee'.repeat(16))), 'UNKNOWN_CHANGE')
+  t.equal(outcome(harness.askRollback('dave', 'ee'.repeat(16))), 'UNKNOWN_CHANGE')
   const open = harness.propose({ by: 'alice', set: { '/prod/b': 2 } })
-  t.equal(outcome(harness.askBack('dave', open.changeId)), 'NOT_ACTIVE')
+  t.equal(outcome(harness.askRollback('dave', open.changeId)), 'NOT_ACTIVE')
   harness.tick(minute)
   harness.tick(14 * minute)
   t.equal(harness.value('/prod/a'), 2)
   harness.tick(minute)
-  t.equal(outcome(harness.askBack('dave', changeId)), 'NO_GRANT', 'the bake is over')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'NO_GRANT', 'the bake is over')
   t.equal(harness.value('/prod/a'), 2)
 })
 
@@ -110,10 +110,10 @@ await t.test('the author may shorten it, or want none', async (t) => {
   })
   harness.tick(minute)
   harness.tick(5 * minute)
-  t.equal(outcome(harness.askBack('dave', short)), 'NO_GRANT')
+  t.equal(outcome(harness.askRollback('dave', short)), 'NO_GRANT')
   const none = change(harness, { set: { '/prod/b': 1 }, rollback: { plan: 'none' } })
   t.same(harness.change(none).wayBack?.by, [])
-  t.equal(outcome(harness.askBack('dave', none)), 'NO_GRANT')
+  t.equal(outcome(harness.askRollback('dave', none)), 'NO_GRANT')
 })
 
 await t.test('without a rule that gives one, or without a bake, there is none', async (t) => {
@@ -131,7 +131,7 @@ await t.test('below level 5 nothing of it exists', async (t) => {
   const harness = harnessOf({}, 4)
   const changeId = change(harness)
   t.same(harness.change(changeId).wayBack?.by, [])
-  t.equal(outcome(harness.askBack('dave', changeId)), 'FEATURE_LEVEL')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'FEATURE_LEVEL')
 })
 
 await t.test('a line of two needs two, and each rule a line', async (t) => {
@@ -149,15 +149,15 @@ await t.test('a line of two needs two, and each rule a line', async (t) => {
   }
   const harness = harnessOf({ prod: two, policies: [more] })
   const changeId = change(harness)
-  t.equal(outcome(harness.askBack('alice', changeId)), 'ACTIVE')
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ACTIVE')
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ACTIVE', 'one person counts once')
+  t.equal(outcome(harness.askRollback('alice', changeId)), 'ACTIVE')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ACTIVE')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ACTIVE', 'one person counts once')
   t.equal(harness.value('/prod/a'), 2)
   const out = { ...person('dave'), status: 'suspended' }
   harness.carry({ by: 'alice', set: { '/sys/people/dave': json(out) } }, quorum)
-  t.equal(outcome(harness.askBack('erin', changeId)), 'ACTIVE', 'who is out does not count')
+  t.equal(outcome(harness.askRollback('erin', changeId)), 'ACTIVE', 'who is out does not count')
   harness.carry({ by: 'alice', set: { '/sys/people/dave': json(person('dave')) } }, quorum)
-  t.equal(outcome(harness.askBack('erin', changeId)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('erin', changeId)), 'ROLLED_BACK')
   t.equal(harness.value('/prod/a'), 1)
 })
 
@@ -178,14 +178,14 @@ await t.test('what a service calls one-way stays, and alone it gives no grant', 
   )
   const both = change(harness, { set: { '/prod/a': 2, '/prod/schema': 7 } })
   t.same(harness.change(both).wayBack?.stays, ['/prod/schema'])
-  t.equal(outcome(harness.askBack('dave', both)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', both)), 'ROLLED_BACK')
   t.same([harness.value('/prod/a'), harness.value('/prod/schema')], [1, 7])
   const ops = ['/prod/a', '/prod/schema'].map(
     (path) => ({ action: 'put', path, value: 0 }) as const,
   )
   const plan = { plan: 'ops', ops } as const
   const named = change(harness, { set: { '/prod/a': 2, '/prod/schema': 8 }, rollback: plan })
-  t.equal(outcome(harness.askBack('dave', named)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', named)), 'ROLLED_BACK')
   t.same([harness.value('/prod/a'), harness.value('/prod/schema')], [0, 8], 'named or not')
   const alone = change(harness, { set: { '/prod/schema': 9 } })
   t.same(harness.change(alone).wayBack?.by, [])
@@ -216,7 +216,7 @@ await t.test('a plan of its own writes what was signed', async (t) => {
     set: { '/prod/a': 2, '/prod/b': 2 },
     rollback: { plan: 'ops', ops },
   })
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK')
   t.same([harness.value('/prod/a'), harness.value('/prod/b')], ['safe', 2])
 })
 
@@ -225,7 +225,7 @@ await t.test('a plan that deletes what the change deleted leaves others alone', 
   const ops = [{ action: 'delete', path: '/prod/a' }] as const
   const changeId = change(harness, { ops, rollback: { plan: 'ops', ops } })
   const open = harness.propose({ by: 'carol', set: { '/prod/a': 3 } })
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK')
   t.equal(harness.state(open.changeId), 'OPEN')
 })
 
@@ -234,12 +234,12 @@ await t.test('a policy goes back only to what people can live with', async (t) =
   const wider = policy(rule('prod', ['/prod/**', '/test/**']))
   const changeId = change(harness, { set: { '/sys/policies/prod': json(wider) } })
   const before = harness.propose({ by: 'bob', set: { '/test/a': 1 } })
-  const taken = harness.askBack('dave', changeId)
+  const taken = harness.askRollback('dave', changeId)
   t.equal(outcome(taken), 'ROLLED_BACK')
   t.equal(harness.state(before.changeId), 'VOIDED', 'judged again by the policy of before')
   const key = keyOf('erin', { status: 'revoked' })
   const revoked = change(harness, { set: { [`/sys/keys/${key.keyId}`]: json(key) } })
-  t.not(outcome(harness.askBack('dave', revoked)), 'ROLLED_BACK', 'a revoked key stays revoked')
+  t.not(outcome(harness.askRollback('dave', revoked)), 'ROLLED_BACK', 'a revoked key stays revoked')
   t.equal(harness.state(revoked), 'ACTIVE')
 })
 
@@ -255,7 +255,7 @@ await t.test('a plan of its own does not loosen rules without their delay', asyn
   const open = harness.propose({ by: 'alice', ...plan(1) })
   t.match(harness.change(open.changeId).wayBack, { state: 'none', why: 'delay' })
   const changeId = change(harness, plan(1))
-  t.equal(outcome(harness.askBack('dave', changeId)), 'NO_GRANT')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'NO_GRANT')
   t.same(harness.value(path), asking(3))
 })
 
@@ -282,7 +282,7 @@ await t.test(
       'in the bake of its target',
     )
     t.equal(harness.value('/prod/a'), 1)
-    t.equal(outcome(harness.askBack('dave', changeId)), 'GRANT_USED')
+    t.equal(outcome(harness.askRollback('dave', changeId)), 'GRANT_USED')
     t.equal(outcome(back()), 'GRANT_USED')
   },
 )
@@ -292,7 +292,7 @@ await t.test('a value that no schema lets in any more does not come back', async
   const changeId = change(harness)
   const schema = { paths: ['/prod/a'], schema: { type: 'integer', minimum: 2 } }
   harness.carry({ by: 'alice', kind: 'schema', set: { '/sys/schemas/a': json(schema) } }, quorum)
-  t.equal(outcome(harness.askBack('dave', changeId)), 'SCHEMA_INVALID')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'SCHEMA_INVALID')
   t.equal(harness.value('/prod/a'), 2)
 })
 
@@ -310,7 +310,7 @@ await t.test('a later write is in the way, and is taken back first', async (t) =
     refusal: { code: 'ROLLBACK_CONFLICT', details: { paths: [{ path: '/prod/a', by: second }] } },
   })
   t.same(harness.change(first).wayBack?.first, [second])
-  t.equal(outcome(harness.askBack('dave', second)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', second)), 'ROLLED_BACK')
   t.equal(outcome(back(first, 1)), 'OPEN')
 })
 
@@ -374,7 +374,7 @@ await t.test(
         const stood = look()
         const changeId = write(after)
         if (changeId === undefined) return
-        t.equal(outcome(harness.askBack('erin', changeId)), 'ROLLED_BACK')
+        t.equal(outcome(harness.askRollback('erin', changeId)), 'ROLLED_BACK')
         t.same(look(), stood)
       }),
       { numRuns: 25 },
@@ -385,8 +385,8 @@ await t.test(
 await t.test('an auditor comes to the same, from the leaves alone', async (t) => {
   const harness = harnessOf()
   const changeId = change(harness)
-  harness.askBack('bob', changeId)
-  harness.askBack('dave', changeId)
+  harness.askRollback('bob', changeId)
+  harness.askRollback('dave', changeId)
   const replay = new LogReplay({
     ...{ genesis: harness.genesis, clusterId: harness.clusterId, verify: verifyStrict },
     part: () => undefined,

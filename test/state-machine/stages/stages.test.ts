@@ -3,7 +3,7 @@ import t from 'tap'
 import { isReached, type Reader } from '../../../src/approval/index.js'
 import {
   approvers,
-  goingOut,
+  startRollout,
   inEurope,
   plan,
   stagedHarness,
@@ -32,7 +32,7 @@ function firstAndLast(changeId: string): readonly [Reader, Reader] {
 await t.test('stage by stage it reaches more readers, and once it has them it keeps them', (t) => {
   const harness = stagedHarness()
   const before = harness.machine.reads.get('/prod/a')
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   const [first, last] = firstAndLast(changeId)
   const european = inEurope(last)
   const seen = () => [first, european, last, undefined].map((reader) => valueFor(harness, reader))
@@ -71,7 +71,7 @@ await t.test('stage by stage it reaches more readers, and once it has them it ke
 
 await t.test('the whole of it is on its way: values that come and values that go', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness, { '/prod/a': null, '/prod/b': 2, '/prod/c': 2 })
+  const changeId = startRollout(harness, { '/prod/a': null, '/prod/b': 2, '/prod/c': 2 })
   const [first, last] = firstAndLast(changeId)
   const listed = (reader: Reader | 'tree' | undefined, page = {}) =>
     harness.machine.reads.list('/prod', { limit: 10, ...page }, reader).map(({ path }) => path)
@@ -87,7 +87,7 @@ await t.test('the whole of it is on its way: values that come and values that go
 
 await t.test('what holds the next stage is said, and ends', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   harness.tick(second)
   const codes = () => harness.change(changeId).explanation.blocked.map(({ code }) => code)
   const stage = () => harness.change(changeId).rollout?.stage
@@ -127,7 +127,7 @@ await t.test(
   'who cannot take it back cannot stop it, and what has no next stage is not stopped',
   (t) => {
     const harness = stagedHarness()
-    const changeId = goingOut(harness)
+    const changeId = startRollout(harness)
     const at = (action: 'pause' | 'resume', by: string, id = changeId, fields = {}) =>
       outcome(harness.steer(action, by, id, fields))
     t.equal(at('pause', 'alice'), 'NOT_IN_GROUP')
@@ -139,7 +139,7 @@ await t.test(
     t.equal(at('pause', 'erin'), 'TRANSITION_NOT_ALLOWED')
     const { changeId: whole } = harness.carry({ by: 'alice', set: { '/prod/b': 3 } }, approvers)
     t.equal(at('pause', 'dave', whole), 'TRANSITION_NOT_ALLOWED')
-    harness.askBack('dave', changeId)
+    harness.askRollback('dave', changeId)
     t.equal(at('resume', 'dave'), 'TRANSITION_NOT_ALLOWED')
     t.end()
   },
@@ -147,9 +147,9 @@ await t.test(
 
 await t.test('taken back, it is gone for everybody whom it had reached', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   const [first, last] = firstAndLast(changeId)
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK')
   for (const reader of [first, last]) t.equal(valueFor(harness, reader), 1)
   t.match(harness.change(changeId).rollout, { state: 'ended', stage: 0 })
   harness.tick(6 * minute)
@@ -159,7 +159,7 @@ await t.test('taken back, it is gone for everybody whom it had reached', (t) => 
 
 await t.test('an emergency is for everybody, and stops what it writes over', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness, { '/prod/a': 2, '/prod/b': 2 })
+  const changeId = startRollout(harness, { '/prod/a': 2, '/prod/b': 2 })
   const [first, last] = firstAndLast(changeId)
   const urgent = harness.carry(emergency({ '/prod/a': 9 }, 'dave'), ['erin']).changeId
   for (const reader of [first, last]) t.equal(valueFor(harness, reader), 9)
@@ -167,8 +167,8 @@ await t.test('an emergency is for everybody, and stops what it writes over', (t)
     rollout: { state: 'paused', paused: { by: [], emergency: urgent } },
     wayBack: { state: 'open', stays: ['/prod/a'], steps: [{ path: '/prod/b' }] },
   })
-  t.equal(outcome(harness.askBack('dave', urgent)), 'NO_GRANT')
-  t.equal(outcome(harness.askBack('dave', changeId)), 'ROLLED_BACK')
+  t.equal(outcome(harness.askRollback('dave', urgent)), 'NO_GRANT')
+  t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK')
   for (const reader of [first, last]) {
     t.equal(valueFor(harness, reader), 9, 'what the emergency wrote stays')
     t.equal(valueFor(harness, reader, '/prod/b'), 1)
@@ -178,7 +178,7 @@ await t.test('an emergency is for everybody, and stops what it writes over', (t)
 
 await t.test('nobody gets by an emergency that ends what had not reached everybody', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   const urgent = harness.carry(emergency({ '/prod/a': 9 }, 'dave'), ['erin']).changeId
   harness.tick(second)
   harness.tick(25 * 60 * minute)
@@ -211,7 +211,7 @@ await t.test('what cannot be taken back as a whole does not go out in stages', (
 
 await t.test('whoever depends on it waits until everybody has it', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   const next = harness.propose({ by: 'alice', set: { '/prod/b': 2 }, dependsOn: [changeId] })
   for (const by of approvers) harness.approve(by, next.changeId)
   harness.tick(second)
@@ -225,7 +225,7 @@ await t.test('whoever depends on it waits until everybody has it', (t) => {
 
 await t.test('those who watch what changes do are told whom it has reached, and when', (t) => {
   const harness = stagedHarness()
-  const changeId = goingOut(harness)
+  const changeId = startRollout(harness)
   harness.tick(second)
   harness.steer('pause', 'dave', changeId)
   harness.steer('resume', 'erin', changeId)

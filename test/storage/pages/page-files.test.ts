@@ -12,7 +12,7 @@ import {
 import { derivedKey, headKey, pageIdOf } from '../../../src/storage/keys.js'
 import { openLevelStateStore } from '../../../src/storage/level-state-store.js'
 import { PageIndex } from '../../../src/storage/pages/page-index.js'
-import { hurts } from '../corruption.js'
+import { corruptions } from '../corruption.js'
 import { StoppingDisk } from '../stopping-disk.js'
 
 /** The first write goes to LevelDB, and a page file is full after two. */
@@ -157,7 +157,7 @@ await t.test('a damaged page file is found, and the next start drops the pages',
     await writeRange(store, 1, last)
     await store.close()
   }
-  for (const [how, hurt] of Object.entries(hurts)) {
+  for (const [how, hurt] of Object.entries(corruptions)) {
     const directory = join(folder, how)
     await cp(base, directory, { recursive: true })
     await hurt(join(directory, '000001.pages'), '000001.pages', older)

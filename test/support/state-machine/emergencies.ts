@@ -39,7 +39,7 @@ export function harnessOf(options: HarnessOptions = {}, level = 6): AuditHarness
 }
 
 /** Activates an emergency change that alice proposes and bob approves, and returns its id. */
-export function broken(
+export function activeEmergency(
   harness: StateMachineHarness,
   set: Readonly<Record<string, Json>> = { '/prod/a': 2 },
 ) {

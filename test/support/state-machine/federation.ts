@@ -82,7 +82,7 @@ export async function proofOf(eu: ReceiptHarness, changeId: string): Promise<Rec
   return excerptOf(await eu.receipt(changeId), () => true)
 }
 
-export interface Brought extends Omit<Partial<ProposeFields>, 'origin'> {
+export interface CourierFields extends Omit<Partial<ProposeFields>, 'origin'> {
   readonly origin?: Partial<Origin>
 }
 
@@ -90,7 +90,7 @@ export interface Brought extends Omit<Partial<ProposeFields>, 'origin'> {
 export function bringFields(
   { eu, us }: { readonly eu: StateMachineHarness; readonly us: StateMachineHarness },
   proof: ReceiptExcerpt,
-  { origin, ...fields }: Brought = {},
+  { origin, ...fields }: CourierFields = {},
 ): ProposeFields {
   const there = JSON.parse(new TextDecoder().decode(proof.revision.body)) as ProposeBody
   const document = us.machine.reads.get(documentOfEu)?.content

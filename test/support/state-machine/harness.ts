@@ -474,7 +474,7 @@ export class StateMachineHarness {
   }
 
   /** Requests the rollback that was approved with the change. */
-  askBack(by: string, changeId: string, fields: JsonObject = {}): Applied {
+  askRollback(by: string, changeId: string, fields: JsonObject = {}): Applied {
     return this.apply(this.actionCommand('rollback', by, changeId, fields))
   }
 

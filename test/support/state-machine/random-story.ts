@@ -72,7 +72,7 @@ export const move: fc.Arbitrary<Move> = fc.tuple(
 )
 
 /** A model of the allowed writes: the values of the signed revision, or the values before it. */
-class Book {
+class WriteModel {
   readonly modes = new Set<string>()
   readonly #stands: Map<string, string>
   readonly #before = new Map<string, ReadonlyMap<string, string>>()
@@ -128,7 +128,7 @@ export class Story {
   readonly harness: AuditHarness
   readonly changes: string[] = []
   readonly evidence = new Map<string, Uint8Array>()
-  readonly book: Book
+  readonly book: WriteModel
   /**
    * A second machine, restored from the records of the first at some point. It must give the same results from then on.
    */
@@ -148,7 +148,7 @@ export class Story {
       6,
     )
     this.harness.tick(minute)
-    this.book = new Book(this.harness.genesis)
+    this.book = new WriteModel(this.harness.genesis)
   }
 
   run(command: Parameters<AuditHarness['apply']>[0]): Applied {

@@ -43,7 +43,7 @@ export function stagedHarness(level = 7): AuditHarness {
 }
 
 /** Activates a staged change, which then is in its first stage. Returns its id. */
-export function goingOut(
+export function startRollout(
   harness: AuditHarness,
   set: Readonly<Record<string, number | null>> = { '/prod/a': 2 },
   stages = plan,

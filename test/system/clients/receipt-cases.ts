@@ -15,7 +15,7 @@ import { mutations } from '../../audit/receipt/mutations.js'
 import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import '../../support/property-seed.js'
 import { approve, deviceBound, keyedHarness } from '../../support/state-machine/authenticators.js'
-import { broken, withEmergencies } from '../../support/state-machine/emergencies.js'
+import { activeEmergency, withEmergencies } from '../../support/state-machine/emergencies.js'
 import {
   day,
   exampleAgent,
@@ -170,7 +170,7 @@ async function rolledBack(isPlanned: boolean): Promise<Receipt> {
   ] as const
   const fields = isPlanned ? ({ rollback: { plan: 'ops', ops } } as const) : {}
   const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
-  harness.askBack('alice', changeId)
+  harness.askRollback('alice', changeId)
   harness.certify()
   return harness.receipt(changeId)
 }
@@ -237,7 +237,10 @@ async function movedAtOnce(): Promise<Receipt> {
 
 async function emergencies() {
   const harness = begun(withEmergencies, 6)
-  const [kept, undone] = [broken(harness, { '/prod/a': 1 }), broken(harness, { '/prod/b': 1 })]
+  const [kept, undone] = [
+    activeEmergency(harness, { '/prod/a': 1 }),
+    activeEmergency(harness, { '/prod/b': 1 }),
+  ]
   for (const by of ['carol', 'dave']) harness.decide('ratify', by, kept)
   harness.tick(minute)
   harness.tick(day)

@@ -49,7 +49,7 @@ class End {
 }
 
 /** Time that passes only when it is told to. */
-class HandClock implements ProxyClock {
+class StepClock implements ProxyClock {
   #nowMs = 0
   readonly #due = new Set<{ readonly atMs: number; readonly act: () => void }>()
 
@@ -215,7 +215,7 @@ await t.test('refusing also closes a connection of which one half has ended', as
 })
 
 await t.test('a delay keeps the order and is paid by every byte', async (t) => {
-  const clock = new HandClock()
+  const clock = new StepClock()
   const link = await Link.open(t, clock)
   const { near, far } = await link.connect()
   await link.proxy.set({ forward: { delayMs: 120 } })
@@ -229,7 +229,7 @@ await t.test('a delay keeps the order and is paid by every byte', async (t) => {
 })
 
 await t.test('little bandwidth is never exceeded, however small the pieces', async (t) => {
-  const clock = new HandClock()
+  const clock = new StepClock()
   const link = await Link.open(t, clock)
   const { near, far } = await link.connect()
   await link.proxy.set({ forward: { bytesPerSecond: 100_000 } })
