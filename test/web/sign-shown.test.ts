@@ -5,7 +5,7 @@ import { openAnswer, type OpenedChange } from '../../src/web/changes/open-answer
 import { signShown, type NodeCalls, type Signed } from '../../src/web/changes/sign-shown.js'
 import { envelopeToJson, toBase64, type Envelope } from '../../src/signing/index.js'
 import type { ChangeAnswer } from '../../src/server/admin/index.js'
-import { broken, harnessOf } from '../support/state-machine/emergencies.js'
+import { activeEmergency, harnessOf } from '../support/state-machine/emergencies.js'
 import { startRollout, stagedHarness } from '../support/state-machine/staged-changes.js'
 import { signerOf, StateMachineHarness } from '../support/state-machine/harness.js'
 
@@ -99,7 +99,7 @@ const setups: Readonly<
   activate: approvedHarness,
   ratify: () => {
     const harness = harnessOf()
-    return { harness, changeId: broken(harness) }
+    return { harness, changeId: activeEmergency(harness) }
   },
   rollback: () => {
     const harness = stagedHarness()

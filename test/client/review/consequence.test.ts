@@ -12,7 +12,7 @@ import {
 } from '../../../src/client/review/index.js'
 import type { ChangeView } from '../../../src/state-machine/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
-import { broken, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
+import { activeEmergency, emergency, harnessOf } from '../../support/state-machine/emergencies.js'
 import { startRollout, plan, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import {
   group,
@@ -156,9 +156,9 @@ const table: readonly (readonly [name: string, () => Setup, ChangeAction, person
   ['by another', () => proposed(['bob']), 'withdraw', 'carol',
     "This closes somebody else's change: alice proposed it. Its approval is lost. It cannot be reopened, only proposed again."],
   ['by hand', () => proposed(['bob', 'carol'], {}, manual), 'activate', 'alice', 'The change takes effect at once.'],
-  ['the first of two', () => within(harnessOf(), broken), 'ratify', 'carol',
+  ['the first of two', () => within(harnessOf(), activeEmergency), 'ratify', 'carol',
     'After yours, the change needs 1 more ratification from leads. Otherwise it is rolled back at 01-06T00:02.'],
-  ['the last one', () => then(within(harnessOf(), broken), 'ratify', 'carol'), 'ratify', 'dave',
+  ['the last one', () => then(within(harnessOf(), activeEmergency), 'ratify', 'carol'), 'ratify', 'dave',
     'Yours is the last ratification needed. The change stays in effect.'],
   ['the first of two', () => proposed(['bob', 'carol'], grant), 'rollback', 'dave',
     'Nothing changes yet. The rollback needs 1 more request from security.'],
