@@ -97,7 +97,7 @@ export {
   createRestoredNodes,
   endedCluster,
   livingNodes,
-  livingText,
+  oldClusterAnswers,
   type EndedCluster,
   type SourceOptions,
 } from './restore/ended-cluster.js'

@@ -1,7 +1,6 @@
 import path from 'node:path'
 import type { Command } from 'commander'
 import { readOldCluster } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { beginEpoch } from '../../state-machine/index.js'
 import { verifyStrict, withSignatures } from '../../signing/index.js'
 import { endDataDirectory } from '../../storage/index.js'
@@ -11,7 +10,7 @@ import { addSourceOptions, loadSource } from './source-options.js'
 import {
   createRestoredNodes,
   livingNodes,
-  livingText,
+  oldClusterAnswers,
   readRestoreFile,
   restoreFileOf,
   restoreJson,
@@ -47,17 +46,10 @@ export function define(command: Command, open: OpenSession): void {
       const living = await livingNodes(ended, await session.cluster())
       const { old } = readOldCluster(body.reason)
       if (living.length > 0 && old !== 'gone' && old !== 'lives') {
-        throw new CountersignError(
-          'OLD_CLUSTER_ANSWERS',
-          `The old cluster still answers: ${livingText(living)}. A restore would create two clusters with the same id.`,
-          {
-            details: {
-              nodes: living.map(({ id }) => id),
-              next:
-                'Stop these nodes and run this again. If you cannot stop them, people must sign that ' +
-                'the old cluster is gone: `countersign restore prepare --old-cluster-is-gone`.',
-            },
-          },
+        throw oldClusterAnswers(
+          living,
+          'Stop these nodes and run this again. If you cannot stop them, people must sign that ' +
+            'the old cluster is gone: `countersign restore prepare --old-cluster-is-gone`.',
         )
       }
       await createRestoredNodes(directory, ended.clusterId, { ...begun, name }, (id) => {

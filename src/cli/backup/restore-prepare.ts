@@ -7,7 +7,6 @@ import {
   type GenesisNode,
   type OldCluster,
 } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
 import { planEpoch } from '../../state-machine/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import {
@@ -15,7 +14,7 @@ import {
   defaultCaKeyFile,
   enrolledNode,
   livingNodes,
-  livingText,
+  oldClusterAnswers,
   noteSource,
   planNodes,
   requestLine,
@@ -187,17 +186,10 @@ function oldCluster(
   if (drill) return 'lives'
   if (oldClusterIsGone) return 'gone'
   if (living.length === 0) return 'silent'
-  throw new CountersignError(
-    'OLD_CLUSTER_ANSWERS',
-    `The old cluster still answers: ${livingText(living)}. A restore would create two clusters with the same id.`,
-    {
-      details: {
-        nodes: living.map(({ id }) => id),
-        next:
-          'If a majority of the old nodes works, nothing is lost: do not restore. Otherwise stop these nodes and run ' +
-          'this again. If you cannot stop them, add --old-cluster-is-gone. To practise, add --drill.',
-      },
-    },
+  throw oldClusterAnswers(
+    living,
+    'If a majority of the old nodes works, nothing is lost: do not restore. Otherwise stop these nodes and run ' +
+      'this again. If you cannot stop them, add --old-cluster-is-gone. To practise, add --drill.',
   )
 }
 

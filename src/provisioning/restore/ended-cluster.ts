@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeLeaf } from '../../audit/index.js'
+import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { textIn } from '../../base/text.js'
 import type { Survivor, SurvivorOptions } from '../../server/index.js'
@@ -194,8 +195,14 @@ export async function livingNodes(
   return [...new Map(answers.flat().map((place) => [place.id, place])).values()]
 }
 
-export function livingText(living: readonly NodeAt[]): string {
-  return living.map(({ id, address }) => `${id} at ${address}`).join(', ')
+/** Returns the error for a restore while old nodes still answer. `next` says what the operator can do. */
+export function oldClusterAnswers(living: readonly NodeAt[], next: string): CountersignError {
+  const nodes = living.map(({ id, address }) => `${id} at ${address}`).join(', ')
+  return new CountersignError(
+    'OLD_CLUSTER_ANSWERS',
+    `The old cluster still answers: ${nodes}. A restore would create two clusters with the same id.`,
+    { details: { nodes: living.map(({ id }) => id), next } },
+  )
 }
 
 /**
