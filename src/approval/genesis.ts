@@ -3,6 +3,7 @@
  * after a change, so that no cluster starts in a state where nothing can be approved.
  */
 import { refusal, type Refusal } from '../base/errors.js'
+import { approvalText } from '../base/refusals/approval-texts.js'
 import {
   compareCodeUnits,
   decodeCanonical,
@@ -224,7 +225,7 @@ function checkTimes(genesis: Genesis): string | null {
 }
 
 function refused(why: string, cause?: Refusal): DecodedGenesis {
-  const message = `genesis: ${why}`
+  const message = approvalText.inGenesis({ why })
   const details = cause?.details
   return { kind: 'refused', refusal: refusal('GENESIS_INVALID', message, details) }
 }

@@ -4,6 +4,7 @@
  * service still has the same recipient. The service verifies the rest when it decrypts.
  */
 import { refusal, type Refusal } from '../base/errors.js'
+import { approvalText } from '../base/refusals/approval-texts.js'
 import { compareCodeUnits, fromBase64 } from '../signing/index.js'
 import { invalid, isId, type Check } from './forms/shape.js'
 import type { Service } from './documents/types.js'
@@ -22,21 +23,25 @@ export function checkSealed(
   if (!isForServices(keyReference)) return null
   const services = readSealedFor(keyReference)
   if (services === null) {
-    return misfit(path, 'its reference is not of the form age:<service>/<beginning of recipient>')
+    const form = 'age:<service>/<beginning of recipient>'
+    const message = `The sealed value for ${path} does not fit: its reference is not of the form ${form}.`
+    return refusal('SEAL_MISFIT', message, { path })
   }
   for (const { service, mark } of services) {
     const now = serviceOf(service)?.recipient
     if (now !== undefined && markOf(now) === mark) continue
-    const what = now === undefined ? 'has no recipient' : 'has another recipient now'
-    const message = `The value for ${path} is sealed for ${service}, which ${what}.`
+    const message =
+      now === undefined
+        ? `The value for ${path} is sealed for ${service}, which has no recipient.`
+        : approvalText.recipientChanged({ path, service })
     return refusal('RECIPIENT_CHANGED', message, { path, service })
   }
   const stanzas = readAgeHeader(fromBase64(ciphertext) ?? new Uint8Array(0))
-  if (stanzas === null) return misfit(path, 'it is no file of age')
-  if (sealedPlace(stanzas) !== path) return misfit(path, 'it was not sealed for this path')
+  if (stanzas === null) return misfit(path, approvalText.notAge)
+  if (sealedPlace(stanzas) !== path) return misfit(path, approvalText.sealedForOtherPath)
   const recipients = stanzas.filter(({ words }) => words[0] !== placeStanza)
   const isSame = recipients.length === services.length && recipients.every(isX25519)
-  return isSame ? null : misfit(path, 'it is for others than its reference says')
+  return isSame ? null : misfit(path, approvalText.sealedForOthers)
 }
 
 /** Returns the path in the header, or undefined unless there is exactly one. */
@@ -57,8 +62,8 @@ function isX25519({
   return words[0] === 'X25519' && words.length === 2 && body.length === 32
 }
 
-function misfit(path: Path, why: string): Refusal {
-  return refusal('SEAL_MISFIT', `The sealed value for ${path} does not fit: ${why}.`, { path })
+function misfit(path: Path, text: (values: { path: Path }) => string): Refusal {
+  return refusal('SEAL_MISFIT', text({ path }), { path })
 }
 
 interface SealedFor {

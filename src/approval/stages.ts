@@ -1,5 +1,6 @@
 /** Decides which readers a staged rollout has reached. The result is deterministic. */
 import type { Refusal } from '../base/errors.js'
+import { fieldText } from '../base/refusals/approval-texts.js'
 import { sha256 } from '../signing/index.js'
 import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
@@ -79,7 +80,7 @@ export function checkStages({
 }: Pick<ProposeBody, 'kind' | 'stages'>): Refusal | null {
   if (stages === undefined) return null
   if (kind !== 'config') {
-    return invalid('stages', `are for changes of kind config: one of kind ${kind} is for everybody`)
+    return invalid('stages', fieldText.stagesOnlyForConfig({ kind }))
   }
   const shares = stages.flatMap((stage) => ('share' in stage ? [stage.share] : []))
   const last = stages.at(-1)
@@ -87,7 +88,5 @@ export function checkStages({
     return invalid('stages', 'must end with a stage of share 100: everybody gets the change')
   }
   const rises = shares.every((share, at) => at === 0 || share > (shares[at - 1] ?? 0))
-  return rises
-    ? null
-    : invalid('stages', 'must reach more with each share than with the one before')
+  return rises ? null : invalid('stages', fieldText.sharesMustRise)
 }

@@ -1332,7 +1332,7 @@ export interface Refusal {
 /**
  * The wording of a refusal that `apply` of the state machine can reach is frozen. Message and details go into audit
  * leaves and the state digest byte for byte, so an old log would no longer replay if one letter changed. To make such a
- * message easier to read, add a row to src/client/review/plain-words.ts.
+ * message easier to read, move it into a table in base/refusals/.
  */
 export function refusal(code: ErrorCode, message: string, details?: ErrorDetails): Refusal {
   return details === undefined ? { code, message } : { code, message, details }

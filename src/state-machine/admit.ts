@@ -13,6 +13,7 @@ import {
   type SignedBody,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import {
   detachedDigest,
   pae,
@@ -57,20 +58,21 @@ export function admit(
   const { clusterId, person: personId, keyId } = message.body
   if (clusterId !== constants.clusterId) {
     return noise(
-      refusal('WRONG_CLUSTER', `Signed for cluster ${clusterId}; this is ${constants.clusterId}.`, {
-        signedFor: clusterId,
-        clusterId: constants.clusterId,
-      }),
+      refusal(
+        'WRONG_CLUSTER',
+        machineText.wrongCluster({ id: clusterId, ourId: constants.clusterId }),
+        { signedFor: clusterId, clusterId: constants.clusterId },
+      ),
     )
   }
   const key = state.governance.key(keyId)
   if (key === undefined) {
-    return noise(refusal('UNKNOWN_KEY', `No person owns the key ${keyId}.`, { field: 'keyId' }))
+    return noise(refusal('UNKNOWN_KEY', machineText.unknownKey({ id: keyId }), { field: 'keyId' }))
   }
   const person = state.governance.person(key.person)
   if (person === undefined || key.person !== personId) {
     return noise(
-      refusal('UNKNOWN_KEY', `The key ${keyId} does not belong to ${personId}.`, {
+      refusal('UNKNOWN_KEY', machineText.keyOfOther({ id: keyId, person: personId }), {
         field: 'person',
       }),
     )
@@ -78,13 +80,11 @@ export function admit(
   const publicKey = state.governance.publicKey(keyId)
   if (!parsed.isSignedBy(publicKey, verify)) {
     const fault = whyAssertionRejected(publicKey, envelope.signature)
-    const why = fault === null ? 'does not verify over these bytes' : `is not valid: ${fault}`
-    return noise(
-      refusal('BAD_SIGNATURE', `The signature of ${personId} ${why}.`, {
-        field: 'signature',
-        keyId,
-      }),
-    )
+    const text =
+      fault === null
+        ? machineText.badSignature({ person: personId })
+        : `The signature of ${personId} is not valid: ${fault}.`
+    return noise(refusal('BAD_SIGNATURE', text, { field: 'signature', keyId }))
   }
   return {
     kind: 'admitted',
@@ -202,7 +202,7 @@ function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
     case 'ratify':
       return { kind: 'ok', message: { word: signed.word, body: signed.body } }
     case 'stamp':
-      return refuseFor('BAD_TYPE', `A message of type "${signed.word}" is not taken from a person.`)
+      return refuseFor('BAD_TYPE', machineText.typeNotForPeople({ type: signed.word }))
   }
 }
 
@@ -221,7 +221,7 @@ function decodeParts(
   if (bytes > limits.commandBytesMax) {
     return refuseFor(
       'TOO_LARGE',
-      `Body and detached parts have ${bytes} bytes; at most ${limits.commandBytesMax} are taken.`,
+      machineText.messageTooLarge({ bytes, most: limits.commandBytesMax }),
     )
   }
   const named = namedParts(message)
@@ -236,7 +236,7 @@ function decodeParts(
       return refuseFor('BODY_INVALID', `The body does not name the detached part ${digest}.`)
     }
     if (size !== 'any' && size !== part.length) {
-      return refuseFor('BODY_INVALID', `The detached part ${digest} has not the signed size.`)
+      return refuseFor('BODY_INVALID', machineText.wrongPartSize({ id: digest }))
     }
     const { decoded } = decodePart(part)
     if (decoded.kind === 'refused') return decoded

@@ -24,6 +24,7 @@ import {
   type ProposeBody,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits, type Verify } from '../signing/index.js'
 import type { ReadContext } from './apply-context.js'
 import { checkAuditFrom } from './audit/retention.js'
@@ -133,7 +134,7 @@ function checkFeatureLevel(
 ): Refusal | null {
   for (const document of documents) {
     if (document.kind !== 'featureLevel' || document.value > committed) continue
-    return refusal('BODY_INVALID', 'The feature level only rises.', {
+    return refusal('BODY_INVALID', machineText.levelMustRise, {
       committed,
       proposed: document.value,
     })
@@ -161,8 +162,7 @@ function checkClock(
   if (clock === undefined) return null
   const isAlone = body.ops.length === 1 && body.kind === 'node'
   if (!isAlone || body.schedule !== undefined || body.dependsOn !== undefined) {
-    const message = 'A change that sets log time back does nothing else, and waits for nothing.'
-    return refusal('BODY_INVALID', message, { field: clockPath })
+    return refusal('BODY_INVALID', machineText.clockNotAlone, { field: clockPath })
   }
   const { value: backTo } = clock
   const { logTime } = state
@@ -171,7 +171,7 @@ function checkClock(
   const message =
     backTo < earliest
       ? 'Log time cannot be set back to before the cluster was founded.'
-      : 'Log time has not come so far yet. It is only ever set back; Ticks move it on.'
+      : machineText.clockNotEarlier
   return refusal('BODY_INVALID', message, { field: clockPath, backTo, logTime, earliest })
 }
 
@@ -214,7 +214,10 @@ function checkOneWay(
   if (!isMore) return null
   const globs = [...after.values()].reduce((sum, { oneWay = [] }) => sum + oneWay.length, 0)
   if (globs <= limits.oneWayGlobsInClusterMax) return null
-  const message = `The services would have ${globs} one-way globs; at most ${limits.oneWayGlobsInClusterMax} are taken.`
+  const message = machineText.tooManyOneWayGlobs({
+    count: globs,
+    most: limits.oneWayGlobsInClusterMax,
+  })
   return refusal('TOO_LARGE', message, { globs })
 }
 

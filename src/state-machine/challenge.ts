@@ -5,6 +5,7 @@
  */
 import { hasFeature, type Seen } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import { isWebAuthn, sha256Hex, toHex } from '../signing/index.js'
 import type { Admitted } from './admit.js'
 import type { ApplyContext } from './apply-context.js'
@@ -32,11 +33,7 @@ export function checkSeen(state: State, { message, key }: Admitted): Refusal | n
   const challenge = change?.challenge
   if (challenge === undefined) {
     if (isSame(body.seen, genesisHead)) return null
-    return refusal(
-      'SEEN_UNKNOWN',
-      `No checkpoint of size ${size} is certified here; pin the genesis head.`,
-      { size, root, genesisHead },
-    )
+    return refusal('SEEN_UNKNOWN', machineText.seenUnknown({ size }), { size, root, genesisHead })
   }
   // A later check refuses a decision about another revision, with a better message.
   if ('revision' in body && body.revision !== change?.revision) return null

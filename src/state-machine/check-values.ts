@@ -17,6 +17,7 @@ import {
   type Work,
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import { encodeCanonical, sha256Hex, type Json } from '../signing/index.js'
 import { contentAfter, type Parts } from './state/config-tree.js'
 import type { EntryContent } from './events.js'
@@ -92,7 +93,10 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
   const after = new Map([...state.governance.schemas, ...documents])
   const globs = [...after.values()].reduce((sum, { paths }) => sum + paths.length, 0)
   if (globs > limits.schemaGlobsInClusterMax) {
-    const message = `The schemas would have ${globs} globs; at most ${limits.schemaGlobsInClusterMax} are taken.`
+    const message = machineText.tooManySchemaGlobs({
+      count: globs,
+      most: limits.schemaGlobsInClusterMax,
+    })
     return refusal('TOO_LARGE', message, { globs })
   }
   for (const [name, document] of documents) {
@@ -114,8 +118,9 @@ function checkSchemas(state: State, documents: readonly NamedSchema[], work: Wor
 }
 
 function aboutExistingValue({ code, message, details }: Refusal): Refusal {
-  const what = code === 'SCHEMA_INVALID' ? 'A value that stands there would fail: ' : ''
-  return refusal(code, `${what}${message}`, details)
+  const text =
+    code === 'SCHEMA_INVALID' ? machineText.existingValueFails({ why: message }) : message
+  return refusal(code, text, details)
 }
 
 /** Returns the prefix that all paths matching the glob share. */

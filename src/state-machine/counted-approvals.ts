@@ -26,6 +26,7 @@ import {
 import { definedFields } from '../base/defined-fields.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { atTopTier, type BindingRules, type ReadContext } from './apply-context.js'
 import type { CountedApproval } from './events.js'
@@ -60,7 +61,7 @@ export function whyDecisionFails(
 ): Refusal | null {
   const latest = context.state.decisionIndex.latest(change.changeId).get(row.person)
   if (row.contentDigest === change.contentDigest && latest?.index !== row.index) {
-    return refusal('REPLAYED', `${row.person} has decided again since.`)
+    return refusal('REPLAYED', machineText.laterDecision({ person: row.person }))
   }
   return row.word === 'approve'
     ? whyApprovalFails(context, change, row, context.reader.binding(change))
@@ -85,11 +86,10 @@ export function checkAuthor(
   const { governance } = context.state
   const most = limits.rulesPerChangeMax
   if (rules.length > most) {
-    return refusal(
-      'TOO_LARGE',
-      `${rules.length} rules bind the change; at most ${most} may. Split it.`,
-      { rules: rules.length, most },
-    )
+    return refusal('TOO_LARGE', machineText.tooManyRules({ count: rules.length, most }), {
+      rules: rules.length,
+      most,
+    })
   }
   const author = governance.person(body.person)
   invariant(author !== undefined, 'The author of a change is no person.', { person: body.person })
@@ -125,11 +125,9 @@ export function checkReachable(
   const most = atTopTier(binding)
   const quorum = quorumOf(context, change, most, eligible(context, change, most))
   if (quorum.reached) return null
-  return refusal(
-    'POLICY_UNSATISFIABLE',
-    `Nobody could approve this change to the end: ${missingOf(quorum)}`,
-    { floor: quorum.floor },
-  )
+  return refusal('POLICY_UNSATISFIABLE', machineText.tooFewApprovers({ why: missingOf(quorum) }), {
+    floor: quorum.floor,
+  })
 }
 
 /**
@@ -193,7 +191,11 @@ export function whyApprovalFails(
   })
   if (fails !== null) return fails
   if (groups.some((group) => isMember(governance, group, named.person))) return null
-  return refusal('NOT_IN_GROUP', `${named.person} is in none of ${groups.join(', ')}.`, { groups })
+  return refusal(
+    'NOT_IN_GROUP',
+    machineText.notInGroups({ person: named.person, list: groups.join(', ') }),
+    { groups },
+  )
 }
 
 export function whyRejectFails(

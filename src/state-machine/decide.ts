@@ -4,6 +4,7 @@
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import type { ActionBody, DecisionBody, Hex16 } from '../approval/index.js'
 import { activateManually, activateReady } from './activation.js'
 import { isOpen } from './state/change-index.js'
@@ -101,7 +102,7 @@ export function findOpenChange(
   if (found.kind === 'refused') return found
   const { changeId, state, revision, contentDigest } = found.change
   if (!isOpen(found.change)) {
-    const message = `The change ${changeId} is ${state}.`
+    const message = machineText.inState({ id: changeId, state })
     return refuse(refusal('NOT_OPEN', message, closingOf(found.change)))
   }
   if (body.revision === revision) return found
@@ -115,7 +116,7 @@ export function checkContent(
   body: Pick<ActionBody, 'contentDigest'>,
 ): Refusal | null {
   if (body.contentDigest === change.contentDigest) return null
-  return refusal('CONTENT_MISMATCH', 'The content digest is not that of the current revision.', {
+  return refusal('CONTENT_MISMATCH', machineText.wrongContent, {
     contentDigest: change.contentDigest,
   })
 }
@@ -139,7 +140,7 @@ function checkRejectOrRevoke(
 /** Any active person may request the activation. The guard decides. */
 function checkActivation(context: ApplyContext, change: ChangeRow): Refusal | null {
   if (context.reader.body(change).activate !== 'manual') {
-    return refusal('TRANSITION_NOT_ALLOWED', 'The change activates by itself, not by hand.')
+    return refusal('TRANSITION_NOT_ALLOWED', machineText.notManual)
   }
   return firstObstacle(context, change)
 }

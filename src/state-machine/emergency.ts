@@ -13,6 +13,7 @@ import {
 } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { oneWayAmong } from './after-state.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
@@ -59,16 +60,16 @@ export function ratify(
 }
 
 function nothingToRatify(change: ChangeRow): Refusal {
-  const { changeId, kind, state, review } = change
-  const why =
+  const { changeId: id, kind, state, review } = change
+  const text =
     kind !== 'emergency'
-      ? 'is no emergency'
+      ? machineText.notEmergency
       : isOpen(change)
-        ? `is ${state}: it is ratified once it is active`
+        ? machineText.notActiveToRatify
         : review?.ratified === undefined
-          ? `is ${state}`
-          : 'has been ratified already'
-  return refusal('NOTHING_TO_RATIFY', `The change ${changeId} ${why}.`, { kind, state })
+          ? machineText.inState
+          : machineText.ratifiedAlready
+  return refusal('NOTHING_TO_RATIFY', text({ id, state }), { kind, state })
 }
 
 /** Returns the change's rules with their `ratify` requirements in place of `need`. */
@@ -135,10 +136,10 @@ export function endReviews(context: ApplyContext): void {
       checkWhole(context, change) ??
       checkRestored(context, change, inverse)
     if (conflict === null) {
-      const why = 'Nobody ratified this emergency in time, so it was undone.'
+      const why = machineText.unratified
       rollBack(context, change, inverse, [], refusal('UNRATIFIED', why, { until }))
     } else {
-      const why = `Nobody ratified this emergency in time, and it cannot be undone by itself. ${conflict.message}`
+      const why = machineText.unratifiedAndBlocked({ why: conflict.message })
       const overdue = refusal('UNRATIFIED', why, { until, conflict: conflict.code })
       state.changes.put(changeId, {
         ...change,
@@ -167,6 +168,6 @@ function inverseOf(context: ReadContext, change: ChangeRow): Inverse {
 function checkWhole({ state }: ReadContext, { paths }: ChangeRow): Refusal | null {
   const oneWay = oneWayAmong(state, paths)
   if (oneWay.length === 0) return null
-  const message = `What a service calls one-way does not go back: ${oneWay.join(', ')}.`
+  const message = machineText.oneWay({ list: oneWay.join(', ') })
   return refusal('ROLLBACK_CONFLICT', message, { paths: oneWay })
 }

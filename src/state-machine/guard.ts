@@ -4,6 +4,7 @@
  */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import type { Id, Ms, Path } from '../approval/index.js'
 import { isFrozenBy, later, nextOpening } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
@@ -148,12 +149,12 @@ export function checkBase(
   const base = moved(body.base)
   if (base.length > 0) {
     const paths = base.map(({ path }) => path).join(', ')
-    return refusal('STALE_BASE', `The base has moved: ${paths}.`, { paths: base })
+    return refusal('STALE_BASE', machineText.baseMoved({ list: paths }), { paths: base })
   }
   const asserts = moved(body.asserts ?? [])
   if (asserts.length > 0) {
     const paths = asserts.map(({ path }) => path).join(', ')
-    return refusal('ASSERT_FAILED', `An asserted path has moved: ${paths}.`, { paths: asserts })
+    return refusal('ASSERT_FAILED', machineText.assertMoved({ list: paths }), { paths: asserts })
   }
   return null
 }
@@ -181,12 +182,10 @@ function riskObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   if (change.risk !== undefined || !context.reader.binding(change).terms.asksRisk) return null
   const at = riskTimeoutOf(context, change)
   if (at === undefined) {
-    return refusal('NOT_APPROVED', 'No risk report yet; its timeout starts at the next Tick.')
+    return refusal('NOT_APPROVED', machineText.riskTimeoutNotStarted)
   }
   if (context.state.logTime >= at) return null
-  return refusal('NOT_APPROVED', 'No risk report yet; after the timeout the top tier applies.', {
-    next: at,
-  })
+  return refusal('NOT_APPROVED', machineText.riskPending, { next: at })
 }
 
 function timingObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
@@ -194,36 +193,29 @@ function timingObstacle(context: ReadContext, change: ChangeRow): Refusal | null
   const { rules, terms } = context.reader.binding(change)
   const notBefore = context.reader.body(change).schedule?.notBefore
   if (notBefore !== undefined && logTime < notBefore) {
-    return refusal('OUTSIDE_WINDOW', 'The schedule of the change has not come yet.', {
-      next: notBefore,
-    })
+    return refusal('OUTSIDE_WINDOW', machineText.notScheduledYet, { next: notBefore })
   }
   const delay = terms.weakeningDelayMs
   if (delay > 0 && change.approvedIndex !== undefined && isWeakening(context, change)) {
     if (change.useFrom === undefined) {
-      return refusal(
-        'OUTSIDE_WINDOW',
-        'The change loosens rules; its delay starts at the next Tick.',
-      )
+      return refusal('OUTSIDE_WINDOW', machineText.delayNotStarted)
     }
     const at = later(change.useFrom, delay)
     if (logTime < at) {
-      return refusal('OUTSIDE_WINDOW', 'The change loosens rules and waits for the delay.', {
-        next: at,
-      })
+      return refusal('OUTSIDE_WINDOW', machineText.delayed, { next: at })
     }
   }
   const next = nextOpening(rules, logTime)
   if (next === logTime) return null
   return next === null
-    ? refusal('OUTSIDE_WINDOW', 'The windows of the matching rules never meet.')
-    : refusal('OUTSIDE_WINDOW', 'No window of the matching rules is open.', { next })
+    ? refusal('OUTSIDE_WINDOW', machineText.windowsNeverMeet)
+    : refusal('OUTSIDE_WINDOW', machineText.outsideWindow, { next })
 }
 
 function freezeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   const until = frozenUntil(context, change)
   if (until === undefined) return null
-  return refusal('FROZEN', 'A freeze covers a path of the change.', { next: until })
+  return refusal('FROZEN', machineText.frozen, { next: until })
 }
 
 /** Every dependency must be ACTIVE and fully rolled out. */
@@ -234,8 +226,8 @@ function dependencyObstacle(context: ReadContext, change: ChangeRow): Refusal | 
   )
   if (waitsFor.length === 0) return null
   const isStaged = waitsFor.some((id) => isRollingOut(changes.get(id)))
-  const what = isStaged ? 'Not active for everybody yet' : 'Not active yet'
-  return refusal('DEP_NOT_READY', `${what}: ${waitsFor.join(', ')}.`, {
+  const text = isStaged ? machineText.dependencyNotRolledOut : machineText.dependencyNotActive
+  return refusal('DEP_NOT_READY', text({ ids: waitsFor.join(', ') }), {
     changes: waitsFor.map((id) => ({
       changeId: id,
       state: context.state.changes.get(id)?.state ?? 'unknown',
@@ -248,7 +240,7 @@ function bakeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   if (until === undefined) return null
   return refusal(
     'OVERLAPS_BAKE',
-    'An overlapping change is in its bake.',
+    machineText.overlapsBake,
     until === 'unknown' ? undefined : { next: until },
   )
 }

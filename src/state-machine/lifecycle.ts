@@ -4,6 +4,7 @@
 import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import type { ChangeState } from '../approval/index.js'
 import { later } from '../approval/index.js'
 import { deadlineOf, earliestActivation } from './guard.js'
@@ -120,9 +121,7 @@ export function reevaluate(context: ApplyContext, before: ChangeRow): void {
     (row) => row.word === 'approve' && row.rulesDigest !== digest,
   )
   const why = outdated
-    ? refusal('RULES_CHANGED', 'The rules that bind the change have changed.', {
-        rulesDigest: digest,
-      })
+    ? refusal('RULES_CHANGED', machineText.rulesChanged, { rulesDigest: digest })
     : null
   reconsider(context, timed, why)
 }
@@ -146,11 +145,7 @@ export function startUse(context: ApplyContext, change: ChangeRow): ChangeRow {
   const afterIt = earliest === undefined ? undefined : later(earliest, useMs)
   // The `ttl` of an emergency change covers the whole time from proposal to activation.
   const useDeadline = change.kind === 'emergency' ? change.openDeadline : afterIt
-  const row: ChangeRow = {
-    ...change,
-    useFrom: logTime,
-    ...definedFields({ useDeadline }),
-  }
+  const row: ChangeRow = { ...change, useFrom: logTime, ...definedFields({ useDeadline }) }
   context.state.changes.put(row.changeId, row)
   return row
 }

@@ -5,6 +5,7 @@
  */
 import { decodeBody, later, type GenesisNode, type Ms, type StampBody } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import {
   compareCodeUnits,
   decodePublicKey,
@@ -183,9 +184,8 @@ function expire(context: ApplyContext): void {
   }
   due.sort((a, b) => compareCodeUnits(a.changeId, b.changeId))
   for (const change of due) {
-    const which = change.lifeDeadline === deadlineOf(change) ? 'lifeMax' : deadlineName(change)
     transition(context, change, 'EXPIRED', {
-      reason: refusal('EXPIRED', `The deadline \`${which}\` has passed.`, {
+      reason: refusal('EXPIRED', expiryText(change), {
         deadline: deadlineOf(change),
         logTime: state.logTime,
       }),
@@ -193,9 +193,10 @@ function expire(context: ApplyContext): void {
   }
 }
 
-function deadlineName(change: ChangeRow): string {
-  if (change.kind === 'emergency') return 'ttl'
-  return change.state === 'APPROVED' ? 'use' : 'open'
+function expiryText(change: ChangeRow): string {
+  if (change.lifeDeadline === deadlineOf(change)) return machineText.lifeExpired
+  if (change.kind === 'emergency') return 'The deadline `ttl` has passed.'
+  return change.state === 'APPROVED' ? machineText.useExpired : machineText.openExpired
 }
 
 function invalid(message: string, details?: Refusal['details']): Refused {

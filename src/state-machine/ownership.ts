@@ -3,6 +3,7 @@
  */
 import { checkAuthor, hasFeature, whoLosesRights, type Id, type Person } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import type { ReadContext } from './apply-context.js'
 import { authorSetNow } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
@@ -17,10 +18,7 @@ export function checkReviser(context: ReadContext, change: ChangeRow, id: Id): R
 export function checkWithdrawer(context: ReadContext, change: ChangeRow, id: Id): Refusal | null {
   if (!hasFeature(context.state.governance, 'safeguards')) {
     if (isAuthorOrProposer(context, change, id)) return null
-    return refusal(
-      'NOT_IN_GROUP',
-      `${id} is neither author nor sponsor, nor a human whom the rules let propose there.`,
-    )
+    return refusal('NOT_IN_GROUP', machineText.mayNotWithdraw({ person: id }))
   }
   const why = whyNotOwner(context, change, id)
   if (why === null) return null

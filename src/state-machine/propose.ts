@@ -5,6 +5,7 @@
 import { definedFields } from '../base/defined-fields.js'
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import type { ProposeBody } from '../approval/index.js'
 import { epochPath, hasFeature, isActiveHuman, later, ownersOf } from '../approval/index.js'
 import { checkAfterState, checkDeletions, isRemoval } from './after-state.js'
@@ -68,14 +69,14 @@ function checkRevision(
   }
   const { changeId, state, revision } = before
   if (!isOpen(before)) {
-    return refusal('NOT_OPEN', `The change ${changeId} is ${state}.`, closingOf(before))
+    return refusal('NOT_OPEN', machineText.inState({ id: changeId, state }), closingOf(before))
   }
   const notOwner = checkReviser(context, before, body.person)
   if (notOwner !== null) return notOwner
   if (body.revision !== revision + 1) {
     return refusal(
       'WRONG_REVISION',
-      `The change ${changeId} is at revision ${revision}; the next one is ${revision + 1}.`,
+      machineText.wrongNextRevision({ id: changeId, revision, next: revision + 1 }),
       { revision, contentDigest: before.contentDigest },
     )
   }
@@ -85,7 +86,7 @@ function checkRevision(
     })
   }
   if (body.kind !== before.kind) {
-    return refusal('KIND_MISMATCH', `The change is of kind ${before.kind} and stays so.`)
+    return refusal('KIND_MISMATCH', machineText.kindChanged({ kind: before.kind }))
   }
   const most = context.constants.genesis.limits.revisionsPerChange
   if (body.revision > most) {
@@ -114,10 +115,11 @@ function checkAgentQuota(
   if (person.quota === undefined) return null
   const opens = before?.author === body.person ? 0 : 1
   if (state.changeIndex.openedBy(person.id) + opens > person.quota.open) {
-    return refusal('QUOTA_EXCEEDED', `${person.id} may have ${person.quota.open} open changes.`, {
-      quota: 'open',
-      most: person.quota.open,
-    })
+    return refusal(
+      'QUOTA_EXCEEDED',
+      machineText.openQuota({ person: person.id, most: person.quota.open }),
+      { quota: 'open', most: person.quota.open },
+    )
   }
   const day = dayOf(state.logTime)
   const row = state.quotas.get(person.id)
@@ -125,7 +127,7 @@ function checkAgentQuota(
   if (used >= person.quota.perDay) {
     return refusal(
       'QUOTA_EXCEEDED',
-      `${person.id} may propose ${person.quota.perDay} times a day.`,
+      machineText.dailyQuota({ person: person.id, most: person.quota.perDay }),
       { quota: 'perDay', most: person.quota.perDay, next: later(day * dayMs, dayMs) },
     )
   }
@@ -141,11 +143,14 @@ function checkLimits(
   const isFull = before === undefined && state.changeIndex.open.size >= openChanges
   // People who fill the cluster with open changes must not block their own removal.
   if (isFull && !isRemoval(state, body)) {
-    return refusal('QUOTA_EXCEEDED', `The cluster has ${openChanges} open changes.`)
+    return refusal('QUOTA_EXCEEDED', machineText.clusterOpenLimit({ most: openChanges }))
   }
   if (before?.author === body.person) return null
   if (state.changeIndex.openedBy(body.person) < openChangesPerPerson) return null
-  return refusal('QUOTA_EXCEEDED', `${body.person} has ${openChangesPerPerson} open changes.`)
+  return refusal(
+    'QUOTA_EXCEEDED',
+    machineText.personOpenLimit({ person: body.person, most: openChangesPerPerson }),
+  )
 }
 
 function checkDependencies({ state }: ApplyContext, body: ProposeBody): Refusal | null {

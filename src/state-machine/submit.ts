@@ -5,6 +5,7 @@
 import { hasFeature, type AckBody, type KeyUse } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
+import { machineText } from '../base/refusals/machine-texts.js'
 import { envelopeFromJson, messageDigest } from '../signing/index.js'
 import { notAfterAheadMs, type ApplyContext } from './apply-context.js'
 import { checkSeen } from './challenge.js'
@@ -114,7 +115,7 @@ export function checkActive({ person, key }: Admitted): Refusal | null {
     return refusal('PERSON_INACTIVE', `${person.id} is ${person.status}.`, { person: person.id })
   }
   if (key.status === 'revoked') {
-    return refusal('KEY_REVOKED', `The key ${key.keyId} of ${person.id} is revoked.`, {
+    return refusal('KEY_REVOKED', machineText.keyRevoked({ id: key.keyId, person: person.id }), {
       keyId: key.keyId,
     })
   }
@@ -128,23 +129,24 @@ function checkEntitled(state: State, admitted: Admitted): Refusal | null {
   const inactive = checkActive(admitted)
   if (inactive !== null) return inactive
   if (humanOnly.has(word) && person.kind !== 'human') {
-    return refusal('AGENT_CANNOT_APPROVE', `${person.id} is no human but of kind ${person.kind}.`, {
-      person: person.id,
-      kind: person.kind,
-    })
+    const text = person.kind === 'agent' ? machineText.isAgent : machineText.isService
+    const details = { person: person.id, kind: person.kind }
+    return refusal('AGENT_CANNOT_APPROVE', text({ person: person.id }), details)
   }
   const uses = usesOf[word]
   if (uses.length > 0 && !uses.some((use) => key.uses.includes(use))) {
     return refusal(
       'KEY_USE',
-      `The key ${key.keyId} is for ${key.uses.join(', ')}, not for ${uses.join(' or ')}.`,
+      machineText.wrongKeyUse({
+        id: key.keyId,
+        list: key.uses.join(', '),
+        text: uses.join(' or '),
+      }),
       { keyId: key.keyId, uses: key.uses, needed: uses },
     )
   }
   if (word !== 'ack' && state.keys.get(key.keyId)?.acknowledgedAt === undefined) {
-    return refusal('KEY_PENDING', `The key ${key.keyId} has not acknowledged the log yet.`, {
-      keyId: key.keyId,
-    })
+    return refusal('KEY_PENDING', machineText.keyPending({ id: key.keyId }), { keyId: key.keyId })
   }
   const isLimited = hasFeature(state.governance, 'safeguards')
   return (
@@ -158,10 +160,7 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
   const { logTime } = state
   const { notAfter } = message.body
   if (notAfter < logTime) {
-    return refusal('EXPIRED', 'The message is past its `notAfter`. Sign again.', {
-      notAfter,
-      logTime,
-    })
+    return refusal('EXPIRED', machineText.messageExpired, { notAfter, logTime })
   }
   if (notAfter > logTime + notAfterAheadMs) {
     return refusal('BODY_INVALID', 'The field `notAfter` is more than 30 days ahead of log time.', {
@@ -174,11 +173,11 @@ function checkFresh(state: State, { message, person }: Admitted): Refusal | null
   const { changeId, seq } = message.body
   const last = lastSeqOf(state, changeId, person.id)
   if (last !== undefined && seq <= last) {
-    return refusal(
-      'REPLAYED',
-      `${person.id} has used sequence number ${last} on this change; ${seq} is not above it.`,
-      { seq, last, next: last + 1 },
-    )
+    return refusal('REPLAYED', machineText.sequenceTooLow({ person: person.id, last, seq }), {
+      seq,
+      last,
+      next: last + 1,
+    })
   }
   return null
 }
@@ -196,7 +195,7 @@ function acknowledge(context: ApplyContext, admitted: Admitted, body: AckBody): 
   const key = state.keys.get(body.keyId)
   invariant(key !== undefined, 'A registered key has no key record.', { keyId: body.keyId })
   if (key.acknowledgedAt !== undefined) {
-    const message = `The key ${body.keyId} is acknowledged already.`
+    const message = machineText.keyAcknowledged({ id: body.keyId })
     return refuse(refusal('TRANSITION_NOT_ALLOWED', message))
   }
   if (isProof(admitted)) {

@@ -288,8 +288,7 @@ const citedPages: TidyRule = (tree) =>
   )
 
 /** The state machine writes texts of these folders into the audit log, so their wording is frozen. */
-const isRecorded = (file: string) =>
-  /^src\/(state-machine|approval)\/|^src\/client\/review\/plain-words\.ts$/.test(file)
+const isRecorded = (file: string) => /^src\/(state-machine|approval|base\/refusals)\//.test(file)
 
 const isProse = (file: string) =>
   (isPage(file) && !file.startsWith('test/')) || /^(src|cluster)\/.*\.(html|ya?ml|json)$/.test(file)

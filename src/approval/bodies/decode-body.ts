@@ -1,6 +1,7 @@
 /** Decodes signed bodies, and defines the shapes of all but the proposal (propose.ts). */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import {
   decodeCanonical,
   payloadWord,
@@ -134,7 +135,7 @@ const nodeDetection = object<NodeDetectBody>(
     const isReplacement = action === 'replace'
     const isUnhealthy = isReplacement || action === 'isolate'
     if (isReplacement !== (standby !== undefined) || isReplacement !== (caughtUp !== undefined)) {
-      return invalid('standby', 'stands there with caughtUp exactly for replace')
+      return invalid('standby', fieldText.requiredForReplace)
     }
     if (isUnhealthy && outcome !== undefined) return invalid('outcome', 'is known only afterwards')
     if (action === 'review' && outcome === undefined) return invalid('outcome', 'is missing')

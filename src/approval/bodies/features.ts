@@ -5,6 +5,7 @@
  */
 import { CountersignError, refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
 import type { Json, JsonObject, PayloadWord, SignatureForms } from '../../signing/index.js'
 import type { ChangeKind } from '../types.js'
 
@@ -175,7 +176,7 @@ function aboveField(
 
 export function above(what: string, needed: number | undefined, level: number): Refusal | null {
   if (needed === undefined || needed <= level) return null
-  return refusal('FEATURE_LEVEL', `${what}: needs feature level ${needed}, committed is ${level}`, {
+  return refusal('FEATURE_LEVEL', approvalText.levelTooLow({ text: what, needed, level }), {
     needed,
     level,
   })

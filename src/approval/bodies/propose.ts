@@ -1,5 +1,6 @@
 /** The body of a change's revision, type `propose`. */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { compareCodeUnits, depthOf, valueDepthMax, type Json } from '../../signing/index.js'
 import { account } from '../forms/account.js'
 import { duration } from '../forms/duration.js'
@@ -114,7 +115,7 @@ const rollback = object<NonNullable<ProposeBody['rollback']>>(
   (plan, at) =>
     (plan.plan === 'ops') === (plan.ops !== undefined)
       ? null
-      : invalid(within(at, 'ops'), 'stands there exactly when the plan is "ops"'),
+      : invalid(within(at, 'ops'), fieldText.requiredWhen({ text: 'the plan is "ops"' })),
 )
 
 const share = object<{ share: number; bake: string }>({
@@ -200,17 +201,16 @@ export const proposeBody: Check = object<ProposeBody>(fields, checkWhole)
 /** Checks the constraints between fields. */
 function checkWhole(body: ProposeBody): Refusal | null {
   if (body.revision > 1 !== (body.previousDigest !== undefined)) {
-    return invalid('previousDigest', 'stands there exactly when revision is above 1')
+    return invalid('previousDigest', fieldText.requiredWhen({ text: 'revision is above 1' }))
   }
   if ((body.kind === 'rollback') !== (body.target !== undefined)) {
-    return invalid('target', 'stands there exactly when the kind is rollback')
+    return invalid('target', fieldText.requiredWhen({ text: 'the kind is rollback' }))
   }
   if (body.kind === 'emergency' && body.rationaleDigest === undefined) {
     return invalid('rationaleDigest', 'is mandatory for an emergency')
   }
   if (body.kind === 'emergency' && body.rollback?.plan === 'ops') {
-    const why = 'cannot be "ops" for an emergency: it goes back to what stood before'
-    return invalid('rollback.plan', why)
+    return invalid('rollback.plan', fieldText.emergencyPlan)
   }
   if (body.dependsOn?.includes(body.changeId) === true) {
     return invalid('dependsOn', 'names the change itself')
@@ -230,7 +230,7 @@ function checkOrigin(body: ProposeBody): Refusal | null {
   }
   const document = federationPath(origin.from)
   if (asserts.some(({ path }) => path === document)) return null
-  return invalid('asserts', `must name ${document}, by which the origin is judged`)
+  return invalid('asserts', fieldText.mustNameOrigin({ path: document }))
 }
 
 function checkBase(body: ProposeBody): Refusal | null {

@@ -2,6 +2,7 @@
  * The documents for handling unhealthy nodes: `/sys/cluster/autopilot` and `/sys/cluster/isolated` (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
 import {
@@ -61,7 +62,7 @@ const after: Check = (value, at) => {
   if (fault !== null) return fault
   return durationMs(value as string) >= limits.autopilotAfterMsMin
     ? null
-    : invalid(at, 'must be at least 1m: a restart is no death')
+    : invalid(at, fieldText.afterTooShort)
 }
 
 const autopilot: Check = object<Autopilot>({
@@ -109,7 +110,7 @@ function checkAutopilot({ by: lines }: Autopilot, after: Governed): Refusal | nu
     const members = [...membersOf(after, group)]
     if (members.length > 0 && members.every((one) => after.person(one)?.kind === 'service'))
       continue
-    return invalid(`${autopilotPath}.by`, `${group} is no group of detectors`)
+    return invalid(`${autopilotPath}.by`, `${group} ${fieldText.notDetectorGroup}`)
   }
   return null
 }
@@ -117,7 +118,7 @@ function checkAutopilot({ by: lines }: Autopilot, after: Governed): Refusal | nu
 /** A majority of the voters must keep serving clients. */
 export function checkIsolated(isolated: readonly IsolatedNode[], after: Governed): Refusal | null {
   const unknown = isolated.find(({ node }) => after.node(node) === undefined)
-  if (unknown !== undefined) return invalid(isolatedPath, `${unknown.node} is no node`)
+  if (unknown !== undefined) return invalid(isolatedPath, `${unknown.node} ${fieldText.notNode}`)
   const voters = [...after.nodes()].filter(({ role }) => role === 'voter')
   const apart = voters.filter(({ id: voter }) => isolated.some(({ node }) => node === voter))
   return 2 * (voters.length - apart.length) > voters.length

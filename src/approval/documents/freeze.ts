@@ -1,4 +1,5 @@
 /** A period in which no ordinary change to these paths is activated. Stored at `/sys/freezes/<id>`. */
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { features } from '../bodies/features.js'
 import { glob } from '../forms/path.js'
 import {
@@ -34,7 +35,7 @@ const freeze = object<Freeze>(
     stops: optional(setOf(oneOf('ordinary', 'rollback', 'emergency'), itself, { min: 1, max: 3 })),
     reason: required(text(limits.freezeReasonBytesMax, { min: 1 })),
   },
-  (one, at) => (one.from < one.until ? null : invalid(at, 'must have from before until')),
+  (one, at) => (one.from < one.until ? null : invalid(at, fieldText.freezeOrder)),
 )
 
 export const freezeRow: DocumentKind<Freeze | 'deleted'> = {

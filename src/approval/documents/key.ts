@@ -1,5 +1,6 @@
 /** The keys of people, at `/sys/keys/<keyId>` and in genesis. A key is revoked, never deleted. */
 import type { Refusal } from '../../base/errors.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import {
   canonicalText,
   decodePersonKey,
@@ -106,11 +107,11 @@ function checkKey(one: PersonKey, input: Succession): Refusal | null {
   const old = input.before.key(one.keyId)
   if (old === undefined) return checkNewKey(one, at, input)
   if (textOf(old.proof) !== textOf(one.proof)) {
-    return invalid(`${at}.proof`, 'stays as it was at registration')
+    return invalid(`${at}.proof`, fieldText.proofFixed)
   }
-  if (old.person !== one.person) return invalid(`${at}.person`, 'owns the key for ever')
+  if (old.person !== one.person) return invalid(`${at}.person`, fieldText.ownerFixed)
   if (old.status === 'revoked' && one.status !== 'revoked') {
-    return invalid(`${at}.status`, 'revoked is final')
+    return invalid(`${at}.status`, fieldText.revokedIsFinal)
   }
   return null
 }
@@ -122,7 +123,7 @@ function textOf(proof: PersonKey['proof']): string {
 function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | null {
   if (one.status !== 'active') return invalid(`${at}.status`, 'must be active in a new key')
   if (holdsKey(input.before.nodes(), one.publicKey)) {
-    return invalid(`${at}.publicKey`, 'is the key of a node; it can never speak for a person')
+    return invalid(`${at}.publicKey`, fieldText.nodeKey)
   }
   return checkUnused(one, at, input) ?? checkProof(one, `${at}.proof`, input)
 }
@@ -153,7 +154,7 @@ function checkProof(one: PersonKey, at: string, input: Succession): Refusal | nu
   const { clusterId, person, keyId } = ack.body
   if (clusterId !== input.clusterId) return invalid(at, `was made for cluster ${clusterId}`)
   if (person !== one.person || keyId !== one.keyId) {
-    return invalid(at, 'speaks for another person or key')
+    return invalid(at, fieldText.proofOfOther)
   }
   const own = decodePersonKey(one)
   if (own.kind === 'ok' && verifyEnvelope(envelope, own.publicKey, input.verify)) return null

@@ -5,6 +5,7 @@
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
 import { compareCodeUnits, decodePublicKey } from '../../signing/index.js'
 import { invalid } from '../forms/shape.js'
 import type { Governed } from '../governed.js'
@@ -68,7 +69,7 @@ function checkIdentity(node: GenesisNode, { before, used }: MembershipInput): Re
   }
   for (const one of byId(used())) {
     if (one.id === id) {
-      return refusal('NODE_ID_USED', `The node id ${id} was used before; ids are used once.`, {
+      return refusal('NODE_ID_USED', approvalText.nodeIdUsed({ node: id }), {
         node: id,
         admitted: one.admittedIndex,
         ...definedFields({ removed: one.removedIndex }),
@@ -122,15 +123,13 @@ function checkAddress(node: GenesisNode, after: Governed): Refusal | null {
 function checkVoters({ before, after }: MembershipInput): Refusal | null {
   const voters = [...after.nodes()].filter(({ role }) => role === 'voter')
   const most = limits.votersMax
-  const unsafe = (why: string): Refusal =>
-    refusal('VOTERS_UNSAFE', `After this change ${why}.`, { voters: voters.length, most })
-  if (voters.length === 0) return unsafe('no node would be a voter')
+  const unsafe = (message: string): Refusal =>
+    refusal('VOTERS_UNSAFE', message, { voters: voters.length, most })
+  if (voters.length === 0) return unsafe('After this change no node would be a voter.')
   if (voters.length > most) {
-    return unsafe(`${voters.length} nodes would be voters; at most ${most} may`)
+    return unsafe(approvalText.tooManyVoters({ count: voters.length, most }))
   }
   const known = voters.filter(({ id }) => before.node(id) !== undefined).length
   if (2 * known > voters.length) return null
-  return unsafe(
-    `only ${known} of ${voters.length} voters would be nodes of today, which is no majority; add the others as learners first`,
-  )
+  return unsafe(approvalText.tooFewKnownVoters({ known, count: voters.length }))
 }

@@ -1,5 +1,6 @@
 /** People, agents and services, at `/sys/people/<id>` and in genesis. They are never deleted. */
 import type { Refusal } from '../../base/errors.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { account } from '../forms/account.js'
 import { glob, globCovers, parseGlob } from '../forms/path.js'
@@ -51,7 +52,7 @@ export const person = object<Person>(
 
 function checkFieldsOfKind(one: Person, at: string): Refusal | null {
   if ((one.kind === 'agent') !== (one.sponsor !== undefined)) {
-    return invalid(within(at, 'sponsor'), 'stands there exactly for agents')
+    return invalid(within(at, 'sponsor'), fieldText.requiredFor({ text: 'agents' }))
   }
   const forAgents = (['scope', 'quota'] as const).find((name) => one[name] !== undefined)
   if (one.kind !== 'agent' && forAgents !== undefined) {
@@ -83,7 +84,7 @@ function checkPerson(one: Person, { before, after }: Succession): Refusal | null
   const old = before.person(one.id)
   if (old !== undefined && old.kind !== one.kind) return invalid(`${at}.kind`, 'never changes')
   if (old?.status === 'removed' && one.status !== 'removed') {
-    return invalid(`${at}.status`, 'removed is final; an id is not used again')
+    return invalid(`${at}.status`, fieldText.removedIsFinal)
   }
   if (one.sponsor !== undefined && after.person(one.sponsor)?.kind !== 'human') {
     return invalid(`${at}.sponsor`, `${one.sponsor} is not a known human`)

@@ -4,6 +4,7 @@
  * approvals, satisfiability) run later.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
@@ -72,7 +73,7 @@ const window = object<Window>(
   (one, at) => {
     if (durationMs(one.to) > dayMs) return invalid(within(at, 'to'), 'must be at most 24h')
     if (durationMs(one.from) < durationMs(one.to)) return null
-    return invalid(at, 'must have from before to; write one that passes midnight as two')
+    return invalid(at, fieldText.windowOrder)
   },
 )
 
@@ -151,7 +152,7 @@ function checkRule(one: Rule, at: string): Refusal | null {
   const missing = emergencyNeeds.find((name) => one[name] === undefined)
   if (missing !== undefined) return invalid(within(at, missing), 'is missing in an emergency rule')
   const extra = emergencyForbids.find((name) => one[name] !== undefined)
-  if (extra !== undefined) return invalid(within(at, extra), 'has no place in an emergency rule')
+  if (extra !== undefined) return invalid(within(at, extra), fieldText.notInEmergencyRule)
   if (one.propose?.agents !== 'sponsored') return null
   return invalid(within(at, 'propose.agents'), 'must be never in an emergency rule')
 }

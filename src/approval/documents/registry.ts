@@ -3,6 +3,7 @@
  * document. A new kind needs a file in this folder and a row here.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { approvalText, fieldText } from '../../base/refusals/approval-texts.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
 import { above, laterKind } from '../bodies/features.js'
 import { isSystemPath } from '../forms/path.js'
@@ -126,16 +127,11 @@ export function checkKind(kind: ChangeKind, paths: readonly Path[], level: numbe
     const fits =
       kind === 'rollback' ? found !== null : found === (kind === 'emergency' ? 'config' : kind)
     if (!fits) {
-      const where = found === null ? 'no kind' : `kind ${found}`
-      return refusal(
-        'KIND_MISMATCH',
-        `${path} belongs to ${where}, the change is of kind ${kind}`,
-        {
-          path,
-          kind,
-          ...(found !== null && { found }),
-        },
-      )
+      const message =
+        found === null
+          ? approvalText.pathOfNoKind({ path, kind })
+          : approvalText.pathOfOtherKind({ path, needed: found, kind })
+      return refusal('KIND_MISMATCH', message, { path, kind, ...(found !== null && { found }) })
     }
     const place = placeOf(path)
     const laterPath = place === null ? null : above(path, rowOf(place.kind).level, level)
@@ -154,7 +150,7 @@ type DecodedDocument =
  */
 export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): DecodedDocument {
   const place = placeOf(op.path)
-  if (place === null) return refused(invalid(op.path, 'holds no document of the system'))
+  if (place === null) return refused(invalid(op.path, fieldText.unknownDocument))
   const { mayDelete, check, nameField } = rowOf(place.kind)
   if (op.action === 'delete') {
     return mayDelete
@@ -162,7 +158,7 @@ export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): Decode
       : refused(invalid(op.path, 'is never deleted; set its status instead'))
   }
   if (!('value' in op)) {
-    return refused(invalid(op.path, 'must carry its value: the system reads it'))
+    return refused(invalid(op.path, fieldText.valueNotInline))
   }
   const { path, value } = op
   if (depthOf(value) > valueDepthMax) return refused(invalid(path, 'is nested too deep'))

@@ -3,6 +3,7 @@
  * addresses and credentials of sources are in each node's own configuration (docs/rollback.md).
  */
 import type { Refusal } from '../../base/errors.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
@@ -43,13 +44,13 @@ const sourceFields = {
 
 function checkSource(one: SignalSource, at: string): Refusal | null {
   if ((one.kind === 'push') === (one.posters === undefined)) {
-    return invalid(within(at, 'posters'), 'stands there exactly for push')
+    return invalid(within(at, 'posters'), fieldText.requiredFor({ text: 'push' }))
   }
   if ((one.kind === 'push') !== (one.query === undefined)) {
-    return invalid(within(at, 'query'), 'stands there exactly for prometheus and otlp')
+    return invalid(within(at, 'query'), fieldText.requiredFor({ text: 'prometheus and otlp' }))
   }
   if (one.units !== undefined && (one.kind === 'push') !== (one.units.by === undefined)) {
-    return invalid(within(at, 'units.by'), 'stands there exactly for prometheus and otlp')
+    return invalid(within(at, 'units.by'), fieldText.requiredFor({ text: 'prometheus and otlp' }))
   }
   if (one.kind !== 'otlp' || parseMetricSelector(one.query ?? '') !== null) return null
   return invalid(within(at, 'query'), 'must be a metric such as http.errors{service.name="api"}')

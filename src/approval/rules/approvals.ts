@@ -3,6 +3,7 @@
  * keys and rules can change.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
 import { later } from '../forms/duration.js'
 import type { EffectiveRule, Person, PersonKey } from '../documents/types.js'
 import { isDeviceBound } from '../governed.js'
@@ -43,9 +44,9 @@ export function whyNotCounted(input: ApprovalInput): Refusal | null {
     whyNotEntitled(input) ??
     whyExcluded(input) ??
     whyNotDeviceBound(input) ??
-    changed('CONTENT_MISMATCH', 'content', named.contentDigest, current.contentDigest) ??
-    changed('RULES_CHANGED', 'rules', named.rulesDigest, current.rulesDigest) ??
-    changed('RISK_CHANGED', 'risk', named.riskDigest, current.riskDigest)
+    changed('CONTENT_MISMATCH', named.contentDigest, current.contentDigest) ??
+    changed('RULES_CHANGED', named.rulesDigest, current.rulesDigest) ??
+    changed('RISK_CHANGED', named.riskDigest, current.riskDigest)
   )
 }
 
@@ -58,8 +59,7 @@ export function whyRejectNotCounted(
 ): Refusal | null {
   const { named, current } = input
   return (
-    whyNotEntitled(input) ??
-    changed('CONTENT_MISMATCH', 'content', named.contentDigest, current.contentDigest)
+    whyNotEntitled(input) ?? changed('CONTENT_MISMATCH', named.contentDigest, current.contentDigest)
   )
 }
 
@@ -69,13 +69,12 @@ export function whyNotEntitled({
   key,
 }: Pick<ApprovalInput, 'person' | 'key'>): Refusal | null {
   if (person === undefined || key === undefined) {
-    return refusal('UNKNOWN_KEY', 'nobody of this cluster owns the key')
+    return refusal('UNKNOWN_KEY', approvalText.unknownKey)
   }
   const { id } = person
   if (person.kind !== 'human') {
-    return refusal('AGENT_CANNOT_APPROVE', `${id} is of kind ${person.kind}; only humans approve`, {
-      person: id,
-    })
+    const message = approvalText.notHuman({ person: id, kind: person.kind })
+    return refusal('AGENT_CANNOT_APPROVE', message, { person: id })
   }
   if (person.status !== 'active') {
     return refusal('PERSON_INACTIVE', `${id} is ${person.status}`, { person: id })
@@ -98,13 +97,13 @@ function whyExcluded({
   authorSet,
 }: Pick<ApprovalInput, 'person' | 'key' | 'openedAt' | 'coolOffMs' | 'authorSet'>): Refusal | null {
   if (person !== undefined && authorSet.has(person.id)) {
-    return refusal('SELF_APPROVAL', `${person.id} is an author or sponsor of the change`, {
+    return refusal('SELF_APPROVAL', approvalText.selfApproval({ person: person.id }), {
       person: person.id,
     })
   }
   const registeredAt = key?.registeredAt
   if (registeredAt !== undefined && registeredAt + coolOffMs <= openedAt) return null
-  return refusal('KEY_TOO_NEW', 'the key was not past its cool-off when the change was opened', {
+  return refusal('KEY_TOO_NEW', approvalText.keyTooNew, {
     openedAt,
     coolOffMs,
     ...(registeredAt !== undefined && { registeredAt, countsFrom: later(registeredAt, coolOffMs) }),
@@ -137,13 +136,14 @@ function whyNotDeviceBound({ key, rules }: Pick<ApprovalInput, 'key' | 'rules'>)
 
 function changed(
   code: 'CONTENT_MISMATCH' | 'RULES_CHANGED' | 'RISK_CHANGED',
-  what: string,
   named: string,
   current: string,
 ): Refusal | null {
   if (named === current) return null
-  return refusal(code, `the decision names ${what} ${named}, current is ${current}`, {
-    named,
-    current,
-  })
+  const text = {
+    CONTENT_MISMATCH: approvalText.contentChanged,
+    RULES_CHANGED: approvalText.rulesChanged,
+    RISK_CHANGED: approvalText.riskChanged,
+  }[code]
+  return refusal(code, text({ id: named, ourId: current, named, current }), { named, current })
 }

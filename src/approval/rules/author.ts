@@ -1,5 +1,6 @@
 /** Decides who may propose a change, and who counts as its author and so cannot approve it. */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
 import { globMatchesSegments, namesOf, parsedGlobs } from '../forms/path.js'
 import { isActiveHuman, isMember, type Governed } from '../governed.js'
 import type { EffectiveRule, Person } from '../documents/types.js'
@@ -27,7 +28,7 @@ export function checkAuthor(input: AuthorInput): Refusal | null {
       ({ rule }) => rule.propose !== undefined && ruleMatches(rule, path),
     )
     if (opening.length === 0) {
-      return refusal('AUTHOR_NOT_ALLOWED', `no rule lets anybody propose on ${path}`, { path })
+      return refusal('AUTHOR_NOT_ALLOWED', approvalText.noRule({ path }), { path })
     }
     for (const effective of opening) {
       const why = whyNotAdmitted(effective, path, input)
@@ -44,21 +45,23 @@ function whyNotAdmitted(
 ): string | null {
   const groups = rule.propose?.groups ?? []
   const holdsOne = (person: Id): boolean => groups.some((name) => isMember(governed, name, person))
+  const outsider = (person: Id) => ({ person, list: groups.join(', ') })
   switch (author.kind) {
     case 'human':
-      return holdsOne(author.id) ? null : `${author.id} is in none of ${groups.join(', ')}`
+      return holdsOne(author.id) ? null : approvalText.notInGroups(outsider(author.id))
     case 'service':
-      if (!isProven) return 'services do not propose'
-      return holdsOne(author.id) ? null : `${author.id} is in none of ${groups.join(', ')}`
+      if (!isProven) return approvalText.serviceProposes
+      return holdsOne(author.id) ? null : approvalText.notInGroups(outsider(author.id))
     case 'agent': {
-      if (rule.propose?.agents !== 'sponsored') return 'it admits no agents'
+      if (rule.propose?.agents !== 'sponsored') return approvalText.noAgents
       const covered = parsedGlobs(author.scope ?? noGlobs).some((glob) =>
         globMatchesSegments(glob, namesOf(path)),
       )
-      if (!covered) return `the scope of ${author.id} does not cover it`
-      if (sponsor === undefined) return 'an agent names its sponsor'
-      if (!isActiveHuman(governed.person(sponsor))) return `sponsor ${sponsor} is no active human`
-      return holdsOne(sponsor) ? null : `sponsor ${sponsor} is in none of ${groups.join(', ')}`
+      if (!covered) return approvalText.outOfScope({ person: author.id })
+      if (sponsor === undefined) return approvalText.sponsorMissing
+      if (!isActiveHuman(governed.person(sponsor)))
+        return approvalText.sponsorInactive({ person: sponsor })
+      return holdsOne(sponsor) ? null : approvalText.sponsorNotInGroups(outsider(sponsor))
     }
   }
 }
@@ -66,7 +69,7 @@ function whyNotAdmitted(
 const noGlobs: readonly Glob[] = []
 
 function notAllowed({ policy, rule }: EffectiveRule, path: Path, why: string, person: Id): Refusal {
-  const message = `rule ${policy}/${rule.id} does not admit ${person} on ${path}: ${why}`
+  const message = approvalText.authorNotAllowed({ rule: `${policy}/${rule.id}`, person, path, why })
   return refusal('AUTHOR_NOT_ALLOWED', message, { path, policy, rule: rule.id, person })
 }
 

@@ -9,6 +9,7 @@
  * One proposal makes every node run this check, so the limits on rules and globs bound its cost.
  */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { approvalText, ruleText } from '../../base/refusals/approval-texts.js'
 import { durationMs } from '../forms/duration.js'
 import { globMatches, parseGlob } from '../forms/path.js'
 import { isMember, sortedIds, type Governed } from '../governed.js'
@@ -146,13 +147,13 @@ function checkApprovalCount(inspection: Inspection, effective: EffectiveRule): R
   const { rule } = effective
   const most = countApprovals(rule, 'high')
   if (most > limits.seatsPerRuleMax) {
-    const why = `has ${most} seats; a rule has at most ${limits.seatsPerRuleMax}`
+    const why = ruleText.tooManyApprovals({ count: most, most: limits.seatsPerRuleMax })
     return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: most })
   }
   if (rule.propose === undefined) return null
   const [seats, need] = [countApprovals(rule, 'low'), approvalsMinOfRule(inspection.floor, rule)]
   if (seats >= need) return null
-  const why = `opens paths whose floor is ${need}, but has ${seats} seats`
+  const why = ruleText.belowMinimum({ floor: need, count: seats })
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {
     seats,
     floor: need,
@@ -179,7 +180,7 @@ function checkRatifyCount(inspection: Inspection, effective: EffectiveRule): Ref
   const seats = ratify.need.reduce((sum, line) => sum + line.count, 0)
   const need = ratifiersMinOfRule(inspection.floor, effective.rule)
   if (seats >= need) return null
-  const why = `asks for ${seats} in \`ratify\`; the floor of its paths is ${need}`
+  const why = ruleText.ratifyBelowMinimum({ count: seats, floor: need })
   return refuse({ ...inspection, code: 'POLICY_BELOW_FLOOR' }, effective, why, {
     seats,
     floor: need,
@@ -206,12 +207,12 @@ function checkRollbackLines(inspection: Inspection, effective: EffectiveRule): R
     }
     if (kinds.has('human')) humans++
     if (kinds.has('service') && count < 2) {
-      const why = `has one seat of ${group} in rollback.by; services count at least 2`
+      const why = ruleText.oneServiceRollsBack({ group })
       return refuse(inspection, effective, why, { group })
     }
   }
   if (humans > 0) return null
-  return refuse(inspection, effective, 'has no line of humans in rollback.by', {})
+  return refuse(inspection, effective, ruleText.noHumansRollBack, {})
 }
 
 /** Checks the required approvals at every tier, and those of `ratify`. */
@@ -221,14 +222,14 @@ function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Ref
   for (const tier of tiersOf(together)) {
     const seats = together.flatMap((one) => requiredApprovalsOf(one, tier))
     if (seats.length > limits.seatsTogetherMax) {
-      const why = `is judged together with ${seats.length} seats; the most is ${limits.seatsTogetherMax}`
+      const why = ruleText.tooManyTogether({ count: seats.length, most: limits.seatsTogetherMax })
       return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: seats.length })
     }
-    const fault = checkFillable(inspection, seats, out, `at tier ${tier}`)
+    const fault = checkFillable(inspection, seats, out, tier)
     if (fault !== null) return fault
   }
   const ratify = approvalsOfLines(effective, effective.rule.ratify?.need ?? [])
-  return checkFillable(inspection, ratify, out, 'to ratify')
+  return checkFillable(inspection, ratify, out, 'ratify')
 }
 
 /** Checks with all approvers, and then without each assigned person for whom `out` is true. */
@@ -236,13 +237,13 @@ function checkFillable(
   inspection: Inspection,
   seats: readonly RequiredApproval[],
   out: (person: Id) => boolean,
-  when: string,
+  tier: Tier | 'ratify',
 ): Refusal | null {
   const filling = fillingOf(inspection, seats)
-  if (filling.empty !== null) return missingApproval(inspection, filling.empty, when)
+  if (filling.empty !== null) return missingApproval(inspection, filling.empty, tier)
   for (const person of sortedIds(filling.persons)) {
     const seat = out(person) ? filling.emptyWithout(person) : null
-    if (seat !== null) return missingApproval(inspection, seat, when, person)
+    if (seat !== null) return missingApproval(inspection, seat, tier, person)
   }
   return null
 }
@@ -286,12 +287,16 @@ function mayBeOut(inspection: Inspection, { rule }: EffectiveRule): (person: Id)
 function missingApproval(
   inspection: Inspection,
   seat: RequiredApproval,
-  when: string,
+  tier: Tier | 'ratify',
   out?: Id,
 ): Refusal {
   const { policy, rule, group } = seat
-  const who = out === undefined ? '' : `, when ${out} is the author or sponsor`
-  const message = `rule ${policy}/${rule}: nobody is left for a seat of ${group} ${when}${who}`
+  const [text, textWithout] =
+    tier === 'ratify'
+      ? [approvalText.tooFewToRatify, approvalText.tooFewToRatifyWithout]
+      : [approvalText.tooFewAtTier, approvalText.tooFewAtTierWithout]
+  const values = { rule: `${policy}/${rule}`, group, tier }
+  const message = out === undefined ? text(values) : textWithout({ ...values, person: out })
   const without = out === undefined ? {} : { without: out }
   return refusal(inspection.code, message, { policy, rule, group, ...without })
 }
@@ -332,13 +337,13 @@ function checkTimes(
       return written !== undefined && durationMs(written) === 0
     })
     if (field === undefined) continue
-    return refuse(inspection, effective, `has no time: \`${field}\` must be longer on ${where}`, {
+    return refuse(inspection, effective, ruleText.noTime({ field, path: where }), {
       path: where,
       field,
     })
   }
   if (nextOpening(matching, 0) !== null) return null
-  return refusal(inspection.code, `the windows of the rules for ${where} never meet`, {
+  return refusal(inspection.code, approvalText.windowsNeverMeet({ path: where }), {
     path: where,
   })
 }
@@ -361,7 +366,7 @@ function checkAuthors(
 ): Refusal | null {
   const where = path.replaceAll(anyName, '*')
   if (opening.length === 0) {
-    return refusal(inspection.code, `no rule would let anybody propose on ${where}`, {
+    return refusal(inspection.code, approvalText.pathLockedOut({ path: where }), {
       path: where,
     })
   }
@@ -376,7 +381,7 @@ function checkAuthors(
     inspection.found.authored.set(names, authored)
   }
   if (authored) return null
-  const message = `no active human could propose on ${where} under all of its rules`
+  const message = approvalText.noProposer({ path: where })
   return refusal(inspection.code, message, {
     path: where,
     rules: opening.map(({ policy, rule }) => `${policy}/${rule.id}`),

@@ -1,5 +1,6 @@
 /** Validates configuration values against the schemas that apply to their paths. */
 import { refusal, type Refusal } from '../../base/errors.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { globMatchesSegments, isSystemPath, namesOf, parsedGlobs } from '../forms/path.js'
 import { limits } from '../limits.js'
@@ -58,6 +59,6 @@ export function validateEntry(
 const faultsPerMessageMax = 3
 
 export function tooMuchWork(path: Path): Refusal {
-  const message = `Judging values by schemas takes more than ${limits.schemaStepsMax} steps, at ${path}.`
+  const message = approvalText.tooMuchWork({ most: limits.schemaStepsMax, path })
   return refusal('TOO_LARGE', message, { path, steps: limits.schemaStepsMax })
 }

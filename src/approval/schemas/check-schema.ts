@@ -1,6 +1,7 @@
 /** Validates a schema itself: its keywords and its references. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import {
   depthOf,
   isWellFormed,
@@ -116,14 +117,17 @@ const forms: { readonly [K in keyof Required<SchemaKeywords>]: Check } = {
 
 const formOf = new Map<string, Check>(Object.entries(forms))
 
-const noExpressions = 'is not judged: use enum, const, minLength and maxLength'
+const noExpressions = fieldText.unsupported({ text: 'use enum, const, minLength and maxLength' })
 
 /** Common JSON Schema keywords that are not supported, with advice for each. */
 const instead = new Map<string, string>([
   ['pattern', noExpressions],
   ['format', noExpressions],
-  ['patternProperties', 'is not judged: use properties, additionalProperties and propertyNames'],
-  ['multipleOf', 'is not judged: use type integer, or enum'],
+  [
+    'patternProperties',
+    fieldText.unsupported({ text: 'use properties, additionalProperties and propertyNames' }),
+  ],
+  ['multipleOf', fieldText.unsupported({ text: 'use type integer, or enum' })],
   ['$id', 'is not read: a schema is named by its path'],
 ])
 
@@ -186,10 +190,7 @@ export function schemaFaultsOf(schema: Json, at: string): readonly Refusal[] {
 const valueSchema: Check = (schema, at) => schemaFaultsOf(schema, at)[0] ?? null
 
 const bindingGlob: Check = (value, at) =>
-  glob(value, at) ??
-  (isOnlySystem(value as Glob)
-    ? invalid(at, 'lies below /sys/, where each document has a form of its own')
-    : null)
+  glob(value, at) ?? (isOnlySystem(value as Glob) ? invalid(at, fieldText.schemaUnderSys) : null)
 
 function isOnlySystem(text: Glob): boolean {
   const [first] = parsedGlobs([text])[0] ?? []

@@ -5,6 +5,7 @@
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { isObject } from '../../base/unknown-json.js'
+import { fieldText } from '../../base/refusals/approval-texts.js'
 import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'
 import { isList } from '../forms/shape.js'
 import type { JsonType, NamedSchemas, ValueSchema } from '../documents/types.js'
@@ -272,7 +273,7 @@ function checkUnique(items: readonly Json[], at: ValueLocation, checking: Checki
     checking.work.left -= 1 + Math.floor(text.length / writtenPerStep)
     if (checking.work.left < 0) return
     if (seen.has(text)) {
-      fail(checking, { above: at, name: i, isKnown: true }, () => 'stands there twice')
+      fail(checking, { above: at, name: i, isKnown: true }, () => fieldText.duplicate)
       return
     }
     seen.add(text)

@@ -4,6 +4,7 @@
  */
 import { auditFromPath, type GovernedDocument } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import type { State } from '../state/state.js'
 import { memberChanges } from './evidence.js'
 
@@ -33,10 +34,10 @@ export function checkAuditFrom(
     const certified = state.tree.certified?.size ?? 0
     const facts = { committed: kept, certified, proposed }
     if (proposed <= kept) {
-      return refusal('BODY_INVALID', 'The first leaf that is kept only rises.', facts)
+      return refusal('BODY_INVALID', machineText.retentionMustRise, facts)
     }
     if (proposed >= certified) {
-      const message = `Only leaves below the last certified one may go: ${certified} are certified.`
+      const message = machineText.retentionTooLate({ count: certified })
       return refusal('BODY_INVALID', message, facts)
     }
   }

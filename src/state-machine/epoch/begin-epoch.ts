@@ -20,6 +20,7 @@ import {
 } from '../../approval/index.js'
 import type { LeafDraft } from '../../audit/index.js'
 import { CountersignError, refusal } from '../../base/errors.js'
+import { approvalText } from '../../base/refusals/approval-texts.js'
 import {
   compareCodeUnits,
   detachedDigest,
@@ -94,7 +95,7 @@ export function planEpoch(ended: EndedState, request: EpochRequest): RecoverBody
   const state = auditedState(ended)
   const used = request.nodes.find(({ id }) => state.nodes.has(id))
   if (used !== undefined) {
-    const message = `The node id ${used.id} was used before; ids are used once.`
+    const message = approvalText.nodeIdUsed({ node: used.id })
     throw new CountersignError('NODE_ID_USED', message, { details: { node: used.id } })
   }
   const { tree, epoch, stored } = state

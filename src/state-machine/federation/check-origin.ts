@@ -37,6 +37,7 @@ import {
 } from '../../audit/receipt/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
+import { machineText, originText } from '../../base/refusals/machine-texts.js'
 import {
   compareCodeUnits,
   decodePersonKey,
@@ -85,7 +86,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   if (activation.kind === 'refused') return invalid(`the leaf: ${activation.why}`)
   const facts = activation.value
   if (facts.origin !== log || proof.proof.checkpoint.origin !== log) {
-    return invalid(`it is of the log ${facts.origin}, not of ${log}`)
+    return invalid(originText.otherLog({ log: facts.origin, expected: log }))
   }
   const voters = cluster.nodes.map((node) => ({ ...node, role: 'voter' as const }))
   const certified = checkProof(proof.proof, policyOfNodes(log, voters), hashOfLeaf(proof.leaf))
@@ -99,10 +100,10 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   const approved = { facts, clusterId, level, author: body.person }
   const have = countApprovers(proof.approvals, keys, approved)
   if (have < need) {
-    return invalid(`people known here who approved it: ${have}, needed: ${need}`)
+    return invalid(originText.tooFewApprovers({ have, need }))
   }
   const record = currentRecordOf(proof, facts)
-  if (record === null) return invalid('it does not show where the change stands now')
+  if (record === null) return invalid(originText.stateNotShown)
 
   const certifiedAt = majorityTime(certified.cosignatures, voters.length)
   if (now - certifiedAt > proofAgeMaxMs) {
@@ -110,7 +111,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   }
   const { index } = facts
   if (index <= since) {
-    return refused('ORIGIN_STALE', 'it took effect before it was followed', { index, since })
+    return refused('ORIGIN_STALE', originText.beforeFollowed, { index, since })
   }
   const isRolledBack = record['state'] === 'ROLLED_BACK'
   const proven = { body, index, isRolledBack, authorKeys: authorKeys(keys, body), stoodMs: 0 }
@@ -121,7 +122,7 @@ export function checkOrigin(claim: OriginClaim): OriginVerdict {
   const stoodMs = from === null ? -1 : Math.max(0, certifiedAt - from)
   if (stoodMs >= neededMs) return { kind: 'proven', proven: { ...proven, stoodMs } }
   const details = { neededMs, ...(from !== null && { next: from + neededMs }) }
-  return refused('ORIGIN_TOO_EARLY', 'it has not stood there long enough', details)
+  return refused('ORIGIN_TOO_EARLY', originText.tooEarly, details)
 }
 
 /** Returns the proposal that was activated there, or the reason why it is not the one named. */
@@ -133,7 +134,7 @@ function bodyOf(
   const { revision } = proof
   const digest = messageDigest(revision.type, revision.body)
   if (digest !== facts.contentDigest || digest !== origin.contentDigest) {
-    return 'it is of another content'
+    return originText.otherContent
   }
   // The author may be unknown here. Only the approvers must be known.
   const author = keys.find(({ keyId }) => keyId === revision.keyId)
@@ -149,8 +150,8 @@ function bodyOf(
     body.changeId === facts.changeId &&
     body.changeId === origin.changeId &&
     body.revision === facts.revision
-  if (!isThis) return 'it is of another change'
-  return body.kind === 'config' ? body : `it is of kind ${body.kind}; only config is carried`
+  if (!isThis) return originText.otherChange
+  return body.kind === 'config' ? body : originText.notConfig({ kind: body.kind })
 }
 
 function authorKeys(keys: readonly KnownKey[], author: ProposeBody): readonly Hex32[] {
@@ -167,7 +168,7 @@ function refused(
   why: string,
   details?: Refusal['details'],
 ): OriginVerdict {
-  const message = `The other cluster does not prove it: ${why}.`
+  const message = machineText.originInvalid({ text: why })
   return { kind: 'refused', refusal: refusal(code, message, details) }
 }
 

@@ -12,6 +12,7 @@ import {
   type ProposeBody,
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { carriedOps, checkOrigin, type ProvenOrigin } from './index.js'
 import { decodeExcerpt } from '../../audit/receipt/index.js'
 import { canonicalText, compareCodeUnits } from '../../signing/index.js'
@@ -88,12 +89,12 @@ function checkNewer(
   { index, isRolledBack }: ProvenOrigin,
 ): Refusal | null {
   if (isRolledBack) {
-    return refusal('ORIGIN_STALE', 'The change has been taken back in the other cluster.')
+    return refusal('ORIGIN_STALE', machineText.originRolledBack)
   }
   for (const { path } of ops) {
     const taken = state.taken.get(takenRowId(from, path))?.index ?? 0
     if (taken < index) continue
-    const message = `${path} has got what took effect in ${from} at revision ${taken}; this one is of ${index}.`
+    const message = machineText.originTakenAlready({ path, cluster: from, taken, index })
     return refusal('ORIGIN_STALE', message, { path, taken, index })
   }
   return null
@@ -107,7 +108,7 @@ function checkFollowed(
   { isRolledBack }: ProvenOrigin,
 ): Refusal | null {
   if (!isRolledBack) {
-    return refusal('ORIGIN_INVALID', 'The change has not been taken back in the other cluster.')
+    return refusal('ORIGIN_INVALID', machineText.originNotRolledBack)
   }
   const came = state.changes.get(target?.changeId ?? '')?.origin
   if (came?.from === from && came.changeId === changeId) return null
@@ -120,6 +121,6 @@ function peopleOf({ state }: ApplyContext, keyIds: readonly Hex32[]): readonly I
 }
 
 function refused(why: string): OriginCheck {
-  const message = `The other cluster does not prove it: ${why}.`
+  const message = machineText.originInvalid({ text: why })
   return { kind: 'refused', refusal: refusal('ORIGIN_INVALID', message) }
 }

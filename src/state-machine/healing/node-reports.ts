@@ -10,6 +10,7 @@ import {
   type NodeDetectBody,
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import type { Admitted } from '../admit.js'
 import { checkAfterState } from '../after-state.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
@@ -40,13 +41,13 @@ export function checkNode(
   const { state, index } = context
   const autopilot = autopilotOf(state)
   if (autopilot === undefined) {
-    const message = 'No autopilot is set: nobody may act on sick nodes.'
-    return refuse(refusal('NO_AUTOPILOT', message))
+    return refuse(refusal('NO_AUTOPILOT', machineText.noAutopilot))
   }
   const { changeId, contentDigest } = autopilot
   if (body.changeId !== changeId || body.contentDigest !== contentDigest) {
-    const message = 'The autopilot in force was set by another change.'
-    return refuse(refusal('CONTENT_MISMATCH', message, { changeId, contentDigest }))
+    return refuse(
+      refusal('CONTENT_MISMATCH', machineText.autopilotChanged, { changeId, contentDigest }),
+    )
   }
   const fault =
     checkDetector(context, admitted.person) ??
@@ -106,14 +107,14 @@ function checkAction(
   if (action === 'review') {
     const awaitsReview = episode?.outcome === undefined && (episode?.by === 'people' || !isIsolated)
     if (episode !== undefined && awaitsReview) return null
-    return notNow(`Nothing was done about ${node} that waits for a word on how it went.`)
+    return notNow(machineText.nothingToReview({ node }))
   }
   if (state.governance.node(node) === undefined) {
-    return refusal('BODY_INVALID', `${node} is no node of this cluster.`, { field: 'node' })
+    return refusal('BODY_INVALID', machineText.unknownNode({ node }), { field: 'node' })
   }
   if (action === 'release') {
     if (!isIsolated) return notNow(`${node} is not isolated.`)
-    return episode?.by === 'people' ? notNow(`People have isolated ${node}.`) : null
+    return episode?.by === 'people' ? notNow(machineText.isolatedByPeople({ node })) : null
   }
   const held = blockedFor(state, autopilot, { action, symptoms })
   if (held !== undefined)
@@ -131,7 +132,7 @@ function checkIsolation(
   if (isIsolated) {
     const episode = state.episodes.get(node)
     // People may have switched the node off, so detectors must not declare it dead.
-    if (episode?.by === 'people') return notNow(`People have isolated ${node}.`)
+    if (episode?.by === 'people') return notNow(machineText.isolatedByPeople({ node }))
     const isNew = symptoms.includes('silent') && episode?.silentAt === undefined
     return isNew ? null : notNow(`${node} is isolated already.`)
   }
@@ -149,12 +150,12 @@ function checkReplacement(
   const silentAt = state.episodes.get(node)?.silentAt
   const isDead = silentAt !== undefined && isolatedOf(state).some((one) => one.node === node)
   if (!isDead || state.governance.node(node)?.role !== 'voter') {
-    return notNow(`${node} is no voter that was isolated because it is silent.`)
+    return notNow(machineText.notReplaceable({ node }))
   }
   const next = later(silentAt, durationMs(autopilot.document.after))
   if (state.logTime < next) return notNow(`${node} has not been silent for long enough.`, { next })
   if (!standbysOf(state, autopilot).includes(standby)) {
-    return notNow(`${standby} is no learner that stands by.`)
+    return notNow(machineText.notStandby({ node: standby }))
   }
   const ops = replacementOps(state, node, standby)
   const fault = checkAfterState(context, { kind: 'node', ops })
@@ -174,7 +175,7 @@ function checkNotRepeated(
   // A change in whether the standby has caught up is new information.
   if (before === undefined || before.caughtUp !== body.caughtUp) return null
   const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
-  return refusal('REPLAYED', `${body.person} has said so, and it still counts.`, { next })
+  return refusal('REPLAYED', machineText.reportStillCounts({ person: body.person }), { next })
 }
 
 /** Returns each voter's latest report, by person, if it agrees with `report` and still counts. */
@@ -235,13 +236,12 @@ const reportRowId = (node: Id, speaker: Id): string => `${node}@${speaker}`
 
 function blockedText(action: LearnedAction, { symptom, why }: BlockedAction): string {
   return why === 'failed'
-    ? `To ${action} a node for ${symptom} has failed since the autopilot was set.`
-    : `To ${action} a node for ${symptom} is not called safe, and has not proved itself here yet.`
+    ? machineText.actionFailed({ action, symptom })
+    : machineText.actionUnproved({ action, symptom })
 }
 
 function needed(node: Id): Refusal {
-  const message = `Without ${node} no majority of the voters would be well.`
-  return refusal('NODE_NEEDED', message, { node })
+  return refusal('NODE_NEEDED', machineText.nodeNeeded({ node }), { node })
 }
 
 function notNow(message: string, details?: Readonly<Record<string, unknown>>): Refusal {

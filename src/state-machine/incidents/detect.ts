@@ -14,6 +14,7 @@ import {
   type Person,
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { emitLaterWrites, writeFor } from '../activation.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
@@ -101,7 +102,7 @@ function freezeOf(context: ApplyContext, change: ChangeRow, { activation }: Gran
   }
   const path = freezePathOf(changeId)
   if (state.writeIndex.revisions(path).length > 0) {
-    const message = `Detectors have frozen what the change ${changeId} touches already.`
+    const message = machineText.frozenAlready({ id: changeId })
     return refuse(refusal('GRANT_USED', message, { path }))
   }
   const globs = rules.flatMap(({ rule }) =>
@@ -111,7 +112,7 @@ function freezeOf(context: ApplyContext, change: ChangeRow, { activation }: Gran
     paths: [...new Set(globs)].sort(compareCodeUnits).slice(0, limits.freezeGlobsMax),
     from: state.logTime,
     until: later(state.logTime, terms.freezeMs),
-    reason: `Detectors blame the change ${changeId}, which cannot be taken back by itself.`,
+    reason: machineText.freezeReason({ id: changeId }),
   }
   const write = { op: { action: 'put', path, value }, content: { kind: 'value', value } } as const
   return {
@@ -130,7 +131,7 @@ function checkDetection(
   { grant }: Granted,
 ): Refusal | null {
   if (!grant.triggers.includes(trigger)) {
-    const message = `The way back of this change is not fired by ${trigger}.`
+    const message = machineText.wrongTrigger({ signal: trigger })
     return refusal('BODY_INVALID', message, { field: 'trigger', triggers: grant.triggers })
   }
   return checkDetector(context, person)
@@ -139,7 +140,7 @@ function checkDetection(
 /** Checks that the detector is assigned to a voter, for which its report counts. */
 export function checkDetector({ state }: ReadContext, person: Person): Refusal | null {
   if (person.node !== undefined && state.governance.node(person.node)?.role === 'voter') return null
-  const message = `${person.id} runs beside no voter, so nobody can tell whose word it is.`
+  const message = machineText.detectorWithoutVoter({ person: person.id })
   return refusal('BODY_INVALID', message, { field: 'person', node: person.node ?? 'none' })
 }
 
@@ -148,7 +149,7 @@ function checkNotRepeated(context: ApplyContext, body: DetectBody): Refusal | nu
   const before = agreeing(context, body.changeId, body).get(body.person)
   if (before === undefined) return null
   const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
-  return refusal('REPLAYED', `${body.person} has said so, and it still counts.`, { next })
+  return refusal('REPLAYED', machineText.reportStillCounts({ person: body.person }), { next })
 }
 
 function record(

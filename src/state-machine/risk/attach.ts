@@ -4,6 +4,7 @@
  */
 import type { Refusal } from '../../base/errors.js'
 import { refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import type { RiskBody } from '../../approval/index.js'
 import { checkContent, findOpenChange } from '../decide.js'
 import { reconsider } from '../lifecycle.js'
@@ -43,7 +44,7 @@ export function attachRisk(
 
 function checkBasis({ index }: ApplyContext, { basedOn }: RiskBody): Refusal | null {
   if (basedOn < index) return null
-  return refusal('BODY_INVALID', `The report looked at entry ${basedOn}, which is to come.`, {
+  return refusal('BODY_INVALID', machineText.reportFromFuture({ index: basedOn }), {
     field: 'basedOn',
   })
 }
@@ -57,9 +58,7 @@ function checkFirst(
     .of(changeId)
     .find((row) => row.keyId === keyId && row.contentDigest === contentDigest)
   if (before === undefined) return null
-  return refusal('REPLAYED', `The key ${keyId} has reported on this revision already.`, {
-    index: before.index,
-  })
+  return refusal('REPLAYED', machineText.reportedAlready({ id: keyId }), { index: before.index })
 }
 
 function record({ state, index }: ApplyContext, admitted: Admitted, body: RiskBody) {
@@ -89,6 +88,6 @@ function raise(
 ): ChangeRow {
   const row = { ...change, risk, updatedIndex: context.index }
   context.state.changes.put(row.changeId, row)
-  const why = `A risk report of tier ${risk.tier} has come: look at it, and approve again.`
+  const why = machineText.riskChanged({ tier: risk.tier })
   return reconsider(context, row, refusal('RISK_CHANGED', why, { riskDigest: risk.digest }))
 }

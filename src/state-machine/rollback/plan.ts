@@ -16,6 +16,7 @@ import {
   type WhyNoGrant,
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { canonicalText, type Json } from '../../signing/index.js'
 import { oneWayAmong, weakens } from '../after-state.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
@@ -181,7 +182,9 @@ export function checkStaged(
   const found = grantFor(context, body, binding)
   if (found.kind === 'none') return cannotStage(whyNot[found.why])
   const stays = [...found.grant.stays, ...deletedTwice(body)]
-  return stays.length === 0 ? null : cannotStage(`${stays.join(', ')} would not go back`)
+  return stays.length === 0
+    ? null
+    : cannotStage(machineText.stagePathsStay({ list: stays.join(', ') }))
 }
 
 /**
@@ -195,20 +198,19 @@ function deletedTwice({ ops, rollback }: ProposeBody): readonly Path[] {
 }
 
 const whyNot: Readonly<Record<WhyNoRollback, string>> = {
-  rules: 'its rules let nobody take it back (`rollback`)',
-  bake: 'its last stage has no time in which it could be taken back (`bake`)',
-  author: 'it wants no way back itself (`rollback`)',
-  'one-way': 'what it writes never goes back, since a service calls it one-way',
+  rules: machineText.stageRules,
+  bake: machineText.stageBake,
+  author: machineText.stageAuthor,
+  'one-way': machineText.stageOneWay,
   revocation: 'a rollback never undoes a revocation',
-  delay: 'its own plan for the way back loosens rules',
+  delay: machineText.stageDelay,
   // These two cannot occur: only config changes have stages, and stages need a later level than grants.
   node: 'nodes come and go at once',
   level: 'the cluster grants no way back yet',
 }
 
 function cannotStage(why: string): Refusal {
-  const message = `A change goes out in stages only where all of it can be taken back: ${why}.`
-  return refusal('BODY_INVALID', message, { field: 'stages' })
+  return refusal('BODY_INVALID', machineText.cannotStage({ why }), { field: 'stages' })
 }
 
 type FoundActivation = { readonly kind: 'active'; readonly activation: Activation } | Refused
@@ -224,12 +226,12 @@ export function activationToUndo(
 ): FoundActivation {
   const { changeId } = change
   if (change.state === 'ROLLED_BACK') {
-    const message = `The change ${changeId} has been taken back already.`
+    const message = machineText.rolledBackAlready({ id: changeId })
     return refuse(refusal('GRANT_USED', message, used))
   }
   const activation = state.activationOf(change)
   if (activation !== undefined) return { kind: 'active', activation }
-  const message = `The change ${changeId} is ${change.state}: there is nothing to take back.`
+  const message = machineText.nothingToRollBack({ id: changeId, state: change.state })
   return refuse(refusal('NOT_ACTIVE', message, { state: change.state }))
 }
 
@@ -247,13 +249,13 @@ export function checkTarget(
   const { changeId, contentDigest } = target
   const change = state.changes.get(changeId)
   if (change === undefined) {
-    return refusal('UNKNOWN_CHANGE', `There is no change ${changeId} to take back.`)
+    return refusal('UNKNOWN_CHANGE', machineText.unknownTarget({ change: changeId }))
   }
   const found = activationToUndo(state, change)
   if (found.kind === 'refused') return found.refusal
   const { activation } = found
   if (change.contentDigest !== contentDigest) {
-    return refusal('CONTENT_MISMATCH', 'The field `target` names another content of its change.', {
+    return refusal('CONTENT_MISMATCH', machineText.wrongTargetContent, {
       contentDigest: change.contentDigest,
     })
   }
@@ -267,7 +269,7 @@ export function checkTarget(
     left.delete(op.path)
     const before = write && contentAt(state, op.path, write.previousModRevision)
     if (write === undefined || !isSame(contentAfter(op, parts), before)) {
-      return notInverse(`${op.path} does not get back what stood there before the target`, op.path)
+      return notInverse(machineText.notRestored, op.path)
     }
     const wrote = contentAt(state, op.path, write.modRevision)
     if (!isSame(state.entries.get(op.path)?.content, wrote)) overwritten.push(op.path)
@@ -281,23 +283,20 @@ export function checkTarget(
     const now = state.entries.get(path)?.content
     if (oneWay.includes(path) || stays.includes(path)) continue
     if (isSame(now, contentAt(state, path, previousModRevision))) continue
-    return notInverse(`${path}, which the target wrote, is left out`, path)
+    return notInverse(machineText.pathLeftOut, path)
   }
   return null
 }
 
 function conflict(state: State, paths: readonly Path[]): Refusal {
   const by = paths.map((path) => ({ path, by: lastWriter(state, path) ?? '' }))
-  return refusal('ROLLBACK_CONFLICT', `Another value stands there now: ${paths.join(', ')}.`, {
+  return refusal('ROLLBACK_CONFLICT', machineText.overwritten({ list: paths.join(', ') }), {
     paths: by,
   })
 }
 
-function notInverse(why: string, path: Path): Refusal {
-  return refusal('BODY_INVALID', `A rollback restores what stood before its target: ${why}.`, {
-    field: 'ops',
-    path,
-  })
+function notInverse(text: (values: { path: Path }) => string, path: Path): Refusal {
+  return refusal('BODY_INVALID', text({ path }), { field: 'ops', path })
 }
 
 /** Compares values, whether they are inline or detached. */
@@ -338,6 +337,6 @@ export function checkPreviousRolledOut(
   })
   if (unfinished.length === 0) return null
   const names = unfinished.map(({ path }) => path)
-  const message = `What stood there before was going out in stages, and had not reached everybody: ${names.join(', ')}. Propose the value that everybody shall have.`
+  const message = machineText.previousNotRolledOut({ list: names.join(', ') })
   return refusal('ROLLBACK_CONFLICT', message, { paths: names.map((path) => ({ path })) })
 }

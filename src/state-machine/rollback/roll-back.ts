@@ -13,6 +13,7 @@ import {
   type Revision,
 } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { activateReady, emitLaterWrites, waitingFor, writeFor } from '../activation.js'
 import { checkAfterState } from '../after-state.js'
@@ -84,16 +85,13 @@ export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGr
   const { activation } = found
   const { grant } = activation
   if (grant === undefined) {
-    const message = 'No way back was approved together with this change.'
-    return refuse(refusal('NO_GRANT', message, { changeId: change.changeId }))
+    return refuse(refusal('NO_GRANT', machineText.noGrant, { changeId: change.changeId }))
   }
   const ended = checkMayWrite(state, change)
   if (ended !== null) return refuse(ended)
   const until = grantUntil(change, grant)
   if (until !== undefined && state.logTime >= until) {
-    const message =
-      'The time is over in which this change could be taken back by its own approvals.'
-    return refuse(refusal('NO_GRANT', message, { until, logTime: state.logTime }))
+    return refuse(refusal('NO_GRANT', machineText.grantExpired, { until, logTime: state.logTime }))
   }
   return { kind: 'granted', activation, grant }
 }
@@ -127,7 +125,7 @@ function checkUntouched(
 ): Refusal | null {
   const since = paths.filter((path) => state.writeIndex.lastRevision(path) !== index)
   if (since.length === 0) return null
-  return refusal('ROLLBACK_CONFLICT', `Written since: ${since.join(', ')}.`, {
+  return refusal('ROLLBACK_CONFLICT', machineText.writtenSince({ list: since.join(', ') }), {
     paths: since.map((path) => ({ path, by: lastWriter(state, path) ?? '' })),
   })
 }
@@ -197,7 +195,9 @@ function checkOwnRemoval(
 export function checkRequester({ state }: ReadContext, grant: Grant, person: Id): Refusal | null {
   const groups = groupsOf(grant)
   if (groups.some((group) => isMember(state.governance, group, person))) return null
-  return refusal('NOT_IN_GROUP', `${person} is in none of ${groups.join(', ')}.`, { groups })
+  return refusal('NOT_IN_GROUP', machineText.notInGroups({ person, list: groups.join(', ') }), {
+    groups,
+  })
 }
 
 /** Returns the valid requests from index `from` on, one for each person. */

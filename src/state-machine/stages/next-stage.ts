@@ -2,6 +2,7 @@
 import { later, nextOpening, type Ms, type StageBody } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
+import { machineText } from '../../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ApplyContext, ReadContext } from '../apply-context.js'
 import { checkContent, findChange, finish, record, touch } from '../decide.js'
@@ -43,12 +44,12 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
   if (blamed !== undefined) hold('A detector has blamed it recently.', blamed)
   const frozen = frozenUntil(context, change)
   if (frozen !== undefined) {
-    holds.push(refusal('FROZEN', 'A freeze covers a path of the change.', { next: frozen }))
+    holds.push(refusal('FROZEN', machineText.frozen, { next: frozen }))
   }
   const opening = nextOpening(context.reader.binding(change).rules, logTime)
   if (opening !== logTime) {
     const when = opening === null ? undefined : { next: opening }
-    holds.push(refusal('OUTSIDE_WINDOW', 'No window of the matching rules is open.', when))
+    holds.push(refusal('OUTSIDE_WINDOW', machineText.outsideWindow, when))
   }
   return holds
 }
@@ -136,8 +137,8 @@ export function pauseOrResume(
   if (!isRollingOut(change)) return refuse(nothingToHold(change))
   const isPaused = change.rollout.paused !== undefined
   if (isPaused === (action === 'pause')) {
-    const message = `The change ${changeId} is ${isPaused ? 'paused already' : 'not paused'}.`
-    return refuse(refusal('TRANSITION_NOT_ALLOWED', message))
+    const text = isPaused ? machineText.pausedAlready : machineText.notPaused
+    return refuse(refusal('TRANSITION_NOT_ALLOWED', text({ id: changeId })))
   }
   const found = grantInForce(context, change)
   if (found.kind === 'refused') return found
@@ -170,14 +171,12 @@ export function pauseOrResume(
   return finish(context, { ...row, enough: by })
 }
 
-function nothingToHold({ changeId, state, rollout }: ChangeRow): Refusal {
-  const why =
+function nothingToHold({ changeId: id, state, rollout }: ChangeRow): Refusal {
+  const text =
     state !== 'ACTIVE'
-      ? `is ${state}`
+      ? machineText.noStageInState
       : rollout === undefined
-        ? 'went to everybody at once'
-        : 'has reached everybody'
-  return refusal('TRANSITION_NOT_ALLOWED', `The change ${changeId} ${why}: no stage follows.`, {
-    state,
-  })
+        ? machineText.noStages
+        : machineText.rolledOutAlready
+  return refusal('TRANSITION_NOT_ALLOWED', text({ id, state }), { state })
 }

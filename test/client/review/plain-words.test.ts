@@ -1,4 +1,6 @@
 import t from 'tap'
+import { approvalText, fieldText, ruleText } from '../../../src/base/refusals/approval-texts.js'
+import { machineText, originText } from '../../../src/base/refusals/machine-texts.js'
 import { missingApprovals, plainWords } from '../../../src/client/review/index.js'
 import { rewordings } from '../../../src/client/review/plain-words.js'
 import type { Applied } from '../../../src/state-machine/index.js'
@@ -188,25 +190,37 @@ await t.test('missing approvals are counted, also inside another message', (t) =
   t.end()
 })
 
-await t.test('every recorded text of the table is in the source, unchanged', (t) => {
-  const source = repositoryFiles()
-    .filter((file) => /^src\/(state-machine|approval)\//.test(file))
-    .map((file) => readRepositoryFile(file).replaceAll('\\`', '`'))
-    .join('\n')
-  // The source puts a message together from pieces, mostly at these signs.
-  const pieces = rewordings.flatMap(([recorded]) => recorded.split(/\{\w+\}|[:.,`] ?/))
-  const missing = pieces.map((piece) => piece.trim()).filter((piece) => !isMadeOf(piece, source))
-  t.same(missing, [])
+await t.test('no released recorded text has changed', (t) => {
+  const released = readRepositoryFile('test/fixtures/recorded-texts.txt').trimEnd().split('\n')
+  const current = new Set(rewordings.map(([recorded]) => recorded))
+  t.same(
+    released.filter((text) => !current.has(text)),
+    [],
+  )
   t.end()
 })
 
-/** Whole, or as two parts that the source joins. */
-function isMadeOf(piece: string, source: string): boolean {
-  const words = piece.split(' ')
-  return words.some((_, at) =>
-    [words.slice(0, at), words.slice(at)].every((part) => source.includes(part.join(' '))),
+await t.test('the source uses every entry, except special wordings of another one', (t) => {
+  const source = repositoryFiles()
+    .filter((file) => /^src\/(state-machine|approval)\//.test(file))
+    .map((file) => readRepositoryFile(file))
+    .join('\n')
+  const used = new Set(source.match(/\w+Text\.\w+/g))
+  const tables = { approvalText, fieldText, machineText, originText, ruleText }
+  const entries = Object.entries(tables).flatMap(([table, texts]) =>
+    Object.keys(texts).flatMap((name) => (name === 'wordings' ? [] : `${table}.${name}`)),
   )
-}
+  t.same(
+    entries.filter((entry) => !used.has(entry)),
+    [
+      'approvalText.notInOneGroup',
+      'approvalText.tooFewAtLowTier',
+      'fieldText.duplicateAndMore',
+      'machineText.notInOneGroup',
+    ],
+  )
+  t.end()
+})
 
 await t.test('every row is reached, and plain words stay as they are', (t) => {
   const hash = 'ab'.repeat(32)
