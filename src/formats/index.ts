@@ -6,12 +6,7 @@ export { documentBytesMax, readBytes, readJsonBytes, readTextFile } from './docu
 export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
 export { readSamples, readSamplesText, readSeries } from './series/read-series.js'
 export { looksLikeTime, readTimes } from './series/sample-times.js'
-export {
-  readConfiguration,
-  readKnownGood,
-  type ConfigurationFile,
-  type KnownGood,
-} from './settings/configuration-file.js'
+export { readConfiguration, readKnownGood, type KnownGood } from './settings/configuration-file.js'
 export {
   inFormat,
   isRawMap,
@@ -21,3 +16,4 @@ export {
   type RawValue,
 } from './settings/raw-value.js'
 export { formatOf, parseTyped, readValues } from './settings/read-values.js'
+export type { ConfigurationFile } from './settings/flat-settings.js'

@@ -6,7 +6,7 @@ import { ParseError, Plain, plainNumber, wholeText, type RawValue } from './raw-
 
 export function readJson(text: string): RawValue {
   try {
-    return writtenOf(parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body, 0)
+    return writtenOf(parseJsonTree(text), 0)
   } catch (error) {
     throw parseErrorOf(error)
   }
@@ -41,6 +41,10 @@ export function readJson(text: string): RawValue {
         throw new ParseError(`${node.type} is not a JSON value`, line)
     }
   }
+}
+
+export function parseJsonTree(text: string): ValueNode {
+  return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
 }
 
 /** Rewords an error of the JSON parser for people. */

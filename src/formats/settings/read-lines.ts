@@ -15,6 +15,8 @@ export interface LineSetting {
   readonly isQuoted: boolean
   /** The line number, from 1. */
   readonly line: number
+  /** The comment after the value. Only `.env` has one. */
+  readonly comment?: string
 }
 
 export interface OddLine {
@@ -31,7 +33,7 @@ export interface ReadLines {
  * Reads `.env` as shells and Compose do. The npm packages and Node's own parser are not used: they cut a value at any
  * `#`, drop lines that they cannot read, and differ between versions.
  */
-export function readEnv(text: string): ReadLines {
+function readEnv(text: string): ReadLines {
   const settings: LineSetting[] = []
   const odd: OddLine[] = []
   let line = 1
@@ -53,6 +55,7 @@ export function readEnv(text: string): ReadLines {
             line,
             text: value.text,
             isQuoted: value.isQuoted,
+            comment: value.rest.replace(/^\s*#/, '').trim(),
           })
           next = value.end
         }
@@ -65,7 +68,13 @@ export function readEnv(text: string): ReadLines {
 }
 
 type EnvValue =
-  | { readonly text: string; readonly isQuoted: boolean; readonly end: number }
+  /** `rest` is the text after the value, up to the line's `end`. */
+  | {
+      readonly text: string
+      readonly isQuoted: boolean
+      readonly rest: string
+      readonly end: number
+    }
   | { readonly why: string }
 
 function envValue(text: string, start: number, end: number, blanks: number): EnvValue {
@@ -85,7 +94,7 @@ function envValue(text: string, start: number, end: number, blanks: number): Env
     return { why: `there is text after the closing ${quote}. ${advice}` }
   }
   const value = quote === '"' ? inside.replace(/\\([\s\S])/g, unescaped) : inside
-  return { text: value, isQuoted: true, end: lineEnd }
+  return { text: value, isQuoted: true, rest: behind, end: lineEnd }
 }
 
 /** The patterns are sticky, so that each character is read once. */
@@ -122,7 +131,7 @@ function unquoted(rest: string, end: number): EnvValue {
     return { why: `a # inside quotes that start in the middle of the value: ${wholeQuoted(rest)}` }
   return text.endsWith('\\')
     ? { why: `the value ends in \\. To keep the backslash, ${wholeQuoted(text)}` }
-    : { text, isQuoted: false, end }
+    : { text, isQuoted: false, rest: comment === -1 ? '' : rest.slice(comment), end }
 }
 
 /** A single ' is an apostrophe, not a quote. */
@@ -139,7 +148,7 @@ function endOfLine(text: string, from: number): number {
 }
 
 /** Reads `.properties` as Java does. */
-export function readProperties(given: string): ReadLines {
+function readProperties(given: string): ReadLines {
   // Java keeps trailing blanks in a value. They are invisible, so they are dropped.
   const text = given.replace(/(?<![\\ \t])[ \t]+$/gm, '')
   let line = 1
@@ -164,7 +173,7 @@ export function readProperties(given: string): ReadLines {
  * Reads INI, which has no standard. The npm packages give no line numbers. A line on which INI parsers disagree (a
  * trailing comment, a continued value) is reported instead of guessed.
  */
-export function readIni(text: string): ReadLines {
+function readIni(text: string): ReadLines {
   const settings: LineSetting[] = []
   const odd: OddLine[] = []
   let section = ''
@@ -200,3 +209,5 @@ export function readIni(text: string): ReadLines {
   }
   return { settings, odd }
 }
+
+export const lineReaders = { env: readEnv, properties: readProperties, ini: readIni } as const

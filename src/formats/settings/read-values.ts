@@ -8,7 +8,7 @@ import { badInput } from '../../base/failures.js'
 import { looksLikeJson } from '../documents/read-document.js'
 import { readTextFile } from '../documents/read-text.js'
 import { readJson } from './read-json.js'
-import { readEnv, readIni, readProperties, type ReadLines } from './read-lines.js'
+import { lineReaders, type ReadLines } from './read-lines.js'
 import { readYaml } from './read-yaml.js'
 import { ParseError, Plain, plainWord, type RawValue } from './raw-value.js'
 
@@ -56,11 +56,9 @@ export async function readValues(file: string, given = formatOf(file)): Promise<
 export function parseValues(text: string, format: Format): RawValue {
   switch (format) {
     case 'env':
-      return namesOf(readEnv(text))
     case 'properties':
-      return namesOf(readProperties(text))
     case 'ini':
-      return namesOf(readIni(text))
+      return namesOf(lineReaders[format](text))
     case 'json':
       // An empty file has no values, as in YAML.
       return text.trim() === '' ? null : readJson(text)

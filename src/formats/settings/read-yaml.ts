@@ -60,6 +60,11 @@ export function parseYamlDocuments(
   return Array.isArray(documents) ? documents : []
 }
 
+/** A quoted `"<<"` is an ordinary key. */
+export function isMergeKey(key: unknown): boolean {
+  return isScalar(key) && key.type === Scalar.PLAIN && key.value === '<<'
+}
+
 function isEmpty(node: Node | null): boolean {
   return node === null || (isScalar(node) && node.value === null && (node.source ?? '') === '')
 }
@@ -186,7 +191,7 @@ class Reader {
         const advice = 'Put a string with a comma in quotes'
         throw this.#error(key ?? node, `a key without ": " and a value. ${advice}`)
       }
-      const isMerge = name === '<<' && isScalar(key) && key.type === Scalar.PLAIN
+      const isMerge = isMergeKey(key)
       if (names.has(name) || (isMerge && hasMerge)) {
         throw this.#error(key ?? node, `"${name}" appears twice: keys must be unique`)
       }

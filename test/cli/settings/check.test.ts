@@ -35,7 +35,7 @@ await t.test('one setting a line, as the many formats write it', async (t) => {
 })
 
 await t.test('brackets that nothing closes do not hide a list below them', (t) => {
-  t.same(read('a: (x\nb: [1,\n2]\nc: ((\n)\n)\nd = {\ne = 1\n}\n', 'a.properties'), [
+  t.same(read('a: (x\nb: [1,\n2]\nc: ((\n)\n)\nd = {\ne = 1\n}\n', 'a.cnf'), [
     [1, 'a', '(x'],
     [2, 'b', '[1, 2]'],
     [4, 'c', '(( ) )'],
@@ -48,8 +48,10 @@ await t.test('brackets that nothing closes do not hide a list below them', (t) =
 /** Each took minutes while the rest of the file was searched again and again. */
 await t.test('a large file is read whatever stays open in it', (t) => {
   const count = 150_000
-  t.equal(read('a: (x\n'.repeat(count), 'a.properties').length, count)
-  t.equal(read(`a=${'\\'.repeat(1_000_000)}x`, 'a.properties').length, 1)
+  for (const file of ['a.properties', 'a.cnf']) {
+    t.equal(read('a: (x\n'.repeat(count), file).length, count)
+    t.equal(read(`a=${'\\'.repeat(1_000_000)}x`, file).length, 1)
+  }
   t.equal(read('<property>'.repeat(100_000), 'a.xml').length, 0)
   t.equal(read(`<property>${'<name>'.repeat(150_000)}</property>`, 'a.xml').length, 0)
   t.end()
