@@ -1,16 +1,16 @@
-/** Accounts of people in other systems, such as `github:bob`, as they are typed. */
+/** Normalises people's accounts in other systems, such as `github:bob`. */
 import { isAccount, type Person } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { usage } from '../base/failures.js'
 
-/** The one spelling of an account: lower case, with percent escapes for what is not visible ASCII. */
+/** Returns the canonical spelling: lower case, with percent escapes for everything but visible ASCII. */
 export function spellAccount(text: string): string {
   const escape = (characters: string): string =>
     Buffer.from(characters).toString('hex').replace(/../g, '%$&')
   return text.toLowerCase().replace(/[^!-~]+/g, escape)
 }
 
-/** A sorted set. Throws USAGE. */
+/** Returns the canonical accounts, sorted and without duplicates. Throws USAGE. */
 export function readAccounts(texts: readonly string[] = []): string[] {
   const accounts = texts.map((text) => {
     const account = spellAccount(text.trim())
@@ -23,7 +23,7 @@ export function readAccounts(texts: readonly string[] = []): string[] {
   return [...new Set(accounts)].sort(compareCodeUnits)
 }
 
-/** The person with exactly these accounts. Throws USAGE. */
+/** Returns the person with exactly these accounts. Throws USAGE. */
 export function withAccounts(person: Person, texts: readonly string[]): Person {
   const { accounts: _before, ...rest } = person
   if (texts.length === 0) return rest

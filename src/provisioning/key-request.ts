@@ -18,15 +18,17 @@ import { Fields } from '../formats/index.js'
 import { badInput } from '../base/failures.js'
 import { readAccounts } from './accounts.js'
 
-/** `algorithm` and `authenticator` only for a passkey or security key. */
+/** `algorithm` and `authenticator` are present only for a passkey or security key. */
 export interface KeyRequest extends KeyDescription {
   readonly format: 1
   readonly person: string
   readonly keyId: string
   readonly uses: readonly KeyUse[]
-  /** In CI systems, as the holder says. The proof does not cover them: approvers read them in the change. */
+  /**
+   * The accounts in CI systems that the holder claims. The proof does not cover them, so approvers must review them.
+   */
   readonly accounts?: readonly string[]
-  /** DSSE envelope of the `ack`. */
+  /** The DSSE envelope of the `ack`. */
   readonly proof: Json
 }
 
@@ -52,10 +54,10 @@ export async function makeKeyRequest(
   }
 }
 
-/** What the proof of a request names that was made before there was a cluster: good for its founding only. */
+/** The cluster id in a request that was made before the cluster existed. Such a request works only for `init`. */
 export const noCluster = '0'.repeat(64)
 
-/** A signed message may be valid for 30 days at most; a day is kept for clocks that differ. */
+/** A signed message may be valid for at most 30 days. One day is left for clock differences. */
 const proofLifetimeMs = 29 * 86_400_000
 
 export function decodeKeyRequest(document: Json, file: string): KeyRequest {
@@ -83,7 +85,7 @@ export function decodeKeyRequest(document: Json, file: string): KeyRequest {
   return request
 }
 
-/** Unchecked: `decodePersonKey` takes any JSON in these fields. */
+/** Does not validate the fields, because `decodePersonKey` does. */
 export function descriptionIn(fields: Fields, publicKey: string): KeyDescription {
   const [algorithm, authenticator] = [fields.any('algorithm'), fields.any('authenticator')]
   return {
@@ -93,7 +95,7 @@ export function descriptionIn(fields: Fields, publicKey: string): KeyDescription
   } as unknown as KeyDescription
 }
 
-/** Nodes refuse a proof that was made for another cluster; this says so with what to do. */
+/** The nodes would refuse a proof for another cluster. This refuses it earlier, with advice. */
 export function refuseOtherCluster(request: KeyRequest, clusterId: string, file: string): void {
   const envelope = envelopeFromJson(request.proof)
   if (envelope.kind === 'refused') throw badInput(`${file}: ${envelope.refusal.message}`)

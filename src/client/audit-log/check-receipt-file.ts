@@ -1,6 +1,6 @@
 /**
- * A receipt out of a file, checked by what the reader trusts. The command line and the verifier that needs
- * no installation both print what this file produces.
+ * Verifies a receipt file against the reader's trusted genesis or policy. The command line and the standalone verifier
+ * both print this result.
  */
 import { decodeGenesis, isRestoreName, restoreNameForm } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
@@ -24,15 +24,15 @@ import type { ClusterDirectory } from '../index.js'
 
 export interface FileCheck {
   readonly report: FileReport
-  /** For machines. */
+  /** The machine-readable result. */
   readonly result: object
-  /** What was found; behind a valid receipt also what it proves. */
+  /** The findings for people, followed by what a valid receipt proves. */
   readonly lines: readonly string[]
-  /** Null: the receipt is valid. */
+  /** Null if the receipt is valid. */
   readonly failure: CountersignError | null
 }
 
-/** Throws TRUST_POLICY_INVALID with the line that is wrong. */
+/** Throws TRUST_POLICY_INVALID, naming the bad line. */
 export function trustInPolicy(name: string, bytes: Uint8Array): Trust {
   const policy = parseTrustPolicy(bytes)
   if (policy.kind === 'ok') return { kind: 'policy', policy: policy.value }
@@ -46,13 +46,13 @@ export function trustInGenesis(bytes: Uint8Array): Trust {
   return { kind: 'genesis', clusterId: decoded.clusterId }
 }
 
-/** With the restores that `--restore` names. Throws USAGE. */
+/** Adds the restores that `--restore` names. Throws USAGE. */
 export function withRestores(trust: Trust, names: readonly string[] = []): Trust {
   const restores = [...(trust.restores ?? []), ...restoreNames(names)]
   return { namedIn: 'option', ...trust, restores }
 }
 
-/** The values of `--restore`. Throws USAGE. */
+/** Validates the values of `--restore`. Throws USAGE. */
 export function restoreNames(names: readonly string[] = []): readonly string[] {
   if (names.every(isRestoreName)) return names
   throw new CountersignError('USAGE', `--restore takes the name of a restore: ${restoreNameForm}.`)
@@ -98,7 +98,7 @@ function resultOf(file: ReceiptFile, report: FileReport) {
   }
 }
 
-/** In the log; the other files name no tree. */
+/** Returns a receipt's position in the log. The other kinds of file have none. */
 function placeOf(file: ReceiptFile) {
   if (file.kind !== 'receipt') return { origin: null, size: null, root: null, index: null }
   const { checkpoint, index } = file.receipt.proof
@@ -142,7 +142,7 @@ function failureOf(name: string, report: FileReport, result: object): Countersig
   })
 }
 
-/** The cluster of a folder, with the restores that its cluster.json names. */
+/** Trusts the cluster of a folder, and the restores that its cluster.json names. */
 export function trustInFolder({ clusterId, restores }: ClusterDirectory): Trust {
   return { kind: 'genesis', clusterId, restores, namedIn: 'file' }
 }

@@ -1,4 +1,4 @@
-/** What a person wants to change, gathered from options and files, before it meets the cluster. */
+/** A change as the user requests it in options and files, before the cluster is contacted. */
 import type { ProposalRequest } from '../index.js'
 import type { ProposeBody } from '../../approval/index.js'
 import type { DeploymentAssessment } from '../../risk/models/index.js'
@@ -7,7 +7,7 @@ export interface ChangeRequest extends ProposalRequest {
   readonly deployment?: Deployment
 }
 
-/** The second request's fields hold where both say something; ops and lists are joined. */
+/** Merges two requests. Lists are concatenated, and for other fields the second request wins. */
 export function mergeRequests(first: ChangeRequest, second: ChangeRequest): ChangeRequest {
   const provenance = { ...first.provenance, ...second.provenance }
   return {
@@ -22,9 +22,9 @@ export function mergeRequests(first: ChangeRequest, second: ChangeRequest): Chan
 
 export interface Deployment {
   readonly body: NonNullable<ProposeBody['deploy']>
-  /** Absent when the change was read back: assessing it needs the clone. */
+  /** Absent for a change that was read from the cluster, because the assessment needs the Git clone. */
   readonly risk?: DeploymentAssessment & {
-    /** The clone lacks older commits, so the history looks shorter than it is. */
+    /** True if the clone lacks older commits, so that the history looks shorter than it is. */
     readonly isShallow: boolean
   }
 }

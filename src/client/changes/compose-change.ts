@@ -1,4 +1,4 @@
-/** From the options of a command to a proposal that is ready to be signed, and the sheet that shows it. */
+/** Turns a request into a proposal that is ready to sign, with the data to review first. */
 import type { ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import {
@@ -19,11 +19,11 @@ import { findChangeIds } from './read-change.js'
 export interface ComposedChange {
   readonly message: Composed<ProposeBody>
   readonly reviewed: Reviewed
-  /** The revision that it replaces. */
+  /** The revision that this one replaces. */
   readonly previous?: OpenedRevision
 }
 
-/** `next`: a further revision of a change that exists, or a new one with an id of its own. */
+/** `next` makes it a further revision of an existing change, or a new change with a given id. */
 export async function composeChange(
   client: CountersignClient,
   request: ChangeRequest,
@@ -67,7 +67,7 @@ export async function composeChange(
   return { message, reviewed }
 }
 
-/** Where the cluster's time is ahead, a start that is to come has passed already. */
+/** Refuses a future start time that has already passed in the cluster, because the cluster's clock is ahead. */
 function refusePassed({ notBefore }: ChangeRequest, clusterMs: number): void {
   if (notBefore === undefined || notBefore <= Date.now() || notBefore > clusterMs) return
   throw badInput(

@@ -1,4 +1,6 @@
-/** A drill has production's cluster id and keys, so its folder signs only what cannot count in production. */
+/**
+ * A restore drill has production's cluster id and keys, so its folder may sign only what cannot count in production.
+ */
 import { isDrillName, isOfDrill, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -13,8 +15,8 @@ export function isDrillFolder({ restores }: Folder): boolean {
 }
 
 /**
- * Every decision names its proposal by digest, so the epoch that the proposal asserts says where the signature
- * counts. What a node says about the change does not. Throws EPOCH_ENDED.
+ * Throws EPOCH_ENDED unless the proposal asserts a drill's epoch. A decision names its proposal by digest, so that
+ * assertion decides where the signature counts, whatever a node claims.
  */
 export function refuseProductionChange(proposal: Proposal): void {
   if (isOfDrill(proposal)) return
@@ -26,7 +28,7 @@ export function refuseProductionChange(proposal: Proposal): void {
   })
 }
 
-/** In a drill's folder the key refuses a proposal for production, whichever command composed it. */
+/** In a drill's folder, wraps the signer so that it refuses any proposal for production, whichever command made it. */
 export function signerFor(folder: Folder, signer: AsyncSigner): AsyncSigner {
   if (!isDrillFolder(folder)) return signer
   const { keyId, publicKeySpki, mayAskOwner, description } = signer
@@ -43,7 +45,7 @@ export function signerFor(folder: Folder, signer: AsyncSigner): AsyncSigner {
   }
 }
 
-/** Null unless these are the bytes (DSSE's PAE) that the author of a proposal signs. */
+/** Returns the proposal in the bytes to sign (DSSE's PAE), or null for any other message. */
 function proposalIn(message: Uint8Array): Proposal | null {
   const text = new TextDecoder().decode(message)
   const head = /^DSSEv1 \d+ (\S+) \d+ /.exec(text)

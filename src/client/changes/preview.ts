@@ -13,12 +13,12 @@ import {
 import { isSameWritten, type ShownDiff } from '../review/index.js'
 import { badInput } from '../../base/failures.js'
 
-/** Undefined when there is no report. */
+/** Returns the tier of a risk report, or undefined if there is no report. */
 export function tierIn(json: Json): Tier | undefined {
   return readReport(json)?.tier
 }
 
-/** People are not asked to look at a change that changes nothing. */
+/** Refuses a change that changes nothing, so that approvers are not asked to review it. */
 export function refuseUnchanged(diff: readonly ShownDiff[]): void {
   const unchanged = unchangedPaths(diff)
   if (unchanged.length === diff.length && unchanged.length > 0) {
@@ -29,8 +29,8 @@ export function refuseUnchanged(diff: readonly ShownDiff[]): void {
 }
 
 /**
- * What the nodes would say to a message that nobody has agreed to yet. Undefined from nodes that are older
- * than this program: they take no signature that is good for a preview only.
+ * Asks the nodes how they would answer a message, using a signature that is valid only for a preview. Returns undefined
+ * if the nodes are too old to accept such a signature.
  */
 export async function previewMessage(
   client: CountersignClient,
@@ -41,7 +41,7 @@ export async function previewMessage(
   return isOfOlderNode(value) ? undefined : value
 }
 
-/** The same, but throws when the nodes are too old to answer. */
+/** Like {@link previewMessage}, but throws if the nodes are too old. */
 export async function needPreview(
   client: CountersignClient,
   message: Composed<{ readonly keyId: string }>,
@@ -62,7 +62,7 @@ function isOfOlderNode({ result }: Preview): boolean {
   return result.kind === 'refused' && result.refusal.code === 'BAD_SIGNATURE'
 }
 
-/** Paths whose value would stay exactly as it is. */
+/** Returns the paths whose value would stay exactly the same. */
 export function unchangedPaths(diff: readonly ShownDiff[]): string[] {
   return diff
     .filter(({ before, after }) => after !== undefined && isSameWritten(before, after))

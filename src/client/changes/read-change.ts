@@ -30,7 +30,7 @@ export interface OpenChange {
   readonly moved: readonly string[]
   /** The id of the change that last wrote each path that has a value. */
   readonly writers: ReadonlyMap<string, string>
-  /** Earlier rejections and revocations of the deployments that it would approve. */
+  /** Earlier rejections and revocations of the deployments that this change would approve. */
   readonly objections: readonly Objection[]
   readonly revision: number
   /** Set only when the rollback is about to be signed. */
@@ -89,7 +89,9 @@ export async function readChange(
   }
 }
 
-/** The title of the change that a rollback undoes. Nothing if the node does not send the content that `target` names. */
+/**
+ * Returns the title of the change that a rollback undoes, unless the node sends different content than `target` names.
+ */
 async function targetOf(
   client: CountersignClient,
   { target, clusterId }: ProposeBody,
@@ -103,13 +105,13 @@ async function targetOf(
   return opened?.contentDigest === target.contentDigest ? { targetTitle: opened.body.title } : {}
 }
 
-/** A change id in full, from an id or the unique beginning of one. */
+/** Resolves an id, or a unique prefix of one, to the full change id. */
 export async function findChangeId(client: CountersignClient, text: string): Promise<string> {
   const [found = ''] = await findChangeIds(client, [text])
   return found
 }
 
-/** The same for several. Two texts may name the same change. */
+/** Resolves several ids or prefixes. Two of them may name the same change. */
 export async function findChangeIds(
   client: CountersignClient,
   texts: readonly string[],
@@ -123,7 +125,7 @@ export async function findChangeIds(
 
 async function idsBeginning(client: CountersignClient, idPrefix: string): Promise<string[]> {
   const { value: changes } = await client.listChanges({ idPrefix })
-  // Older nodes list all changes.
+  // Older nodes ignore `idPrefix` and list all changes.
   return changes.map(({ changeId }) => changeId).filter((id) => id.startsWith(idPrefix))
 }
 

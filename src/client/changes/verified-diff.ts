@@ -1,4 +1,4 @@
-/** Verifies the old values of a difference against the genesis of this access. */
+/** Verifies the old values of a diff against the trusted genesis. */
 import {
   createWriteCheck,
   verifyOldValues,
@@ -13,12 +13,12 @@ import type { DiffView } from '../../state-machine/index.js'
 import type { Deployment } from './change-request.js'
 import type { ClusterAccess } from './cluster-access.js'
 
-/** A node waits two seconds for cosignatures. A local read is for when there may be no majority to give them. */
+/** A node waits two seconds for cosignatures. A local read gives up sooner, because there may be no majority. */
 const deadlineMs = { usual: 5_000, local: 1_500 }
 
 interface Verified {
   readonly check: WriteCheck
-  /** Digests of confirmed writes. A command reads a change again after its question, and need not verify it again. */
+  /** Digests of verified writes. A command reads the change again after its prompt and need not verify them twice. */
   readonly confirmed: Set<string>
 }
 
@@ -56,7 +56,7 @@ export async function verifiedDiff(
   })
 }
 
-/** The same for the sheet of a proposal. `isRead`: false where no sheet is printed, so that no proof is fetched. */
+/** Verifies the diff of a new proposal. If `isRead` is false, the diff is not shown and no proof is fetched. */
 export async function verifiedSheet(
   access: ClusterAccess,
   reviewed: Reviewed,
@@ -76,18 +76,18 @@ function digestOf(write: ClaimedWrite): string {
 
 export interface Reviewed {
   readonly body: ProposeBody
-  /** Computed here, from the exact bytes. */
+  /** Computed locally, from the exact bytes. */
   readonly contentDigest: string
   readonly diff: readonly ShownDiff[]
-  /** The change that wrote each path, while a proposal's old values are still to be verified. */
+  /** The change that last wrote each path, needed to verify a new proposal's old values. */
   readonly writers?: ReadonlyMap<string, string>
-  /** What the change names for its own rollback. */
+  /** The writes that the change specifies for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
   readonly rationale?: string
   /** The title of the change that a rollback undoes, from its signed bytes. */
   readonly targetTitle?: string
-  /** Of the code that goes live with it, where the clone is at hand. */
+  /** The risk of the code that the change deploys, if the Git clone is available. */
   readonly deploymentRisk?: NonNullable<Deployment['risk']>
-  /** Digests of values that nobody handed over. */
+  /** Digests of the detached values that the node did not send. */
   readonly missing: readonly string[]
 }
