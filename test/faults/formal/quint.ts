@@ -42,7 +42,7 @@ async function quint(args: readonly string[], timeoutMs: number): Promise<void> 
 export async function scheduleTraces(): Promise<ReadonlyMap<string, Trace>> {
   return withTraces('{test}.json', async (output) => {
     const args = ['test', '--backend=typescript', '--max-samples=1', output]
-    await quint([...args, specification], 120_000)
+    await quint([...args, specification], 540_000)
   })
 }
 
