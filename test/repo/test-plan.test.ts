@@ -1,0 +1,46 @@
+/** `npm test` leaves slow files out. These tests keep that list current, and every folder in the quick set. */
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
+import t from 'tap'
+import { repositoryFiles, repositoryRoot } from '../support/repository.js'
+
+interface Group {
+  readonly files: readonly string[]
+}
+
+interface TestPlan {
+  readonly slowFiles: readonly string[]
+  readonly selectFiles: (
+    files: readonly string[],
+    wanted: { readonly words: readonly string[]; readonly all: boolean },
+  ) => readonly string[]
+  readonly planOf: (files: readonly string[]) => Record<'waiting' | 'computing', readonly Group[]>
+}
+
+const planUrl = pathToFileURL(path.join(repositoryRoot, 'scripts/test/test-plan.js'))
+const { slowFiles, selectFiles, planOf } = (await import(planUrl.href)) as TestPlan
+
+const files = repositoryFiles().filter((file) => /^test\/.*\.test\.ts$/.test(file))
+const all = selectFiles(files, { words: [], all: true })
+const quick = selectFiles(files, { words: [], all: false })
+
+await t.test('each slow file runs in test:all and by name, but not in the quick set', async (t) => {
+  t.same(
+    all.filter((file) => !quick.includes(file)),
+    slowFiles.toSorted(),
+  )
+  t.same(selectFiles(files, { words: slowFiles, all: false }), slowFiles.toSorted())
+})
+
+await t.test('the quick set has a file of every folder', async (t) => {
+  const foldersOf = (some: readonly string[]) =>
+    [
+      ...new Set(some.map((file) => path.posix.dirname(file).split('/').slice(0, 3).join('/'))),
+    ].sort()
+  t.same(foldersOf(quick), foldersOf(all))
+})
+
+await t.test('each file is in exactly one process', async (t) => {
+  const { waiting, computing } = planOf(files)
+  t.same([...waiting, ...computing].flatMap((group) => group.files).sort(), files)
+})
