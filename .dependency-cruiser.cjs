@@ -80,7 +80,12 @@ const inner = [
   ...['server/access', 'server/admin', 'server/grpc', 'server/http', 'server/reading'],
 ]
 
-const innerDoors = [`^src/(${inner.join('|')})/index\\.ts$`, '^src/audit/receipt/in-browser\\.ts$']
+const innerDoors = [
+  // Every command that signs loads this file on demand. Through the index it would load the whole folder.
+  '^src/client/changes/drill\\.ts$',
+  `^src/(${inner.join('|')})/index\\.ts$`,
+  '^src/audit/receipt/in-browser\\.ts$',
+]
 const doors = [
   '^src/[^/]+/index\\.ts$',
   // Everything may import these, one by one.

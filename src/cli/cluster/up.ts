@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       // Its nodes are stopped in order also when the terminal is gone.
       environment.outliveOutput()
-      const { runCluster } = await import('../../provisioning/launcher/launch.js')
+      const { runCluster } = await import('../../provisioning/launcher/index.js')
       const code = await runCluster({
         directory,
         ...(nodes.length !== 0 && { nodes }),
