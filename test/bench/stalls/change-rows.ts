@@ -197,6 +197,8 @@ export const changeRows: readonly Row[] = [
         )
       }
       await stream.end()
+      // A change that is withdrawn within seconds may cause no notice.
+      await scene.propose({ [fresh()]: 1 })
       await until('a notice has come', () => cluster.notices() > notices)
     },
   },
