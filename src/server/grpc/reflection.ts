@@ -7,49 +7,45 @@ import descriptor, {
   type IDescriptorProto,
   type IFileDescriptorProto,
 } from 'protobufjs/ext/descriptor.js'
+import type { Steps } from '../../base/steps.js'
+import { turns } from '../../base/turns.js'
 
-/** Each step takes up to 100 ms, so the function yields between them to let the node send heartbeats. */
+/** Yields between its steps, so that the node can send heartbeats. */
 export async function reflectionOf(
   root: string,
   files: readonly string[],
 ): Promise<ReflectionService> {
   await nextTurn()
-  const definitions = protoLoader.loadSync([...files, healthProto], {
+  const definitions = await protoLoader.load([...files, healthProto], {
     includeDirs: [root],
     keepCase: true,
   })
   await nextTurn()
-  const named = withEntryNames(definitions)
+  const service = new ReflectionService(await turns.run(withEntryNames(definitions)))
   await nextTurn()
-  return new ReflectionService(named)
+  return service
 }
 
 /**
  * Fixes the type names of map entries. The entry type of a field `statuses` must be named `StatusesEntry`. protobufjs
  * omits the suffix, and Go programs such as grpcurl then refuse the whole file.
  */
-function withEntryNames(definitions: PackageDefinition): PackageDefinition {
-  const named = new Map<Buffer, Buffer>()
-  const renamed = (bytes: Buffer): Buffer => {
-    let made = named.get(bytes)
-    if (made === undefined) {
-      const file = descriptor.FileDescriptorProto.decode(bytes) as unknown as IFileDescriptorProto
-      for (const message of file.messageType ?? []) nameEntries(message)
-      made = Buffer.from(descriptor.FileDescriptorProto.encode(file).finish())
-      named.set(bytes, made)
-    }
-    return made
+function* withEntryNames(definitions: PackageDefinition): Steps<PackageDefinition> {
+  // Every type lists all files, and the service would decode each list. One entry that has them all is enough.
+  const files = new Set(
+    Object.values(definitions).flatMap(({ fileDescriptorProtos: list }) =>
+      Array.isArray(list) ? list : [],
+    ),
+  )
+  const fileDescriptorProtos: Buffer[] = []
+  for (const bytes of files) {
+    yield 0
+    const file = descriptor.FileDescriptorProto.decode(bytes) as unknown as IFileDescriptorProto
+    for (const message of file.messageType ?? []) nameEntries(message)
+    fileDescriptorProtos.push(Buffer.from(descriptor.FileDescriptorProto.encode(file).finish()))
   }
-  return Object.fromEntries(
-    Object.entries(definitions).map(([name, definition]) => {
-      const { fileDescriptorProtos: files } = definition
-      const isFound = Array.isArray(files)
-      return [
-        name,
-        isFound ? { ...definition, fileDescriptorProtos: files.map(renamed) } : definition,
-      ]
-    }),
-  ) as PackageDefinition
+  yield 0
+  return { all: { fileDescriptorProtos } } as unknown as PackageDefinition
 }
 
 function nameEntries({ field: fields, nestedType: inner }: IDescriptorProto): void {

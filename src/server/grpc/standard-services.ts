@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Server } from '@grpc/grpc-js'
 import type { HealthImplementation } from 'grpc-health-check'
@@ -53,7 +54,7 @@ export function addHealth(
     if (isLeader !== undefined) report(leaderName, ready && isLeader())
   }
   addOnDemand(server, healthMethods, {
-    load: async () => (health = new (await import('grpc-health-check')).HealthImplementation()),
+    load: async () => (health = new (await loadHealthLibrary()).HealthImplementation()),
     forCall: (call, kind) => {
       reportAll()
       if (kind === 'unary' || isStopped) return
@@ -72,6 +73,13 @@ export function addHealth(
   }
 }
 
+/** Loads the .proto parser and its user in separate turns of the event loop: together they take too long for one. */
+async function loadHealthLibrary(): Promise<{ HealthImplementation: typeof HealthImplementation }> {
+  await import('@grpc/proto-loader')
+  await nextTurn()
+  return import('grpc-health-check')
+}
+
 const reflectionMethods = {
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo': 'two-way stream',
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': 'two-way stream',
@@ -87,7 +95,11 @@ export function addReflection(server: Server, services: readonly string[]): bool
   const root = protoRoot(files)
   if (root === undefined) return false
   addOnDemand(server, reflectionMethods, {
-    load: async () => (await import('./reflection.js')).reflectionOf(root, files),
+    load: async () => {
+      await loadHealthLibrary()
+      await nextTurn()
+      return (await import('./reflection.js')).reflectionOf(root, files)
+    },
   })
   return true
 }
