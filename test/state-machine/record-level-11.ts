@@ -1,6 +1,7 @@
 /**
- * Records test/fixtures/logs/level-11.ndjson: a cluster that is raised to level 11 and meets each of its rules. The
- * format and the rules of recording are those of record-level-1.ts.
+ * Records test/fixtures/logs/level-11.ndjson: a cluster that is raised to level 11 and meets each of its rules. Beside
+ * it, acknowledged-at-11.ndjson has a forged entry and its acknowledgement. The format and
+ * the rules of recording are those of record-level-1.ts.
  *
  *   npm run build && node dist/test/state-machine/record-level-11.js
  */
@@ -51,5 +52,18 @@ export function recordLevelEleven(): string {
   return textOfLog(harness)
 }
 
+export function recordAcknowledged(): string {
+  const harness = safeHarness(11)
+  const forge = (): unknown => harness.apply({ kind: 'tick', stamps: [] })
+  forge()
+  const set = { '/sys/cluster/noiseAcknowledged': harness.machine.status().lastNoiseIndex }
+  harness.carry({ by: 'alice', set }, ['bob', 'carol'])
+  forge()
+  return textOfLog(harness)
+}
+
 const isMain = import.meta.url === pathToFileURL(process.argv[1] ?? '').href
-if (isMain) writeFileSync('test/fixtures/logs/level-11.ndjson', recordLevelEleven())
+if (isMain) {
+  writeFileSync('test/fixtures/logs/level-11.ndjson', recordLevelEleven())
+  writeFileSync('test/fixtures/logs/acknowledged-at-11.ndjson', recordAcknowledged())
+}

@@ -15,7 +15,7 @@ import { recordLevelSix } from './record-level-6.js'
 import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
 import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
-import { recordLevelEleven } from './record-level-11.js'
+import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -31,6 +31,7 @@ const logs = {
   'level-9': recordLevelNine,
   'level-10': recordLevelTen,
   'level-11': recordLevelEleven,
+  'acknowledged-at-11': recordAcknowledged,
   'refused-at-9': recordRefusedAtNine,
 } as const
 

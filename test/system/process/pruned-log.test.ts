@@ -1,0 +1,53 @@
+/** What a released build has stored after removing old leaves (record-pruned-log.ts) opens whole. */
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import t from 'tap'
+import { runProgram } from '../../../cluster/harness/program.js'
+import { decodeLeaf, readFrontier } from '../../../src/audit/index.js'
+import { pointOf } from '../../../src/storage/audit-log/audit-log-store.js'
+import { openAuditLog } from '../../../src/storage/audit-log/stored-audit-log.js'
+import { StoredTiles } from '../../../src/storage/audit-log/stored-tiles.js'
+import { systemDisk } from '../../../src/storage/index.js'
+import { repositoryRoot } from '../../support/repository.js'
+
+const recordedLeaves = 308n
+const folder = t.testdir()
+const recording = await readFile(
+  path.join(repositoryRoot, 'test/fixtures/folders/pruned-log.ndjson.gz'),
+)
+for (const line of gunzipSync(recording).toString().trimEnd().split('\n')) {
+  const [name, base64] = JSON.parse(line) as [string, string]
+  await mkdir(path.dirname(path.join(folder, name)), { recursive: true })
+  await writeFile(path.join(folder, name), base64, 'base64')
+}
+
+await t.test('the node still has the leaves of old activations', async (t) => {
+  const directory = path.join(folder, 'tlog')
+  const tiles = new StoredTiles(directory, recordedLeaves, systemDisk.files)
+  const frontier = await tiles.read(recordedLeaves, (read) => readFrontier(recordedLeaves, read))
+  const log = openAuditLog(directory)
+  t.teardown(() => log.close())
+  t.equal(await log.continueAt(pointOf(frontier)), 'ready')
+  t.equal(log.entriesFrom, 256)
+  const kept = await Promise.all(Array.from({ length: 256 }, (_, index) => log.entry(index)))
+  const types = kept.flatMap((bytes) => {
+    const leaf = bytes && decodeLeaf(bytes)
+    return leaf?.kind === 'ok' ? [leaf.value.type] : []
+  })
+  t.strictSame(new Set(types), new Set(['activated']))
+  t.equal(types.length, 40)
+})
+
+await t.test('the backup that begins with a snapshot is verified', async (t) => {
+  const { stdout } = await runProgram(['backup', 'verify', path.join(folder, 'backup'), '--json'])
+  t.match(JSON.parse(stdout), {
+    ok: true,
+    result: {
+      size: '307',
+      revision: 213,
+      changesByState: { ACTIVE: 48 },
+      older: { index: 205, records: 449 },
+    },
+  })
+})
