@@ -5,6 +5,8 @@
  *
  * Every node signs stamps on request. Followers check that the leader does not hold log time back.
  */
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
 import type { Command, MachineEvent, TimedPending } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../signing/index.js'
@@ -100,6 +102,7 @@ export class LogClock {
   /** Start of the current run of rounds that produced no Tick. */
   #failingSinceMs: number | null = null
   #scannedAtMs = Number.NEGATIVE_INFINITY
+  #scanAttempts: Steps<TimedPending> | null = null
   #cancelScan: (() => void) | null = null
   #cancel: () => void = () => undefined
   #stopped = false
@@ -202,7 +205,14 @@ export class LogClock {
     this.#cancelScan?.()
     this.#cancelScan = null
     this.#scannedAtMs = this.#ports.clock.monotonicMs()
-    const pending = this.#ports.machine.timedPending()
+    // A new change of many paths needs more rows from the disk than fit into one turn.
+    const attempt = (this.#scanAttempts ??= paced(() => this.#ports.machine.timedPending())).next()
+    if (attempt.done !== true) {
+      if (!this.#stopped) this.#cancelScan = this.#ports.clock.after(0, () => this.#scan())
+      return
+    }
+    this.#scanAttempts = null
+    const pending = attempt.value
     if (!this.#isDue(pending)) this.#quietSinceMs = this.#scannedAtMs
     this.#arm(pending)
   }

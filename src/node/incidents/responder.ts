@@ -4,6 +4,8 @@
  * rollback that people approved with the change.
  */
 import type { Logger } from 'pino'
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
 import { features } from '../../approval/index.js'
 import type { LiveChange, Machine, MachineEvent } from '../../state-machine/index.js'
 import { chooseAction, type SignalAlert } from '../../incidents/index.js'
@@ -78,6 +80,8 @@ export class Responder implements ResponsePort {
   /** Time of the latest rollback. */
   #rolledBackAt = Number.NEGATIVE_INFINITY
   readonly #subscriptions: Subscription[] = []
+  #liveAttempts: Steps<ReturnType<Machine['reads']['live']>> | null = null
+  #cancelRetry: () => void = () => undefined
   #cancel: () => void = () => undefined
 
   constructor(options: ResponderOptions) {
@@ -112,6 +116,7 @@ export class Responder implements ResponsePort {
 
   stop(): void {
     this.#cancel()
+    this.#cancelRetry()
     for (const subscription of this.#subscriptions.splice(0)) subscription.close()
   }
 
@@ -130,6 +135,11 @@ export class Responder implements ResponsePort {
     const known = signals.list()
     // Without a signal no change can be blamed.
     const changes = known.length === 0 ? [] : this.#liveChanges()
+    if (changes === null) {
+      this.#cancelRetry()
+      this.#cancelRetry = clock.after(0, () => this.#check())
+      return
+    }
     const byUnits = this.#canaries.check(changes, known, clock.wallMs())
     const compared = new Set(byUnits.map(({ facts }) => facts.name))
     const seen = this.#watches.check(clock.wallMs())
@@ -213,9 +223,13 @@ export class Responder implements ResponsePort {
     )
   }
 
-  #liveChanges(): readonly LiveChange[] {
+  /** Returns null if more rows have to be read from the disk than fit into this turn. The next call gets further. */
+  #liveChanges(): readonly LiveChange[] | null {
     const { machine, clock } = this.#options
-    const changes = machine.reads.live()
+    const attempt = (this.#liveAttempts ??= paced(() => machine.reads.live())).next()
+    if (attempt.done !== true) return null
+    this.#liveAttempts = null
+    const changes = attempt.value
     const nowMs = clock.wallMs()
     const ids = new Set(changes.map(({ changeId }) => changeId))
     for (const id of this.#closed) if (!ids.has(id)) this.#closed.delete(id)

@@ -9,6 +9,7 @@ import { CountersignError } from '../../base/errors.js'
 import type { Preview } from '../../client/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
+import { turns } from '../../base/turns.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'
 import {
@@ -276,18 +277,26 @@ export function addMessageRoutes(
     },
   }
   server.post<{ Body: Body }>('/messages', guarded, async ({ body }) => {
-    const message = messageIn(body, acceptedTypes)
+    const message = await inOwnTurn(() => messageIn(body, acceptedTypes))
     await requireSigned(node, message.envelope, verifyStrict)
     return submit(message)
   })
   server.post<{ Body: Body }>('/previews', guarded, async (request): Promise<PreviewAnswer> => {
     admit(request, readers.callers)
-    const message = messageIn(request.body, ['propose'])
+    const message = await inOwnTurn(() => messageIn(request.body, ['propose']))
     await requireSigned(node, message.envelope, verifyPreview)
     const seen = await preview(message, readers.of(request).token)
     const { result, rules, explanation, wayBack, risk } = seen
     return { result, rules, risk, ...(explanation && { explanation }), ...(wayBack && { wayBack }) }
   })
+}
+
+/** Parsing a body of a megabyte, decoding it and passing it on each take a good part of a turn. */
+async function inOwnTurn<T>(work: () => T): Promise<T> {
+  await turns.next()
+  const result = work()
+  await turns.next()
+  return result
 }
 
 function refuseNoisy(waitMs: number): void {
