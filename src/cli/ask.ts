@@ -1,4 +1,4 @@
-/** Questions to a person at a terminal. They go to stderr, so that stdout stays the result. */
+/** Terminal prompts. They are written to stderr, so that stdout holds only the result. */
 import { createInterface } from 'node:readline'
 import { Writable } from 'node:stream'
 
@@ -26,14 +26,14 @@ export function askOnTerminal(question: string, hidden: boolean): Promise<string
     const answers: string[] = []
     lines.on('line', (line) => {
       answers.push(line)
-      // Lines of the same chunk follow before the turn ends; closing at once would lose them.
+      // More lines of the same chunk arrive in this event loop turn. Closing immediately would lose them.
       if (answers.length === 1) {
         setImmediate(() => {
           lines.close()
         })
       }
     })
-    // Ctrl-C while the question stands: no answer. The caller ends as cancelled.
+    // Ctrl-C at the prompt resolves to null, which the caller treats as a cancellation.
     lines.once('SIGINT', () => {
       lines.close()
     })

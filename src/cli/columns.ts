@@ -12,7 +12,7 @@ export function table(
 ): string[] {
   if (rows.length === 0) return []
   const all = head.length === 0 ? rows : [head, ...rows]
-  // The last cell of a row needs no room: nothing follows it.
+  // The last column needs no padding.
   const columns = Math.max(...all.map((row) => row.length)) - 1
   const widths = Array.from({ length: columns }, (_, column) =>
     Math.max(...all.map((row) => stringWidth(row[column] ?? ''))),
@@ -28,7 +28,7 @@ export function table(
   })
 }
 
-/** Cuts a text to a number of columns, with an ellipsis where something is left out. Colours end where they did. */
+/** Truncates text to `columns` with an ellipsis. All colour codes are kept, so colours are still reset. */
 export function cut(text: string, columns: number): string {
   if (stringWidth(text) <= columns) return text
   let kept = ''
@@ -46,10 +46,10 @@ export function cut(text: string, columns: number): string {
   return kept
 }
 
-/** In parentheses, so that `split` keeps them; they then have the odd places. */
+/** The capture group makes `split` keep the codes, at the odd indices. */
 const colourCode = /(\u001b\[[0-9;]*m)/
 
-/** What a person sees as one character stays whole, such as an emoji of several code points. */
+/** Splits text into graphemes, so that an emoji of several code points stays whole. An odd `at` marks a colour code. */
 function charactersOf(text: string, at: number): readonly string[] {
   if (at % 2 === 1) return [text]
   if (/^[ -~]*$/.test(text)) return Array.from(text)

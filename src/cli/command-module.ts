@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { Session } from './session.js'
 
-/** Opens what a command needs; its options are read at that moment, so call it in the action. */
+/** Opens the session of a command. It reads the parsed options, so call it inside the action. */
 export type OpenSession = () => Session
 
 /** The export of a command's file. It adds arguments, options and the action to its command. */
@@ -11,7 +11,7 @@ export interface CommandModule {
 
 const definitions = new WeakMap<Command, () => Promise<void>>()
 
-/** A command has its arguments and options only once somebody needs them: then its file is loaded. */
+/** Defers the definition of a command's arguments and options, so that its file is loaded only when needed. */
 export function defineLater(command: Command, define: () => Promise<void>): void {
   definitions.set(command, define)
 }

@@ -1,17 +1,20 @@
-/** Every command by its name, in the groups that the help shows. Its code is loaded only when it is called. */
+/** All commands by name, grouped as in the help. A command's code is loaded only when it is called. */
 import type { CommandModule } from './command-module.js'
 import type { PersonEditName } from './people/edit-person.js'
 import type { DecisionWord } from './present/review.js'
 
 export interface CommandRow {
   readonly summary: string
-  /** What to type after `countersign`; it ends the command's help. */
+  /** Arguments after `countersign`, shown at the end of the command's help. */
   readonly examples?: readonly string[]
-  /** For programs; the help does not list it. */
+  /** Hides a command that is meant for programs from the help. */
   readonly isHidden?: true
-  /** Its result is data: a value, a file, a script or a stream of values. It is never wrapped. */
+  /** The output is data (a value, file, script or stream), so it is never wrapped. */
   readonly printsData?: true
-  /** Exit code 0 means that what it checked is good, so it takes `--help` only as its sole argument. */
+  /**
+   * Exit code 0 means that a check passed. Such a command accepts `--help` only as its sole argument, because help also
+   * exits with 0.
+   */
   readonly isVerdict?: true
   readonly load?: () => Promise<CommandModule>
   readonly commands?: CommandRows
@@ -19,7 +22,7 @@ export interface CommandRow {
 
 export type CommandRows = Readonly<Record<string, CommandRow>>
 
-/** A command that signs a decision about changes. `option`: flag and description of its comment. */
+/** Loads a command that signs a decision. `option` is the flag and description of its comment option. */
 const decision =
   (word: DecisionWord, option?: readonly [flag: string, meaning: string], remark = '') =>
   async (): Promise<CommandModule> => {
@@ -32,7 +35,7 @@ const decision =
     }
   }
 
-/** A command that alters one field of a person. */
+/** Loads a command that edits one field of a person. */
 const personEdit = (name: PersonEditName) => async (): Promise<CommandModule> => {
   const { definePersonEdit } = await import('./people/edit-person.js')
   return {

@@ -104,7 +104,7 @@ async function monitor(
   if (signal.aborted) output.result({ event: 'stopped' }, () => ['stopped'])
 }
 
-/** Until it is interrupted, or something happens that the next look cannot cure. */
+/** Checks the log periodically until interrupted, or until an error occurs that a retry cannot fix. */
 async function checkRepeatedly(
   output: Output,
   look: () => Promise<Round>,
@@ -124,7 +124,7 @@ async function checkRepeatedly(
   }
 }
 
-/** Neither damage nor contradiction: the next checkpoint may be in order. */
+/** Errors that mean neither damage nor a contradiction, so the next checkpoint may be valid. */
 const passing: readonly ErrorCode[] = [
   ...(['LOG_UNAVAILABLE', 'CHECKPOINT_MALFORMED'] as const),
   ...(['CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'] as const),

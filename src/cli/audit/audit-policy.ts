@@ -47,7 +47,7 @@ export function define(command: Command, open: OpenSession): void {
         ...(keys.length === 0 ? ofNodes : withOutsiders(ofNodes, keys)),
         ...(begun && { restores: [begun.name] }),
       })
-      // Two witnesses with one key, or one that is a node, are refused by the parser.
+      // The parser refuses two witnesses with the same key, and a witness that has the key of a node.
       const read = parseTrustPolicy(new TextEncoder().encode(policy))
       if (read.kind === 'refused')
         throw badInput(`The trust policy would not be valid: ${read.why}.`)
@@ -65,7 +65,10 @@ receipts with --genesis, which follows changes of the nodes.
 With --restore the policy believes that restore, so take the file only from the
 cluster's operators.`
 
-/** `named`: by the cluster folder. Throws NOT_APPROVED if genesis knows too few signers of any other restore. */
+/**
+ * Reads a restore document. `named` lists the restores that the cluster folder trusts. Any other restore needs enough
+ * signers from genesis, or this throws NOT_APPROVED.
+ */
 async function begunBy(
   file: string,
   cluster: { readonly genesis: Genesis; readonly clusterId: string },
@@ -84,7 +87,7 @@ async function begunBy(
   return restore
 }
 
-/** As many of them as a node waits for before it calls a checkpoint witnessed. */
+/** Also requires a majority of the external witnesses, as a node does before it reports a checkpoint as witnessed. */
 function withOutsiders(nodes: TrustPolicy, texts: readonly string[]): TrustPolicy {
   const outsiders = new Map(texts.map((text, at) => [`outside-${at + 1}`, keyOf(text)]))
   const members = [...outsiders.keys()]

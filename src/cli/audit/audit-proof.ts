@@ -123,7 +123,7 @@ async function proveEntry(
       return [`${place}: ${escapeLine(options.out)}`]
     }
     if (file === null) return inclusionLines(mirror, proof)
-    // Into a file it goes as it is, and on a terminal only so that nothing hides in it.
+    // Redirected output must be the exact proof. On a terminal, escape it so that control characters cannot hide text.
     const lines = file.trimEnd().split('\n')
     return environment.stdout.isTerminal ? lines.map(escapeLine) : lines
   })
@@ -153,7 +153,7 @@ async function proveGrowth(
   ])
 }
 
-/** Sizes and indices are uint64, which no JSON number holds: they are texts. */
+/** Sizes and indices are uint64, which JSON numbers cannot hold, so they are strings. */
 function inclusionJson(
   { checkpoint }: Mirror,
   { index, size, root, leafHash, path }: InclusionProof,

@@ -65,13 +65,16 @@ Exit codes:
    9  REPLAY_DIFFERS: a leaf breaks the rules; the first one is named
   10  REPLAY_UNDECIDED: data is missing, so not all leaves were verified`
 
-/** The people who restore a cluster can put anything into its state. */
+/**
+ * Returns why the log's restore is not trusted, or null. A restore needs explicit trust because its signers can put
+ * anything into the state.
+ */
 function whyUnfounded({ epoch }: LogReplay, restores: readonly string[]): string | null {
   if (epoch === null || restores.includes(epoch.name)) return null
   return whyNotTrusted(epoch.name, 'option')
 }
 
-/** Sizes are uint64, which no JSON number holds: they are texts. */
+/** Sizes are uint64, which JSON numbers cannot hold, so they are strings. */
 function resultOf({ signed }: LogSource, replay: LogReplay, undecided: string | null) {
   const { checkpoint } = signed
   const { machine, unjudged, older, epoch } = replay

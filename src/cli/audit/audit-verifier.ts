@@ -11,7 +11,7 @@ export function define(command: Command, open: OpenSession): void {
   })
 }
 
-/** Beside this build; the sources run without one of their own. */
+/** Reads the bundled verifier from this build, or from dist/ when running from source. */
 function verifierProgram(): string {
   const places = ['../receipt/verify.mjs', '../../../dist/src/cli/receipt/verify.mjs']
   const file = places.map((place) => new URL(place, import.meta.url)).find((one) => existsSync(one))

@@ -161,7 +161,7 @@ async function trustedBy(session: Session, { policy, genesis, level }: Options) 
   return policyOr(session, policy, { isOnline: false })
 }
 
-/** `lines` are asked for only when the file is valid. */
+/** Prints the report, or throws if the file is not valid. `lines` is called only for a valid file. */
 function sayReport(
   { output }: Session,
   name: string,
@@ -191,7 +191,7 @@ const failureCodes: Readonly<Record<Exclude<Verdict, 'valid'>, ErrorCode>> = {
   undecided: 'PROOF_UNDECIDED',
 }
 
-/** Sizes and indices are uint64, which no JSON number holds: they are texts. */
+/** Sizes and indices are uint64, which JSON numbers cannot hold, so they are strings. */
 function resultOf(
   { index, checkpoint }: ProofFile,
   { verdict, findings, cosignatures }: ProofReport,

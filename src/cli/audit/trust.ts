@@ -1,4 +1,4 @@
-/** What the audit commands take from the cluster's folder when the command line leaves it out. They say so. */
+/** Defaults that the audit commands take from the cluster folder. A note tells the user what is trusted by default. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { epochPath, originOf } from '../../approval/index.js'
@@ -19,7 +19,7 @@ import {
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
-/** The founding document that is trusted: `--genesis`, else that of the folder. */
+/** Returns the trusted genesis document: `--genesis`, or else the one in the cluster folder. */
 export async function genesisOr(session: Session, file: string | undefined): Promise<Uint8Array> {
   if (file !== undefined) return readJsonBytes(session.resolve(file))
   const { genesisBytes } = await folderFor(session, '--genesis <file>')
@@ -33,7 +33,7 @@ export interface TrustFlags {
   readonly restore?: readonly string[]
 }
 
-/** `--policy`, else `--genesis`, else the folder. Beside either option the folder names no restore. */
+/** Trusts `--policy`, else `--genesis`, else the cluster folder. The folder's restores count only in the last case. */
 export async function trustOr(session: Session, flags: TrustFlags): Promise<Trust> {
   const { genesis, policy, restore } = flags
   if (policy !== undefined) {
@@ -51,8 +51,8 @@ export async function trustOr(session: Session, flags: TrustFlags): Promise<Trus
 }
 
 /**
- * The trust policy: `--policy`, else a majority of the nodes that founded the cluster of the folder. With
- * `isOnline` a majority of the nodes of today, if one of them can be asked: what it says is held against genesis.
+ * Returns the trust policy: `--policy`, or else a majority of the founding nodes. With `isOnline` it is a majority of
+ * the current nodes if a node is reachable. That node's answer is verified against genesis.
  */
 export async function policyOr(
   session: Session,
@@ -78,12 +78,12 @@ export async function policyOr(
   return policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
 }
 
-/** The log as a node of the folder's cluster serves it: the one that shows the most, since another may be cut off. */
+/** Returns the log URL of the node with the largest checkpoint, because other nodes may be partitioned. */
 export async function servedLogOf(session: Session, signal: AbortSignal): Promise<string> {
   const { nodes } = await folderFor(session, 'the address of a log')
   let away: unknown = usage('The cluster has no node to ask.', 'Give the address of a log.')
   const wait = (): Promise<void> => Promise.resolve()
-  // After the first answer, a silent node is waited for only a moment.
+  // After the first answer, the other nodes get only `eachNodeMs` more.
   const late = new AbortController()
   let timer: NodeJS.Timeout | undefined
   const asking = {
@@ -115,7 +115,7 @@ export async function servedLogOf(session: Session, signal: AbortSignal): Promis
   return newest.url
 }
 
-/** Where `audit monitor` keeps the log when nobody says where. */
+/** Returns the mirror folder: `given`, or else the default of `audit monitor`. */
 export function mirrorOr({ directory, resolve }: Session, given: string | undefined): string {
   return given === undefined ? path.join(directory, 'mirror') : resolve(given)
 }
@@ -129,14 +129,14 @@ async function folderFor(session: Session, missing: string): Promise<ClusterDire
   )
 }
 
-/** Throws TRUST_POLICY_INVALID with the line that is wrong. */
+/** Throws TRUST_POLICY_INVALID, naming the invalid line. */
 export async function readTrustPolicy(file: string): Promise<TrustPolicy> {
   const policy = parseTrustPolicy(await readBytes(file))
   if (policy.kind === 'ok') return policy.value
   throw new CountersignError('TRUST_POLICY_INVALID', `${file}: ${policy.why}.`)
 }
 
-/** Whose cosignatures a log is to have: the nodes of today, followed from genesis on. */
+/** The cosignatures that a log must have: those of the current nodes, verified from genesis. */
 export interface TrustedLog {
   readonly policy: TrustPolicy
   /** 0 in a cluster that was never restored. */
@@ -144,7 +144,7 @@ export interface TrustedLog {
   readonly voters: readonly string[]
 }
 
-/** `client` verifies what it reads against genesis, so any one node will do. */
+/** Reads the current nodes and epoch. `client` verifies its reads against genesis, so it can ask any node. */
 export async function trustedLogAt(
   client: CountersignClient,
   { genesis, clusterId }: ClusterDirectory,

@@ -1,7 +1,7 @@
 /**
- * How new a backup must be. Whatever the cluster has committed is in the log of at least one node of every majority.
- * So each node is asked for its checkpoint once it has applied its whole log, and the largest of a majority's answers
- * covers all that was certified when the backup began.
+ * Determines how recent a backup must be. Every committed entry is in the log of at least one node of any majority. So
+ * each node is asked for its checkpoint once it has applied its whole log. The largest checkpoint in a majority's
+ * answers covers everything that was certified when the backup began.
  */
 import { checkCheckpoint, type TrustPolicy } from '../../audit/index.js'
 import { pause } from '../../base/backoff.js'
@@ -12,38 +12,37 @@ import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
 import type { Session } from '../session.js'
 import { parseTime } from '../../base/time-text.js'
 
-/** What one node has said. */
 export interface NodeAnswer extends TrustedLog {
   readonly nodeId: string
   readonly address: string
-  /** The size of its checkpoint; 0 if it has none that the policy accepts. */
+  /** The size of the node's checkpoint, or 0 if it has none that the policy accepts. */
   readonly size: bigint
-  /** It has applied all that its log held when it was asked. */
+  /** True if the node has applied every entry that its log held when it was first asked. */
   readonly isCurrent: boolean
 }
 
 export interface BackupTarget {
-  /** The newest first. */
+  /** Sorted newest first. */
   readonly answers: readonly NodeAnswer[]
-  /** Voters that did not confirm, if they are too many; null when a majority has. */
+  /** The voters that did not confirm, or null if a majority confirmed. */
   readonly missing: readonly string[] | null
-  /** Why the last node that gave no answer did not. */
+  /** The most recent error from any node. */
   readonly failure: CountersignError | null
 }
 
-/** Once enough have answered, a silent node is waited for no longer than this. */
+/** How long to wait for the remaining nodes once enough have answered. */
 const graceMs = 1_000
 const againMs = 200
 
 export interface TargetWish {
-  /** In place of the nodes of today. */
+  /** Overrides the policy of the current nodes. */
   readonly given: TrustedLog | undefined
-  /** One answer is enough. */
+  /** If true, one answer is enough. */
   readonly isAdvisory: boolean
   readonly signal: AbortSignal
 }
 
-/** Takes `--timeout` at most. */
+/** Asks all nodes for their checkpoints, for at most `--timeout`. */
 export async function askNodes(session: Session, wish: TargetWish): Promise<BackupTarget> {
   const { nodes } = await session.cluster()
   const addresses = new Set([
@@ -91,7 +90,7 @@ export async function askNodes(session: Session, wish: TargetWish): Promise<Back
   return target()
 }
 
-/** A client for one address, which verifies what it reads and takes the node's own state. */
+/** Connects to a single address. The client reads that node's local state and verifies it. */
 export async function dialNode(
   session: Session,
   address: string,
@@ -109,7 +108,7 @@ export async function dialNode(
 }
 
 interface AskedNode {
-  /** Null: what answers there is no node. */
+  /** Resolves to null if the peer is not certified as exactly one node. */
   readonly ask: () => Promise<NodeAnswer | null>
   readonly close: () => void
 }
@@ -124,7 +123,7 @@ async function nodeAt(
   const client = await dialNode(session, address, (nodeId) => names.add(nodeId))
   let end = Infinity
   const ask = async (): Promise<NodeAnswer | null> => {
-    // Entries that came later need not be applied, nor those that were cut off since.
+    // The node need not apply entries that were appended later, or that were truncated since.
     end = Math.min(end, (await client.status(address, { signal })).lastIndex)
     const served = await client.checkpoint(address, { signal }).catch((thrown: unknown) => {
       if (CountersignError.from(thrown).code === 'NOT_CERTIFIED') return null

@@ -55,7 +55,7 @@ export function define(command: Command, open: OpenSession): void {
       await createRestoredNodes(directory, ended.clusterId, { ...begun, name }, (id) => {
         output.progress(`creating ${id}`)
       })
-      // After a drill they go on with their cluster.
+      // After a drill, the surviving nodes keep running in the old cluster.
       for (const { dataDirectory } of old === 'lives' ? [] : ended.survivors) {
         await endDataDirectory(dataDirectory, body.epoch, places)
       }

@@ -93,7 +93,7 @@ export function define(command: Command, open: OpenSession): void {
           'Use --drill or --old-cluster-is-gone for that.',
         )
       const places = await planNodes(node, session.resolve)
-      // The material may be lost with everything else.
+      // The cluster folder may be lost too. Recreate it from the backup.
       if (backup !== undefined && !(await exists(path.join(directory, 'cluster.json')))) {
         await writeClusterFiles(directory, await readClusterDirectory(session.resolve(backup)))
       }
@@ -117,7 +117,7 @@ export function define(command: Command, open: OpenSession): void {
       for (const place of places) {
         output.progress(`creating ${place.id}`)
         const folder = path.join(directory, 'nodes', place.id)
-        // With another document it would begin with another state than its neighbours.
+        // Data from another restore document would give this node a different initial state than its peers.
         if (await exists(path.join(folder, 'data'))) {
           throw badInput(
             `${folder} was created by an earlier restore.`,
@@ -178,7 +178,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** What is said of it to those who sign. Throws OLD_CLUSTER_ANSWERS. */
+/** Returns the status of the old cluster that the signers will confirm. Throws OLD_CLUSTER_ANSWERS. */
 function oldCluster(
   living: readonly NodeAt[],
   { oldClusterIsGone, drill }: Pick<Options, 'oldClusterIsGone' | 'drill'>,

@@ -80,7 +80,7 @@ export function define(command: Command, open: OpenSession): void {
           details: { next: 'Nothing was signed. Run the same command again and read the new one.' },
         })
       }
-      // With the signatures that have come meanwhile.
+      // Keep the signatures that others added while the user was reading.
       const next = withSignatures(now.signed, [{ keyId: signer.keyId, signature }])
       await writeRestoreFile(file, next)
       const count = next.signatures.length
@@ -91,7 +91,10 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** A later `logTime` would end the cool-off of new keys, and a later `at` would keep the restore fresh for edges. */
+/**
+ * Refuses a restore dated in the future. A future `logTime` would end the cool-off of new keys early, and a future `at`
+ * would make edges treat the restore as fresh for longer.
+ */
 function refuseFuture({ at, logTime }: RecoverBody, nowMs: number): void {
   const latest = Math.max(at, logTime)
   if (latest <= nowMs + clocksDifferMs) return
@@ -102,12 +105,12 @@ function refuseFuture({ at, logTime }: RecoverBody, nowMs: number): void {
 }
 
 interface Verified {
-  /** How the state was verified. */
+  /** Output lines that describe how the state was verified. */
   readonly lines: readonly string[]
   readonly replayedMs?: number
 }
 
-/** Throws CONTENT_MISMATCH, USAGE. */
+/** Replays the source and checks that it leads to the restored state. Throws CONTENT_MISMATCH or USAGE. */
 async function verifyState(
   session: Session,
   { file, body, signed }: RestoreDocument & { readonly file: string },
@@ -141,7 +144,7 @@ async function verifyState(
   }
   const { replayedMs } = ended
   invariant(replayedMs !== null, 'A verified source was not replayed.')
-  // A survivor's own log time is outside the state root, and goes on while nothing is logged.
+  // A survivor's stored log time is not covered by the state root, and advances even while nothing is logged.
   const stored = restoreMachine(ended.genesis, ended.clusterId, ended.records).status().logTime
   const logTime = Math.max(stored, replayedMs)
   const lines = [

@@ -46,7 +46,7 @@ export function define(command: Command, open: OpenSession): void {
           'Start the node and try again. If it has a new certificate or will never return, add --without-silent.',
         )
       }
-      // Before the wait for the nodes: an interruption there must leave the key of the remaining CA in place.
+      // Rename the key before waiting for the nodes, so that an interruption leaves the remaining CA's key in place.
       const coming = path.join(directory, newCaKeyName)
       const usual = path.join(directory, 'ca.key.pem')
       if (await exists(coming)) {

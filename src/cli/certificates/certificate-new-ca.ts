@@ -28,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       const usual = path.join(session.directory, newCaKeyName)
       const keyFile = out === undefined ? usual : session.resolve(out)
-      // What an interrupted run has left is the key of no CA that anybody knows.
+      // A key left by an interrupted run belongs to a CA that was never distributed, so it is safe to delete.
       if (out === undefined) await rm(usual, { force: true })
       else await refuseExisting([keyFile])
       const authority = await makeAuthority(cluster.name, { wallMs: session.environment.wallMs() })

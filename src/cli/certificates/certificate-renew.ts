@@ -137,7 +137,7 @@ function validityOf(authority: Authority, days: string | undefined, nowMs: numbe
   if (days === undefined) return authority.validity
   if (!/^[1-9]\d{0,4}$/.test(days)) throw usage(`--days ${days} is not a number of days.`)
   const endsAtMs = Math.min(nowMs + Number(days) * dayMs, notAfter.getTime())
-  // Clocks may be apart.
+  // Backdate by an hour to allow for clock skew.
   return { notBefore: new Date(nowMs - dayMs / 24), notAfter: new Date(endsAtMs) }
 }
 
@@ -178,7 +178,10 @@ async function placesOf(
   )
 }
 
-/** Those of now; of a node that is elsewhere, what it shows, and at least where it is dialled. */
+/**
+ * Returns the names in the existing certificate. For a remote node, returns the names in the certificate that it
+ * presents, plus the host that it is dialled at.
+ */
 async function namesFor(
   { node: id, certificate, kept }: CertificateFiles,
   { nodes }: ClusterDirectory,
@@ -195,7 +198,8 @@ async function namesFor(
   }
   const shown = await presentedCertificate(node, waitMs)
   const names = shown === null || shown === 'refused' ? null : subjectAltNames(shown.subjectAltName)
-  // A node that keeps its keys does not choose its names, and anybody can answer in its place.
+  // Prefer the enrolment's names: a node that keeps its own key must not choose its names, and the presented
+  // certificate is unauthenticated.
   return [...(subjectAltNames(kept?.subjectAltName) ?? names ?? []), hostOf(node)]
 }
 
@@ -232,7 +236,7 @@ async function put(place: CertificateFiles, pair: Renewed, ca: string): Promise<
           .then(textIn)
           .catch(() => null)
   if (caFile !== null && trusted !== ca) await replaceKeepingOld(caFile, ca)
-  // A node takes them only together, so it does not matter that one comes first.
+  // The write order does not matter: a node loads the key and the certificate only when they match.
   if (pair.privateKey !== undefined) await replaceKeepingOld(place.key, pair.privateKey, 0o600)
   await replaceKeepingOld(place.certificate, pair.certificate)
 }
@@ -243,8 +247,8 @@ function fingerprintOf({ certificate }: Renewed): { readonly fingerprint: string
 }
 
 /**
- * While two CAs are there, certificates of the old one would have to be renewed again, and a node that does not know
- * the new one would refuse peers with its certificates.
+ * During a CA replacement, refuses the old CA's key, whose certificates would have to be renewed again. Also refuses
+ * while a node does not trust the new CA, because it would reject peers with new certificates.
  */
 async function refuseOtherCa(
   session: Session,

@@ -7,7 +7,7 @@ import {
 } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 
-/** Shows what the signature will cover, then `remarks` on it, and waits for a yes. */
+/** Shows what the signature will cover, then `remarks`, and asks for confirmation. */
 export async function reviewBeforeSigning(
   session: Session,
   reviewed: Reviewed,

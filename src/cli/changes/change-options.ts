@@ -122,7 +122,7 @@ export function addChangeOptions(command: Command): Command {
     .option('--prompt-file <file>', 'agents: the prompt; only its SHA-256 is sent')
 }
 
-/** Of a new change only: its kind stays. */
+/** Only for new changes, because a revision cannot alter the kind of a change. */
 export const emergencyOption = new Option(
   '--emergency',
   'break glass: needs fewer approvals, and must be ratified later; needs --reason',
@@ -239,7 +239,7 @@ function split(text: string, option: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** The value of `--set`, by the rule of docs/cli.md#files-and-values. */
+/** Parses the value of `--set` as described in docs/cli.md#files-and-values. */
 export function jsonOrString(text: string): Json {
   return valueAt('', typed(text))
 }
@@ -269,7 +269,10 @@ function parseAssert(text: string): ChangeRequest['asserts'][number] {
   return { path: match[1] ?? '', modRevision: Number(match[2]) }
 }
 
-/** The file of `--file`: its values by the rule for texts, the rest as YAML has it. docs/cli.md describes it. */
+/**
+ * Converts the `--file` document (docs/cli.md). Values under `set` are typed by `valueAt`; all other fields keep their
+ * YAML types.
+ */
 function changeDocument(written: RawValue): Json {
   if (!isRawMap(written)) return inFormat(written)
   return Object.fromEntries(

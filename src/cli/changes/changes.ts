@@ -13,7 +13,7 @@ import { rolloutText } from '../present/rollout.js'
 import { distanceText } from '../../base/time-text.js'
 import type { ChangeState } from '../../approval/index.js'
 
-/** A revision can be superseded, by the next one of its change; no change ends that way. */
+/** SUPERSEDED applies only to revisions. A change never ends in that state. */
 const listedStates = changeStates.filter((state) => state !== 'SUPERSEDED')
 
 interface Options {

@@ -1,7 +1,6 @@
 /**
- * `countersign approve`, and every other command that signs a decision about changes: look, agree, sign, send. What is
- * signed is what was shown: when a change moves on while somebody reads, nothing is signed, and they are asked
- * about the new content.
+ * `countersign approve` and the other commands that sign a decision: show, confirm, sign, send. Only what was shown is
+ * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
 import { isOfDrill } from '../../approval/index.js'
@@ -61,7 +60,7 @@ export interface DecideOptions {
   readonly code?: readonly string[]
 }
 
-/** Arguments, options and action of such a command. */
+/** Defines the arguments, options and action of a decision command. */
 export function defineDecision(
   command: Command,
   open: OpenSession,
@@ -80,7 +79,7 @@ export function defineDecision(
     })
 }
 
-/** Who decides about changes, and what they want to say. */
+/** The signer and the decision that they make. */
 interface Decider {
   readonly session: Session
   readonly client: CountersignClient
@@ -102,7 +101,7 @@ export async function decide(
   const decider: Decider = { session, client, word, author, signer }
 
   const ids = await changesNamed(session, client, texts)
-  // The client remembers the cluster's time: asked beside the reads, it costs no round trip of its own.
+  // The client caches the cluster's time. Fetching it in parallel with the reads saves a round trip.
   client.notAfter().catch(() => undefined)
   const read = await readAll(decider, ids)
   checkCodes(read, options.code ?? [])
@@ -111,7 +110,7 @@ export async function decide(
   if (isDrill) for (const { opened } of read) refuseProductionChange(opened.body)
   for (const { opened } of read) refuseUnread(word, opened)
   if (word === 'rollback') for (const { change } of read) refuseRollback(change, author.person)
-  // Before somebody reads in vain, or signs some of several.
+  // Check first, so that the user does not review a change in vain or sign only part of a batch.
   if (asks || read.length > 1) await checkAll(decider, read)
   show(decider, read)
   const comment = await commentOf(session, word, options)
@@ -119,14 +118,14 @@ export async function decide(
   const signsAs = { ...signatory, asserts: read[0]?.opened.body.asserts ?? [] }
   session.output.note(...signatoryLines(signsAs, cluster.name), ...commentLines(word, comment), '')
   const agreed = asks ? await agree(decider, read) : read
-  // A revision that came while the person read may be one for production.
+  // A revision that arrived while the user was reading may be a production change.
   if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
 
   const outcomes: Outcome[] = []
   for (const found of agreed) {
     const before = outcomes.at(-1)?.result
     const isAway = before instanceof CountersignError && errorTable[before.code].retryable
-    // The others would only wait for the same nodes.
+    // After a retryable error, skip the remaining changes: they would wait for the same nodes.
     const result = isAway
       ? before
       : await signOne(decider, found, { ...signatory, ...(comment !== undefined && { comment }) })
@@ -185,7 +184,7 @@ async function reportOne(
   }
 }
 
-/** Why a rejection has not closed the change. */
+/** Explains why a rejection did not close the change. */
 function rejectionText({ rules, explanation }: ChangeView, person: string): string {
   if (explanation.hasNoVeto === person) {
     return 'Recorded. The change takes away your own rights, so you have no veto.'
@@ -213,7 +212,7 @@ async function commentOf(
   return answer
 }
 
-/** Asks until nothing has moved between the question and the yes. */
+/** Asks for confirmation, and asks again if a change was modified before the user answered. */
 async function agree(
   decider: Decider,
   read: readonly OpenChange[],
@@ -239,11 +238,11 @@ async function agree(
       return moves.length === 0 ? [] : [{ found, moves }]
     })
     if (moved.length === 0) {
-      // The later view has the next sequence number; what is signed stays what was shown.
+      // Take the newer view for its sequence number. The signed content stays the one that was shown.
       return shown.map((each, at) => ({ ...each, change: now[at]?.change ?? each.change }))
     }
     for (const { found, moves } of moved) {
-      // Nodes that cannot preview have not refused it.
+      // Nodes that do not support previews have not refused a closed change in `checkAll`.
       const closed = moves.find(({ what }) => what === 'state')
       if (closed !== undefined) throw new CountersignError('NOT_OPEN', closed.text)
       output.note('')
@@ -255,7 +254,7 @@ async function agree(
   }
 }
 
-/** The nodes say ahead what they would refuse: none of several is signed when one of them cannot be. */
+/** Previews every decision and throws if any would be refused, so that a batch is not signed in part. */
 async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promise<void> {
   const { session, word } = decider
   const checked = await fewAtATime(changes, async (found) => {
@@ -294,11 +293,11 @@ async function checkOne(
   { client, word, author, signer }: Decider,
   found: OpenChange,
 ): Promise<CountersignError | null> {
-  // It would be a second touch for each decision, and the nodes refuse the real one just as well.
+  // A preview would need a second touch of the key, and the nodes refuse the real decision anyway.
   if (signer.mayAskOwner === true) return null
   const notAfter = await client.notAfter()
   const input = { ...author, notAfter, change: found.change }
-  // Of a rejection the nodes check that there is a reason, not which one.
+  // The nodes only check that a rejection has a reason, so a placeholder is enough.
   const comment = word === 'reject' ? { comment: 'preview' } : {}
   const message = messages[word].compose({ ...input, ...comment })
   const preview = await previewMessage(client, message, signer)
@@ -325,7 +324,7 @@ function readAll(decider: Decider, ids: readonly string[]): Promise<readonly Ope
   return fewAtATime(ids, (id) => readOne(decider, id))
 }
 
-/** A node bounds what one caller may ask at once. */
+/** Maps `items` four at a time, because a node limits the concurrent requests of one caller. */
 async function fewAtATime<Item, Result>(
   items: readonly Item[],
   act: (item: Item) => Promise<Result>,
@@ -351,7 +350,7 @@ function show({ session, author, word }: Decider, changes: readonly OpenChange[]
   }
 }
 
-/** What is signed and sent for each word. */
+/** How to compose and send the message for each decision. */
 const messages: Readonly<Record<DecisionWord, Message>> = {
   approve: decisionMessage('approve'),
   reject: decisionMessage('reject'),

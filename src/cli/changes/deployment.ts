@@ -1,4 +1,4 @@
-/** The code that goes live with a change: what is signed of it, and how risky it looks. */
+/** Reads the code deployment of a change from git: the signed fields and the risk assessment. */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -20,7 +20,7 @@ import type { Deployment } from '../../client/changes/index.js'
 interface DeploymentOptions {
   /** A local clone. */
   readonly folder: string
-  /** `A..B`: what runs now, and what is to run. */
+  /** `A..B`, where A is the running commit and B is the commit to deploy. */
   readonly range: string
   readonly artifactFile?: string
 }
@@ -30,7 +30,7 @@ export async function readDeployment(
   variables: CliEnvironment['variables'],
 ): Promise<Deployment> {
   const [first = '', second = '', ...more] = range.split('..')
-  // With three dots git means something else, and no name of a commit begins with one.
+  // Refuse `A...B`, which means something else to git. No commit name begins with a dot.
   if (first === '' || second === '' || second.startsWith('.') || more.length > 0) {
     throw usage(
       `--range ${range}: two commits are needed.`,
@@ -64,7 +64,7 @@ async function commitOf(git: Git, revision: string): Promise<string> {
   }
 }
 
-/** Where others find it: the address that it was cloned from, without a password; else its folder's name. */
+/** Returns the repository's origin URL without credentials, or else the name of its folder. */
 async function nameOf(git: Git): Promise<string> {
   const origin = await git.run(['config', '--default', '', '--get', 'remote.origin.url'])
   const address = origin.trim().replace(/^([a-z+]+:\/\/)[^/@]*@/i, '$1')
@@ -78,22 +78,22 @@ async function digestOf(file: string): Promise<string> {
   return hash.digest('hex')
 }
 
-/** Full hashes. */
+/** A range given by full commit hashes. */
 interface CodeRange {
   readonly from: string
   readonly to: string
 }
 
-/** Older history says little of today's code, and reading it takes seconds. */
+/** Older history says little about the current code, and reading it takes seconds. */
 const commitsMax = 20_000
-/** So many paths fit into one command line on every system. */
+/** The number of paths that fit into one command line on every system. */
 const pathsAtOnce = 200
 const commitMark = '\u0001'
 const repair = /\b(fix(e[sd])?|bug(fix)?|hotfix|defect|regression|revert(s|ed)?|roll(ed)? ?back)\b/i
 
 /**
- * What the learned risk of a deployment is computed from: what lies between two commits, and who worked on these
- * files before. The range counts as one change, since it goes live as one.
+ * Computes the risk model's features from the diff between two commits and the earlier authors of those files. The
+ * range counts as one change, since it is deployed as one.
  */
 export async function featuresOfRange(
   git: Git,
@@ -117,7 +117,7 @@ async function commitsBefore(git: Git, revision: string): Promise<PastTouch[]> {
     return {
       author,
       at: Number(seconds) * 1000,
-      // The first name stands on a line of its own; after the last there is nothing.
+      // git prints a newline before the first path and a NUL after the last.
       files: paths
         .map((path, at) => (at === 0 ? path.replace(/^\n/, '') : path))
         .filter((path) => path !== '')
@@ -126,7 +126,10 @@ async function commitsBefore(git: Git, revision: string): Promise<PastTouch[]> {
   })
 }
 
-/** The author is the person who wrote most of the commits. Going back to an older commit is a repair, too. */
+/**
+ * Summarizes the commits of a range. The author is the person who wrote most of them. A fix, or a move back to an older
+ * commit, sets `restores`.
+ */
 async function commitsOf(
   git: Git,
   { from, to }: CodeRange,
@@ -150,7 +153,7 @@ async function commitsOf(
 async function filesOf(git: Git, { from, to }: CodeRange): Promise<TouchedFile[]> {
   const changed = await linesBetween(git, from, to)
   const paths = [...changed.keys()]
-  // Against nothing, every line counts as added: so many lines has the file.
+  // In a diff against the empty tree every line is added, which gives each file's line count.
   const nothing = (await git.run(['hash-object', '-t', 'tree', '/dev/null'])).trim()
   const sizes = new Map<string, number>()
   for (let at = 0; at < paths.length; at += pathsAtOnce) {
@@ -167,7 +170,7 @@ async function filesOf(git: Git, { from, to }: CodeRange): Promise<TouchedFile[]
   }))
 }
 
-/** Of a binary file git counts no lines. */
+/** Counts added and removed lines per file. Binary files count as 0. */
 async function linesBetween(
   git: Git,
   from: string,
@@ -187,7 +190,7 @@ async function linesBetween(
   )
 }
 
-/** As in the data that the model was fitted on: a service is a folder at the top. */
+/** Treats each top-level folder as a service, as the model's training data does. */
 function placeOf(path: string): { readonly service: string; readonly folder: string } {
   const parts = path.split('/')
   const folder = parts.slice(0, -1).join('/')
@@ -195,17 +198,17 @@ function placeOf(path: string): { readonly service: string; readonly folder: str
 }
 
 interface Git {
-  /** What git prints; throws INPUT_INVALID with the reason that git gives. */
+  /** Returns git's stdout. Throws INPUT_INVALID with git's error message. */
   run(args: readonly string[]): Promise<string>
 }
 
-/** Names of files in 20,000 commits take some MiB. */
+/** The file names of 20,000 commits take several MiB. */
 const outputBytesMax = 256 * 1024 * 1024
 const settings = ['log.showSignature=false', 'core.fsmonitor=false']
 
 /** Reads a local clone. Runs git without a shell, and without the programs that a clone's settings may name. */
 export function gitIn(folder: string, variables: CliEnvironment['variables']): Git {
-  // A hook of another repository sets GIT_DIR and more; they would win over the folder.
+  // Drop GIT_DIR and similar variables. Inside another repository's hook, they would override `folder`.
   const env = Object.fromEntries(
     Object.entries(variables).filter(([name]) => !name.startsWith('GIT_')),
   )

@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
       const found = await readChange(session, await session.client(), text, options)
       const { reviewed, change, moved, revision } = found
       const isOpen = isOpenState(change.state)
-      // Whatever became of the change, a revision before its last one was never written.
+      // An earlier revision was never written, whatever the final state of the change.
       const isPassed = !isOpen && reviewed.body.revision < change.revision
       output.result(
         {

@@ -20,7 +20,7 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 
-/** What became of a message that was sent, and what can happen next. */
+/** Prints the result of a submitted message and the possible next steps. */
 export async function reportSubmitted(
   session: Session,
   client: CountersignClient,
@@ -54,7 +54,7 @@ export async function reportSubmitted(
   }
 }
 
-/** What every command that signs says of a message that was accepted. */
+/** The `--json` fields that every signing command prints for an accepted message. */
 function submittedJson(result: SubmitResult, contentDigest: string): object {
   return {
     changeId: result.changeId ?? '',
@@ -69,7 +69,10 @@ function submittedJson(result: SubmitResult, contentDigest: string): object {
   }
 }
 
-/** For people only; a cluster that has no leader just now must not turn a success into a failure. */
+/**
+ * Reads the change for the notes only. Errors are ignored, so that a leader election cannot turn a success into a
+ * failure.
+ */
 async function changeAfter(
   client: CountersignClient,
   result: SubmitResult,
@@ -82,13 +85,13 @@ async function changeAfter(
   }
 }
 
-/** What became of several decisions that were signed in one go. */
+/** The result of one decision in a batch. */
 export interface Outcome {
   readonly found: OpenChange
   readonly result: SubmitResult | CountersignError
 }
 
-/** Throws when one of them failed, with the code of the first that did. */
+/** Prints the results of a batch. If any decision failed, throws with the code of the first failure. */
 export function reportDecisions({ output }: Session, outcomes: readonly Outcome[]): void {
   const changes = outcomes.map(outcomeJson)
   const failed = outcomes.flatMap(({ found, result }) =>
@@ -102,7 +105,7 @@ export function reportDecisions({ output }: Session, outcomes: readonly Outcome[
     output.result({ changes }, () => lines)
     return
   }
-  // With --json there is one line, and it is that of the failure.
+  // With --json only one line is printed, which must be the error.
   if (!output.json) output.result({}, () => lines)
   const count = `${failed.length} of ${outcomes.length}`
   const reasons = failed.map(
@@ -137,7 +140,7 @@ function outcomeJson({ found, result }: Outcome): object {
     : submittedJson(result, found.opened.contentDigest)
 }
 
-/** The change is another one than the signature names. */
+/** Errors that mean that the change no longer matches what was signed. */
 const movedCodes: ReadonlySet<ErrorCode> = new Set([
   'WRONG_REVISION',
   'CONTENT_MISMATCH',
@@ -147,8 +150,8 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /**
- * Why a decision cannot be signed, or did not count, in words for the person who read the change. `look` reads the
- * change again: the error then says what became of it.
+ * Adds an explanation to a refused decision. `look` reads the change again, so that the error can say what happened to
+ * it.
  */
 export async function explainRefused(
   word: DecisionWord,
@@ -172,8 +175,8 @@ export async function explainRefused(
 }
 
 /**
- * The nodes' refusal is recorded in the log, so its message cannot change. The next step says what became of the
- * change.
+ * The nodes' refusal is recorded in the log, so its message cannot change. This adds a next step that says what
+ * happened to the change.
  */
 export function explainClosed(
   word: DecisionWord,
@@ -204,7 +207,7 @@ function nextStep(found: OpenChange, word: DecisionWord): string {
     : `${since} To undo it: countersign rollback ${id}`
 }
 
-/** The nodes would say so too; here nobody signs in vain, and the error says who can roll back. */
+/** Refuses a rollback that the nodes would refuse, before it is signed. The error names who can roll back. */
 export function refuseRollback({ changeId, state, wayBack }: ChangeView, person: string): void {
   const id = shortId(changeId)
   if (wayBack?.state !== 'open') {

@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
       const author = await session.author()
       const client = await session.client()
       const asked = await readRequest(options, session)
-      // Nobody else reads it.
+      // A preview needs no real title, because only its author sees it.
       const request = { ...asked, title: titleOf(asked) ?? 'Preview' }
       const { message, reviewed: claimed } = await composeChange(client, request, author)
       const composed = await verifiedSheet(session, claimed)

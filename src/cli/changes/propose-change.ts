@@ -1,7 +1,6 @@
 /**
- * The one way in which a change is proposed: compose, show it with its risk, agree, sign, send. What is signed
- * is what was shown: when somebody writes one of its paths while its author reads, it is composed and shown
- * again.
+ * The flow behind every proposal: compose, show with its risk, confirm, sign, send. Only what was shown is signed. If
+ * one of its paths is written while the author reads, the change is composed and shown again.
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
@@ -29,7 +28,7 @@ import { timeText } from '../../base/time-text.js'
 import { reviewBeforeSigning } from './before-signing.js'
 import { reportSubmitted } from './outcome.js'
 
-/** `compose` is called again when something has moved, with what was typed and read the first time. */
+/** `compose` is called again to detect concurrent writes. It must reuse the input that was read the first time. */
 export async function proposeChange(
   session: Session,
   compose: () => Promise<ComposedChange>,
@@ -58,7 +57,7 @@ async function agree(
   for (;;) {
     const reviewed = await verifiedSheet(session, shown.reviewed, !output.json)
     refuseUnchanged(reviewed.diff)
-    // Beside --json nobody reads remarks. With --yes they decide nothing, and are not worth a touch.
+    // Skip the preview if it would go unread: with --json, or with --yes if it would cost a touch of the key.
     const needsTouch = signer.description !== undefined
     const isUnread = output.json || (needsTouch && !asks)
     if (needsTouch && !isUnread)
@@ -86,7 +85,7 @@ async function agree(
   }
 }
 
-/** A proposal does not depend on it: without an answer there is no word on the risk. */
+/** The preview is optional. If it fails, the proposal continues without a risk report. */
 async function previewIfAnswered(
   client: CountersignClient,
   { message }: ComposedChange,
@@ -108,7 +107,7 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
   'CONTENT_MISMATCH',
 ])
 
-/** Somebody was quicker by the time that a signature takes. */
+/** Rethrows a refusal. If a concurrent write caused it, the error says who wrote what. */
 async function throwMoved(
   client: CountersignClient,
   thrown: unknown,
@@ -128,7 +127,7 @@ async function throwMoved(
   })
 }
 
-/** Who has written what the change is based on since it was shown. Empty when it can be signed as it is. */
+/** Describes the writes to the change's base since it was shown. Returns no lines if it can be signed as it is. */
 async function movedLines(
   client: CountersignClient,
   shown: ComposedChange,
@@ -160,7 +159,7 @@ function revisedLines(shown?: OpenedRevision, now?: OpenedRevision): string[] {
   return [`${escapeLine(now.body.person)} changed this while you were reading: ${difference}`]
 }
 
-/** Longer ones are in the difference that is shown again. */
+/** Longer values are left out of the message. They appear in the diff, which is shown again. */
 const valueColumns = 40
 
 function valuesText(was: Content | undefined, is: Content | undefined): string {

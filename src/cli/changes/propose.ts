@@ -33,7 +33,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** Everything that an earlier change said, unless an option replaces it. */
+/** Returns the request of an earlier change, without its operations if `wanted` has its own. */
 async function requestLike(
   session: Session,
   client: CountersignClient,

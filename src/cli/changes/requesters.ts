@@ -1,6 +1,6 @@
 /**
- * Who asked a pipeline for a change. The people who have these accounts count as its authors, so they cannot approve
- * it. It is the pipeline's claim: nothing proves it.
+ * The accounts that asked a pipeline for a change. Their owners count as authors, so they cannot approve it. The
+ * pipeline only claims these accounts: they are not verified.
  */
 import { features, hasFeature, isAccount, limits, ownersOf } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -19,7 +19,10 @@ export const requestedByOption = [
   gather,
 ] as const
 
-/** From the option and the CI system. The option only adds, so it cannot hide who started the job. */
+/**
+ * Collects the accounts from the option and the CI system. The option can only add, so it cannot hide who started the
+ * job.
+ */
 export function requestersOf({ environment }: Session, given?: readonly string[]): string[] {
   const ofJob = ciRunOf(environment.variables).accounts.map(spellAccount).filter(isAccount)
   const accounts = readAccounts([...(given ?? []), ...ofJob])
@@ -31,11 +34,11 @@ export function requestersOf({ environment }: Session, given?: readonly string[]
 }
 
 export interface Requesters {
-  /** For the proposal; empty below the feature level that has the field. */
+  /** The accounts to put into the proposal. Empty below the feature level that has this field. */
   readonly requestedBy: readonly string[]
   /** The people who have these accounts. */
   readonly people: readonly string[]
-  /** Lines for the reason: where nothing keeps the one who asked from approving, the approvers must know. */
+  /** Warnings to add to the reason. Approvers must know if nothing prevents the requester from approving. */
   readonly caveats: readonly string[]
 }
 
@@ -51,7 +54,7 @@ export async function lookUpRequesters(
     return { ...nobody, caveats: isJob ? [caveat] : [] }
   }
   const { genesis } = await session.cluster()
-  // The level never falls, so a node cannot talk it below that of genesis.
+  // The feature level never decreases, so genesis is a lower bound that a node cannot lie about.
   if (!hasFeature(genesis, 'safeguards') && !hasFeature(await readLevel(client), 'safeguards')) {
     const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${features.safeguards}, that person can approve this change.`
     return { ...nobody, caveats: [caveat] }
@@ -63,7 +66,7 @@ export async function lookUpRequesters(
   return { requestedBy: accounts, people: ownersOf(governed, accounts), caveats }
 }
 
-/** The refusal of the nodes does not say that the one who asked is missing among the approvers. */
+/** Adds to POLICY_UNSATISFIABLE that the requesters cannot approve, which the nodes' refusal does not say. */
 export function explainUnsatisfiable(thrown: unknown, { people }: Requesters): CountersignError {
   const error = CountersignError.from(thrown)
   if (error.code !== 'POLICY_UNSATISFIABLE' || people.length === 0) return error

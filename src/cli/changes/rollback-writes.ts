@@ -27,7 +27,9 @@ export async function readRollbackWrites(
   return rollbackWrites({ change, body, diff, planned })
 }
 
-/** Without a proof, what the node says is still more than nothing: the rollback is the same either way. */
+/**
+ * Falls back to the node's unverified history, which is better than no value. The rollback writes the same either way.
+ */
 async function claimedAt(
   client: CountersignClient,
   item: ShownDiff,

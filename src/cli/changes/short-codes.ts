@@ -9,14 +9,13 @@ import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import type { OpenChange } from '../../client/changes/index.js'
 
-/** `--code`: what was read elsewhere must be what is signed here. */
 export const codeOption = [
   '--code <short-code>',
   'sign only if the change has this short code or fingerprint; repeatable',
   gather,
 ] as const
 
-/** Of several changes each has to have one of the codes. A code is a short code or a whole digest. */
+/** Checks that every change matches one of `codes`. A code is a short code or a full digest. */
 export function checkCodes(found: readonly OpenChange[], codes: readonly string[]): void {
   if (codes.length === 0) return
   for (const each of found) {
@@ -51,12 +50,12 @@ function sinceText({ change, opened }: OpenChange, revision: number): string {
   return `${opened.body.person} changed it since: ${difference}.`
 }
 
-/** Whether a short code or a whole digest names this digest. */
+/** Returns true if `code` is the digest itself or its short code. */
 export function isCodeOf(code: string, digest: string): boolean {
   return code.toLowerCase() === digest || normal(code) === normal(shortCode(digest))
 }
 
-/** As Crockford's base32 is read: case and hyphens do not count, O is 0, I and L are 1. */
+/** Normalizes Crockford base32: case and hyphens are ignored, O is 0, and I and L are 1. */
 function normal(code: string): string {
   return code.toUpperCase().replace(/-/g, '').replace(/O/g, '0').replace(/[IL]/g, '1')
 }

@@ -161,7 +161,10 @@ function noiseLines(status: StatusView, style: Style): readonly string[] {
   ]
 }
 
-/** A node that has moved knows only its old address. The peers that it connects to see the new one. */
+/**
+ * Reports nodes that have moved. Such a node knows only its old address, but the peers that it connects to see the new
+ * one.
+ */
 function misplacedLines(known: readonly StatusView[]): readonly string[] {
   const all = known.flatMap(({ misplaced }) => misplaced)
   const ids = [...new Set(all.map(({ nodeId }) => nodeId))]
@@ -177,7 +180,7 @@ function misplacedLines(known: readonly StatusView[]): readonly string[] {
   })
 }
 
-/** Each once. What a node says of its own certificate counts more than what others have seen of it. */
+/** Lists each problem once. A node's report about its own certificate overrides what its peers have seen. */
 function certificateProblems(answers: readonly Answer[]): readonly string[] {
   const known = answers.flatMap(({ status }) => status ?? [])
   const speaking = new Set(known.map(({ nodeId }) => nodeId))
@@ -195,7 +198,7 @@ function auditLogLine({ size, certifiedSize, certifiedAgeMs }: AuditLogStatusVie
   return `audit log: ${size} leaves, ${certified}`
 }
 
-/** By the configuration in force of the node that has applied most. */
+/** Returns the node's role in the configuration of `newest`, the node with the highest applied index. */
 function memberText(newest: StatusView | undefined, id: string): string {
   const role = newest?.members.find(({ nodeId }) => nodeId === id)?.role ?? 'none'
   const rounds = newest?.peers.find(({ nodeId }) => nodeId === id)?.catchUpRounds ?? 0
@@ -204,7 +207,7 @@ function memberText(newest: StatusView | undefined, id: string): string {
 
 function roleText(status: StatusView, style: Style): string {
   if (status.removed) return style.yellow('removed')
-  // The longer word would not fit into 80 columns; --json tells the two apart.
+  // "preCandidate" would not fit into 80 columns. --json keeps the distinction.
   if (status.role === 'preCandidate') return 'candidate'
   return status.role === 'leader' ? style.bold(style.green('leader')) : escapeLine(status.role)
 }

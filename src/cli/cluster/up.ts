@@ -14,7 +14,7 @@ export function define(command: Command, open: OpenSession): void {
       const { output, environment, directory, dirAgain } = session
       const { nodes: members, genesis } = await session.cluster()
       const known = members.map(({ id }) => id)
-      // Who has no key here proposes from a folder of their own.
+      // The suggested command needs a person whose key is in this folder.
       const person = genesis.people.find(
         ({ id, kind }) =>
           kind === 'human' && existsSync(path.join(directory, 'people', `${id}.key.pem`)),
@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
           details: { next: 'On each machine, run `countersign node` in the folder of its node.' },
         })
       }
-      // Its nodes are stopped in order also when the terminal is gone.
+      // Keep running if the terminal closes, so that the nodes are still stopped cleanly.
       environment.outliveOutput()
       const { runCluster } = await import('../../provisioning/launcher/index.js')
       const code = await runCluster({

@@ -1,4 +1,4 @@
-/** Which command a half-typed line means, and what may stand at its end. */
+/** Shell completion: parses a partial command line and finds candidates for its last word. */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Argument, Command, Option } from 'commander'
@@ -6,7 +6,7 @@ import type { ChangeState } from '../../approval/index.js'
 import { defineCommand } from '../command-module.js'
 import type { Session } from '../session.js'
 
-/** What is being typed: one of these words, or the value of an argument or option. */
+/** What the last word can be: one of a fixed list, or the value of an argument or option. */
 type Expected =
   | { readonly kind: 'words'; readonly candidates: readonly Candidate[] }
   | { readonly kind: 'value'; readonly of: string }
@@ -14,16 +14,16 @@ type Expected =
 interface TypedLine {
   /** Name of the innermost command. */
   readonly command: string
-  /** The word that is being typed, as far as it stands. */
+  /** The incomplete word under the cursor. */
   readonly last: string
   readonly expected: Expected
-  /** Those that give a value to an option of every command. */
+  /** The global options on the line, with their values. */
   readonly shared: readonly string[]
 }
 
 /**
- * `words` are those after the program's name; the last one is being typed and may be empty. Bash hands
- * over `--as=alice` as three words.
+ * `words` are the words after the program name. The last one is incomplete and may be empty. Bash passes `--as=alice`
+ * as three words.
  */
 export async function readTypedLine(
   program: Command,
@@ -89,7 +89,7 @@ function valueExpected({ argChoices, description }: Option | Argument, of: strin
   return { kind: 'words', candidates }
 }
 
-/** `person` of `--as <person>`. */
+/** Returns `person` for `--as <person>`. */
 function placeholderOf({ flags }: Option): string {
   return /[<[](.+?)(?:\.\.\.)?[>\]]/.exec(flags)?.[1] ?? ''
 }
@@ -109,15 +109,14 @@ function optionWords(command: Command): readonly Candidate[] {
     .map((option) => ({ word: option.long ?? option.flags, about: option.description }))
 }
 
-/** One word that may stand where a person is typing. */
 interface Candidate {
-  /** With "/" or "=" at its end it is only the beginning of a word. */
+  /** A word that ends in "/" or "=" is only a prefix. */
   readonly word: string
   readonly about: string
 }
 
 interface Typing {
-  /** As the help has it. */
+  /** The value's name in the help, such as `person`. */
   readonly placeholder: string
   readonly beginning: string
   readonly command: string
@@ -142,8 +141,8 @@ const readers: Readonly<Record<string, Read>> = {
 }
 
 /**
- * Values that this directory or its cluster knows, by the placeholder that the help has for them. None for a value
- * that only its author knows; a shell then offers files.
+ * Looks up values for a placeholder in the cluster folder or the cluster. Returns none for free-form values, for which
+ * the shell offers files.
  */
 export async function knownValues(session: Session, typing: Typing): Promise<readonly Candidate[]> {
   const { placeholder } = typing
@@ -151,7 +150,7 @@ export async function knownValues(session: Session, typing: Typing): Promise<rea
   return read === undefined ? [] : read(session, typing)
 }
 
-/** On changes in other states these commands are refused. */
+/** The states of a change in which each command is accepted. */
 const states: Readonly<Record<string, readonly ChangeState[]>> = {
   approve: ['OPEN'],
   reject: ['OPEN', 'APPROVED'],
@@ -177,7 +176,7 @@ async function changes(session: Session, { command }: Typing): Promise<readonly 
   }))
 }
 
-/** One level at a time, as shells do with folders. */
+/** Completes one path segment at a time, as shells do with folders. */
 async function paths(session: Session, { beginning }: Typing): Promise<readonly Candidate[]> {
   const above = beginning.slice(0, beginning.lastIndexOf('/') + 1) || '/'
   const client = await session.client()
@@ -194,7 +193,7 @@ async function settings(session: Session, typing: Typing): Promise<readonly Cand
   return found.map(({ word, about }) => ({ word: word.endsWith('/') ? word : `${word}=`, about }))
 }
 
-/** Those whose keys lie here, since only they can sign. */
+/** Lists the people whose keys are in the cluster folder, since only they can sign here. */
 async function signers({ directory }: Session): Promise<readonly Candidate[]> {
   const files = await readdir(path.join(directory, 'people'))
   return files
@@ -208,8 +207,8 @@ async function nodes(session: Session): Promise<readonly Candidate[]> {
 }
 
 /**
- * What each shell has to be told: it asks `countersign complete` with the words typed so far, and gets a
- * line for each candidate, a tab before what it is about. Where there is none it offers files.
+ * The completion script for each shell. It calls `countersign complete` with the words typed so far, and reads one line
+ * per candidate: the word, a tab and a description. Without candidates it offers files.
  */
 export const shells = {
   bash: `# countersign: completion for bash

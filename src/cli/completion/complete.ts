@@ -3,7 +3,7 @@ import type { OpenSession } from '../command-module.js'
 import { knownValues, readTypedLine } from './candidates.js'
 import { escapeLine } from '../terminal-text.js'
 
-/** Somebody sits at the terminal and has pressed a key. */
+/** A short timeout, because the user is waiting after pressing Tab. */
 const patience = '2s'
 
 export function define(command: Command, open: OpenSession): void {
@@ -12,7 +12,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (words: readonly string[]) => {
       const program = command.parent ?? command
       const typed = await readTypedLine(program, words)
-      // `approve --dir c <Tab>` asks the cluster of that folder.
+      // Apply the global options, so that `approve --dir c <Tab>` asks the cluster of that folder.
       program.parseOptions([...typed.shared])
       program.setOptionValueWithSource('timeout', patience, 'cli')
       const session = open()

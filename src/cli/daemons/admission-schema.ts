@@ -9,7 +9,7 @@ Save it to a file, and propose it once:
 export function define(command: Command, open: OpenSession): void {
   command.addHelpText('after', remarks).action(async () => {
     const { policySchema } = await import('../../daemons/admission/index.js')
-    // Files of documents may have no aliases.
+    // Our document reader refuses YAML aliases.
     const text = stringify(policySchema, { aliasDuplicateObjects: false })
     open().output.result(policySchema, () => text.trimEnd().split('\n'))
   })

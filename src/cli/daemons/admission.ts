@@ -56,10 +56,10 @@ async function serve(session: Session, options: Options): Promise<void> {
   })
   const tls = await followCertificate(session, certificate, certificateKey)
   try {
-    // Its dates are not checked: an expired one can be renewed while the webhook runs.
+    // Validity dates are not checked, because an expired certificate can be renewed while the webhook runs.
     const problem = identityProblem(tls, { nowMs: null, anyIssuer: true })
     if (problem !== null) throw badInput(`${certificate}: ${problem}.`, makeCertificate)
-    // Loaded only now, because the server code is large.
+    // Imported lazily, because the server code is large.
     const { startAdmission, admissionLimits } = await import('../../daemons/admission/index.js')
     const admission = await startAdmission({
       ...(await copyOptionsOf(session, options, 'admission')),
@@ -89,13 +89,13 @@ async function serve(session: Session, options: Options): Promise<void> {
   output.result({ event: 'stopped' }, () => ['stopped'])
 }
 
-/** With an empty one, Node would trust all public CAs. */
+/** Reads the client CA and refuses an empty one, with which Node would trust all public CAs. */
 async function readCa(session: Session, file: string): Promise<string> {
   const pem = await readTextFile(session.resolve(file))
   try {
     if (certificatesIn(pem).length > 0) return pem
   } catch {
-    // The same sentence serves.
+    // An unparsable file gets the same error as an empty one.
   }
   throw badInput(
     `${file} has no valid certificate.`,

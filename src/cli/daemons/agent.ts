@@ -48,7 +48,7 @@ export function define(command: Command, open: OpenSession): void {
 
       const client = await session.client({ proven: true, asItself: true })
       const { prefix, service: consumer } = plan
-      // A service that names no process is one unit.
+      // Without --unit, the whole service counts as one rollout unit.
       const reader = readerOf({ unit: consumer, ...options })
       const reading = () => client.list(prefix, reader)
       const begun = await readConfiguration(reading, memory.configuration)
@@ -92,7 +92,9 @@ It writes only verified values. If a reload fails, it restores the previous
 files. With --json each event is one line; result.event is placed, kept or
 resuming. Plan and templates: docs/reading-configuration.md#file-agent`
 
-/** After a failure the previous files stay, and the same configuration is retried with backoff. */
+/**
+ * Installs configurations. After a failure the previous files stay, and the same configuration is retried with backoff.
+ */
 class Attempts {
   readonly #placing: InstallOptions
   readonly #session: Session
@@ -156,7 +158,7 @@ async function learnAndPlace(
     })
     return files
   } catch (thrown) {
-    // What kept the files from being made says more than what keeps this from being written.
+    // Ignore a failure to save the state: the original error is more useful.
     await memory.keep().catch(() => undefined)
     throw thrown
   } finally {
@@ -170,7 +172,7 @@ function failureText({ code, message, details }: CountersignError): string {
   return escapeLine(`${message.replace(/\.?$/, '.')}${next} (${code})`)
 }
 
-/** What cannot be put back now is tried again before anything else is written. */
+/** Restores the files of an interrupted update. If that fails, it is retried before the next write. */
 async function undo(memory: Memory, output: Output): Promise<void> {
   const why = 'The last run stopped in the middle of an update'
   try {
@@ -189,7 +191,7 @@ function sayPlaced(output: Output, { revision }: Configuration, files: readonly 
   )
 }
 
-/** Once for an outage, however often it is tried again. */
+/** Returns a listener that warns once per outage, not once per retry. */
 function outageReporter(output: Output): (event: WatchEvent) => void {
   let isAway = false
   return (event) => {

@@ -25,14 +25,14 @@ export interface CopyFlags {
   readonly plaintext?: true
 }
 
-/** By its command, which is also the name of its data folder. */
+/** Maps each command, which also names its data folder, to the noun used in messages. */
 const holders = { edge: 'edge', admission: 'webhook' } as const
 type Holder = keyof typeof holders
 
 export function addCopyOptions(command: Command, holder: Holder): Command {
   return (
     command
-      // Not a required option of commander: that would be asked of the commands below too.
+      // Not a `requiredOption`, because commander would require it of the subcommands too.
       .option(
         '--data <dir>',
         `data folder, created if missing (default: ${holder} in the cluster folder)`,
@@ -114,7 +114,7 @@ export async function copyOptionsOf(
   }
 }
 
-/** The certificate of a port, read again whenever its files change. */
+/** Loads a TLS certificate and reloads it whenever its files change. */
 export async function followCertificate(
   session: Session,
   certificate: string,
@@ -142,7 +142,7 @@ export async function followCertificate(
   return followed
 }
 
-/** `a:1, b:1`. An invalid address would never answer, and the user would not learn why. */
+/** Parses `a:1, b:1`. Invalid addresses are refused, because they would otherwise fail silently. */
 function addressesIn(text: string): readonly string[] {
   const addresses = listIn(text)
   const next = 'Write --join 10.0.0.1:7200,10.0.0.2:7200: the client addresses of nodes or edges.'
@@ -152,7 +152,7 @@ function addressesIn(text: string): readonly string[] {
   return addresses
 }
 
-/** In the folder of the cluster; without one there is no place that is surely its own. */
+/** Returns the default data folder inside the cluster folder. Without a cluster folder there is no safe default. */
 function ownFolder(session: Session, holder: Holder): string {
   if (!existsSync(path.join(session.directory, 'cluster.json'))) {
     throw usage(`The ${holders[holder]} needs a data folder.`, 'Add `--data <dir>`.')

@@ -43,7 +43,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
   const done = environment.onInterrupt(() => {
     stop.abort()
   })
-  // Loaded only now, because the server code is large.
+  // Imported lazily, because the server code is large.
   const { startEdge } = await import('../../daemons/edge/index.js')
   let isStarted = false
   const edge = await startEdge({
@@ -55,7 +55,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
         ? null
         : { listen: options.grpc, tls: await tlsOf(session, options) },
     completed: () => {
-      // Before that, the first lines will say it.
+      // During startup, the `started` event reports readiness instead.
       if (isStarted) sayReady(session, edge.status())
     },
     failed: (error) => {

@@ -79,7 +79,7 @@ async function agentOf(
   const { person, signer } = await session.signer()
   await readAgent(client, person).catch((thrown: unknown) => {
     const error = CountersignError.from(thrown)
-    // An editor starts its servers before the network is there. It is asked again before each signature.
+    // An editor may start this server before the network is up. The agent is checked again before each signature.
     if (!errorTable[error.code].retryable) throw error
     session.output.warn(`${escapeLine(explain(error).message)} (${error.code})`)
   })

@@ -90,7 +90,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 const configName = 'witness.yaml'
-/** Relative to the configuration, so that the folder may be moved as a whole. */
+/** Paths relative to the configuration file, so that the folder can be moved. */
 const names = { keyFile: 'cosigner.key.pem', data: 'data' }
 
 const remarks = `
@@ -102,7 +102,7 @@ key.
 nodes. Give the verifier key to the operators of the cluster. They add it to the
 configuration of every node.`
 
-/** What is to be done elsewhere before a cluster has its checkpoints cosigned here. */
+/** Returns the instructions for adding this witness to the nodes' configuration. */
 function forNodes(vkey: string, listen: string): readonly string[] {
   const witnesses = [{ key: vkey, url: `http://${listen}` }]
   return [

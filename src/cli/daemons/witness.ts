@@ -24,7 +24,7 @@ import {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    // Not a required option of commander: that would be asked of `witness init` too.
+    // Not a `requiredOption`, because commander would require it of `witness init` too.
     .option('--config <file>', 'file made by `countersign witness init` (default: ./witness.yaml)')
     .addHelpText('after', remarks)
     .action(async (options: { readonly config?: string }) => {
@@ -96,8 +96,8 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
 }
 
 /**
- * A cosignature, or a checkpoint that the log has signed and that does not continue what is known: the
- * note is then printed whole, since it may be evidence against the log.
+ * Reports a cosignature, or the refusal of a signed checkpoint that is inconsistent with the known one. A refused note
+ * is printed in full, since it may be evidence against the log.
  */
 function say({ output }: Session, { old, note, checkpoint }: Submission, answer: WitnessAnswer) {
   const facts = { origin: checkpoint.origin, old: String(old), size: String(checkpoint.size) }

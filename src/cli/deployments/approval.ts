@@ -1,4 +1,4 @@
-/** A receipt, checked against what the reader trusts and against one digest and target. */
+/** Verifies that a receipt approves one digest for one target. */
 import { Option } from 'commander'
 import type { KeysFrom, ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -19,7 +19,7 @@ export const policyOption = [
   'trust the logs and witnesses of this trust policy, instead of genesis.json',
 ] as const
 
-/** A promise of one node is never enough to deploy. */
+/** Offers no level below `certified`: the promise of a single node is never enough to deploy. */
 export function provenLevelOption(): Option {
   return new Option('--level <level>', 'signed by a majority of the nodes, or also by witnesses')
     .choices(['certified', 'witnessed'])
@@ -35,7 +35,10 @@ export interface VerifiedApproval extends DeploymentApproval {
   readonly keysFrom: KeysFrom | null
 }
 
-/** Throws what is wrong with the receipt, DEPLOYMENT_REVOKED or DEPLOYMENT_NOT_APPROVED. */
+/**
+ * Verifies the receipt and returns its approval. Throws the receipt's error, DEPLOYMENT_REVOKED or
+ * DEPLOYMENT_NOT_APPROVED.
+ */
 export function approvalIn(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,

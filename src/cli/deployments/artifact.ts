@@ -1,4 +1,4 @@
-/** The artifact and the target as they are typed. */
+/** Parses the artifact and the target given on the command line. */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
@@ -22,14 +22,14 @@ export const targetOption = ['--for <target>', 'where it runs, e.g. prod/payment
 export const usualReceiptFile = 'countersign-receipt.json'
 
 export interface Artifact {
-  /** Null for a digest alone. */
+  /** Null if only a digest was given. */
   readonly name: string | null
   readonly digest: Digest
 }
 
 /**
- * A text that ends in a digest and also names a file is refused unless the file has that digest. The next step of a
- * pipeline may read it either way, so neither a file can stand in for an image, nor a name for a file's bytes.
+ * Reads an image reference, a digest or a file. Text that ends in a digest and also names a file is refused unless the
+ * file has that digest, because the pipeline's next step may interpret it either way.
  */
 export async function readArtifact({ resolve }: Session, text: string): Promise<Artifact> {
   const reference = readReference(text)

@@ -1,6 +1,7 @@
 /**
- * Whether an approval still holds. A receipt cannot show a later revocation, and one node can repeat old answers, so
- * the gate asks every node that it can reach. A majority of the voters must confirm, and no node may know better.
+ * Checks that an approval is still valid. A receipt cannot show a later revocation, and a single node can replay old
+ * answers, so the gate asks every reachable node. A majority of the voters must confirm, and no node may report a
+ * revocation.
  */
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
@@ -16,9 +17,9 @@ export interface Poll {
   readonly approval: Pick<DeploymentApproval, 'deployment' | 'revision'>
   /** Node ids, proven by a receipt. */
   readonly voters: readonly string[]
-  /** They need no proof: a node counts under the name in its certificate. */
+  /** These need no proof, because a node is identified by its certificate. */
   readonly addresses: readonly string[]
-  /** A new connection. `certified` is told which node the certificate at the other end names. */
+  /** Opens a new connection. `certified` is called with the node id in the peer's certificate. */
   readonly dial: (
     address: string,
     certified: (nodeId: string | null) => void,
@@ -27,19 +28,19 @@ export interface Poll {
   readonly signal: AbortSignal
 }
 
-/** A node knows a later write of the path, which approves nothing. */
+/** A node's report of a later write that ended the approval. */
 export interface Dissent {
   readonly nodeId: string
   readonly write: HistoryView
 }
 
-/** Once a majority has confirmed, a silent node is waited for no longer than this. */
+/** How long to wait for the remaining nodes once a majority has confirmed. */
 const graceMs = 2_000
-/** An address is dialled again, because a load balancer may lead to another node. */
+/** Pause before dialling an address again. A load balancer may then route to another node. */
 const redialMs = 200
 const catchUp = { pauseMs: 20, times: 50 }
 
-/** Null: the approval holds. Throws NO_QUORUM. */
+/** Returns null if the approval is still valid. Throws NO_QUORUM. */
 export async function askMajority(poll: Poll): Promise<Dissent | null> {
   const { voters, addresses } = poll
   const needed = Math.floor(voters.length / 2) + 1
@@ -86,7 +87,7 @@ export async function askMajority(poll: Poll): Promise<Dissent | null> {
   )
 }
 
-/** Null: no node answers there, or its answer may be out of date. */
+/** Returns null if no node answers at `address`, or if its answer may be stale. */
 async function askOnce(
   address: string,
   { approval, dial, signal }: Poll,
@@ -105,7 +106,7 @@ async function askOnce(
       if (write !== undefined && checkDeployment(write, deployment).kind !== 'approved') {
         return { nodeId, write }
       }
-      // A node without a leader may have missed a revocation, and one may be in its log and not yet applied.
+      // A node without a leader may have missed a revocation. A revocation may also be in its log but not yet applied.
       if (!ready) return null
       if (write !== undefined && revision >= lastIndex) return { nodeId }
       await pause(catchUp.pauseMs, signal)

@@ -1,11 +1,11 @@
-/** What a CI system says about the job that runs this command. It is the job's own claim. */
+/** Reads the details of the current job from the CI system's variables. They are not verified. */
 import type { DeploymentSource } from '../../client/deployments/index.js'
 import type { CliEnvironment } from '../environment.js'
 
 export interface CiRun {
   /** The same for every attempt of a job. */
   readonly source: DeploymentSource
-  /** Who started the job, and its address. It differs between attempts, so it goes into the reason only. */
+  /** Who started the job, and its URL. This differs between attempts, so it goes only into the reason. */
   readonly started?: string
   /** The accounts that started the job or ran it again, such as `github:Bob`. */
   readonly accounts: readonly string[]
@@ -47,7 +47,7 @@ export function ciRunOf(variables: CliEnvironment['variables']): CiRun {
   return { source: {}, accounts: [] }
 }
 
-/** Everybody who reads the change would read a token in a clone's address, for good. */
+/** Strips credentials from a URL. A token in a change would be visible to every reader, permanently. */
 export function withoutCredentials(address: string): string {
   return address.replace(/^([a-z+]+:\/\/)[^/]*@/i, '$1')
 }

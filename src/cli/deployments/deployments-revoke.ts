@@ -42,7 +42,7 @@ export function define(command: Command, open: OpenSession): void {
         await decide(session, 'rollback', [changeId], reason === undefined ? {} : { reason })
         return
       }
-      // As a rollback it does not wait for the bake time, nor for a freeze of ordinary changes.
+      // A rollback is not delayed by the bake time or by a freeze of ordinary changes.
       const isRollback = isUndoable && hasFeature(await client.status(), 'rollback')
       const request = {
         ops: [{ action: 'delete', path: entry.path } as const],
@@ -63,7 +63,7 @@ While you may roll back the change that approved it, this does so at once.
 Otherwise it proposes a change, and the approval holds until that one is approved.
 Revoking stops new deployments. It does not stop what is running.`
 
-/** `digest`: whole, or its beginning. */
+/** `digest` may be a prefix. */
 async function findApproval(
   client: CountersignClient,
   target: string,
@@ -85,7 +85,7 @@ async function findApproval(
   )
 }
 
-/** Whether rolling the change back deletes this approval and does nothing else. */
+/** Returns true if rolling the change back would delete this approval and nothing else. */
 function onlyAdded({ state, activation, wayBack }: ChangeView, entry: EntryView): boolean {
   const [write, ...others] = activation?.written ?? []
   return (

@@ -170,7 +170,7 @@ async function trustOf(session: Session, { policy, level }: Options): Promise<Tr
   return trustInFolder(await session.cluster())
 }
 
-/** An empty one is none, so that a job can pass on a parameter that is mostly not set. */
+/** Treats an empty --again as absent, so that a job can pass on an optional parameter. */
 function againOf({ again = '', reason = '' }: Options): { readonly again?: string } {
   if (again === '') return {}
   if (!/^[0-9a-f]{8,32}$/i.test(again)) {
@@ -185,7 +185,7 @@ function againOf({ again = '', reason = '' }: Options): { readonly again?: strin
   return { again: again.toLowerCase() }
 }
 
-/** Before the wait, not after it. */
+/** Checks that the receipt can be written, so that the gate fails before the wait and not after it. */
 async function refuseUnwritable(file: string, artifact: string): Promise<void> {
   if (file === artifact) throw usage('The receipt would overwrite the artifact.')
   const found = await stat(file).catch(() => null)

@@ -1,4 +1,6 @@
-/** What a waiting gate says. Whole lines, and only news: a CI log cannot redraw a line, and is read afterwards. */
+/**
+ * Progress output of a waiting gate. It prints whole lines and only what is new, because a CI log cannot redraw a line.
+ */
 import type { CountersignError } from '../../base/errors.js'
 import { commentLine, isOpenState, plainWords } from '../../client/review/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
@@ -8,7 +10,7 @@ import { explanationLines } from '../present/state.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText, timeText } from '../../base/time-text.js'
 
-/** Some CI systems end a job that is silent for ten minutes. */
+/** How long the gate may print nothing. Some CI systems kill a job that is silent for ten minutes. */
 const quietMs = { first: 60_000, most: 300_000 }
 
 const did: Readonly<Record<DecisionView['decision'], string>> = {
@@ -40,7 +42,7 @@ export class Progress {
     this.#saidMs = this.#nowMs()
   }
 
-  /** New decisions, and what the change waits for if that is different now. */
+  /** Reports new decisions, and what the change waits for if that has changed. */
   seen(change: ChangeView): void {
     if (this.#isAway) this.#event('The cluster answers again.')
     this.#isAway = false
@@ -62,7 +64,7 @@ export class Progress {
     this.say(...explanationLines(change, { style: this.#log.remarkStyle, nowMs: this.#nowMs() }))
   }
 
-  /** The cluster cannot answer now, and is asked again. */
+  /** Reports that the cluster is unavailable and that the gate will retry. */
   away(error: CountersignError): void {
     const { message } = explain(error)
     if (this.#isAway) this.#stillWaiting(message)
@@ -83,7 +85,7 @@ export class Progress {
   }
 }
 
-/** Not escaped. */
+/** Describes what blocks the change. The caller must escape the text. */
 export function waitsFor({ explanation: { blocked } }: ChangeView): string {
   return blocked.length === 0
     ? 'It has its approvals, and is not activated yet.'

@@ -1,4 +1,4 @@
-/** The change that asks for a deployment. */
+/** Proposes the change that requests a deployment. */
 import { randomUUID } from 'node:crypto'
 import type { Hex16, Hex32 } from '../../approval/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
@@ -23,23 +23,23 @@ export interface DeploymentRequest {
   readonly title?: string
   /** Lines of the reason. */
   readonly reasons: readonly string[]
-  /** Accounts of who asked for it. */
+  /** Accounts of the people who requested the deployment. */
   readonly requesters: readonly string[]
   /** Time to collect approvals, if shorter than the policy's. */
   readonly open?: string
-  /** Of an AI agent that runs the gate. */
+  /** The model name, if an AI agent runs the gate. */
   readonly model?: string
 }
 
-/** Somebody else was quicker, with this id or on this path. */
+/** Errors that mean that another proposal took this id or path first. */
 const overtaken: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN', 'STALE_BASE'])
 
 const derivedIdsMax = 4
 
 /**
- * Jobs that see the same history derive the same id, so the cluster takes one proposal and refuses the others.
- * `taken` counts such refusals: a change on other paths may hold an id too. Anybody can work these ids out and
- * take them first, so after a few the id is random.
+ * Derives the change id. Jobs that see the same history derive the same id, so the cluster accepts only one of their
+ * proposals. `taken` counts the refusals so far, since an unrelated change may hold an id. An attacker can predict
+ * these ids and take them first, so after a few attempts the id is random.
  */
 export function changeIdFor(
   clusterId: Hex32,
@@ -53,7 +53,7 @@ export function changeIdFor(
   return sha256Hex(encodeCanonical(named)).slice(0, 32)
 }
 
-/** False when somebody else was quicker: then look again. */
+/** Returns false if another proposal won the race. The caller should then read the state again. */
 export async function proposeDeployment(
   { session, client, log }: { session: Session; client: CountersignClient; log: Output },
   { deployment, title, reasons, requesters, open, model }: DeploymentRequest,
@@ -64,7 +64,7 @@ export async function proposeDeployment(
   const isAgent = await isAgentIn(client, author.person)
   const asked = await lookUpRequesters(session, client, requesters)
   const { objection } = standing
-  // Approvers must know what was said before.
+  // Approvers must see the earlier objection.
   const before = objection ? [`${askedAgain} ${objection.text}`] : []
   const reason = [...before, ...reasons, ...asked.caveats].join('\n')
   const { message, reviewed } = await composeChange(
@@ -87,7 +87,7 @@ export async function proposeDeployment(
   if (message.body.base[0]?.modRevision !== standing.modRevision) return false
   const signsAs = isAgent ? [] : signatoryLines(message.body, (await session.cluster()).name)
   log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), ...signsAs, '')
-  // A pipeline has nobody to ask, even where its runner gives it a terminal.
+  // An agent is never prompted, even if its CI runner provides a terminal.
   if (!isAgent) await session.confirm(proposalQuestion([{ title: message.body.title }]))
   try {
     await client.propose(await signAsync(message, signer))
@@ -95,7 +95,8 @@ export async function proposeDeployment(
   } catch (thrown) {
     const error = explainUnsatisfiable(thrown, asked)
     if (overtaken.has(error.code)) return false
-    // From feature level 11 the nodes take a proposal with the id of another person's change for a forbidden revision.
+    // From feature level 11, the nodes refuse a proposal with the id of another person's change as a forbidden
+    // revision.
     if (!errorTable[error.code].retryable && (await isTaken(client, changeId))) return false
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
     const next = `Check --for, and that a rule lets ${author.person} propose on ${deploymentPath(deployment).replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
@@ -118,10 +119,10 @@ async function isAgentIn(client: CountersignClient, person: string): Promise<boo
   return document?.kind === 'agent'
 }
 
-/** With the longest digest and words around them, two of these fit the 200 bytes of a title. */
+/** Two names of this length, the short digest and the connecting words fit into the 200 bytes of a title. */
 const nameBytesMax = 76
 
-/** `Deploy payments:1.4 (sha256:3f2a9c01b7de) to prod/payments`. The value has the whole name. */
+/** For example `Deploy payments:1.4 (sha256:3f2a9c01b7de) to prod/payments`. The full name is in the value. */
 export function titleFor(verb: 'Deploy' | 'Revoke', deployment: Deployment): string {
   const { artifact, digest, target } = deployment
   const short = shortDigest(digest)

@@ -22,7 +22,7 @@ interface DeploymentRecord {
   readonly revision: Revision
 }
 
-/** A node bounds what one caller may ask at a time. */
+/** A node limits the concurrent requests of one caller. */
 const pathsAtOnce = 16
 
 export async function readRecord(
@@ -54,7 +54,10 @@ async function activePaths(client: CountersignClient, query: Query): Promise<Pat
     .map(({ path }) => path)
 }
 
-/** Of the latest changes. Revocations are changes too, so more are read until there are enough paths. */
+/**
+ * Returns the deployment paths of the latest changes. Revocations are changes too, so it reads more until it has enough
+ * paths.
+ */
 async function writtenPaths(client: CountersignClient, query: Query): Promise<Path[]> {
   const { prefix, local } = query
   const states = ['ACTIVE', 'ROLLED_BACK'] as const

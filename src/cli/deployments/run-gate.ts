@@ -26,11 +26,11 @@ import { votersOf } from './voters.js'
 
 export interface GateRequest extends DeploymentRequest, Trusted {
   readonly waitMs: number
-  /** The first digits of the change whose rejection, withdrawal or revocation is to be asked about again. */
+  /** Id prefix of the rejected, withdrawn or revoked change that `--again` overrides. */
   readonly again?: string
-  /** Address of the page, if people do not open a node's own. */
+  /** URL of the web page. The default is the page of a node. */
   readonly page?: string
-  /** The word of the node that answers is enough for "not revoked". */
+  /** Skips asking a majority whether the approval was revoked. */
   readonly trustsOneNode: boolean
 }
 
@@ -41,15 +41,18 @@ export interface Passed {
 
 interface Surroundings extends Asker {
   readonly session: Session
-  /** For people, also beside `--json`. */
+  /** Human-readable progress, printed even with `--json`. */
   readonly log: Output
   readonly signal: AbortSignal
 }
 
-/** No watch reports decisions, so the change is read again and again. People take minutes: a second is enough. */
+/** Polling interval. No watch reports decisions, and a second is enough because people take minutes. */
 const pauseMs = { first: 100, most: 1000 }
 
-/** Each lost race is a proposal that the next look finds. So many in a row mean that the ids are held on purpose. */
+/**
+ * After a lost race, the next poll normally finds the winning proposal. This many losses mean that the ids are being
+ * taken deliberately.
+ */
 const racesMax = 16
 
 const objectionCodes: Readonly<Record<Objection['kind'], ErrorCode>> = {
@@ -62,7 +65,7 @@ export class Gate {
   readonly #around: Surroundings
   readonly #request: GateRequest
   readonly #progress: Progress
-  /** The change that is waited for, and its address on the page. */
+  /** The change that the gate waits for, and its URL on the web page. */
   #followed: { readonly changeId: Hex16; readonly url: string } | null = null
   #racesLost = 0
 
@@ -89,7 +92,7 @@ export class Gate {
     }
   }
 
-  /** Does all that can be done now. A change is one that is still open. */
+  /** Polls once, proposing the change if necessary. Returns the approval, or the change if it is still open. */
   async #look(): Promise<Passed | ChangeView> {
     const { client, clusterId } = this.#around
     const { deployment } = this.#request
@@ -105,7 +108,7 @@ export class Gate {
     const { value: change } = await client.getChange(this.#followed.changeId)
     this.#progress.seen(change)
     if (isOpenState(change.state) && asksFor(change, clusterId, deployment)) return change
-    // The value decides: another change may have approved the same digest, or this one may be revoked already.
+    // Check the stored value: another change may have approved the same digest, or this one may already be revoked.
     const standing = await standingOf(this.#around, deployment)
     if (standing.kind === 'approved') return this.#verify(standing.changeId)
     const isOverruled = change.activation !== undefined || isClosedAsTwin(change)
@@ -141,7 +144,7 @@ export class Gate {
     )
   }
 
-  /** Of a node that answers. */
+  /** Returns the page URL of a node that answers. */
   async #pageOfNode(): Promise<string> {
     const { session, client } = this.#around
     const { nodes } = await session.cluster()
@@ -191,7 +194,7 @@ export class Gate {
     return this.#failure(objectionCodes[kind], text, next, changeId)
   }
 
-  /** It ended without an approval, and nobody has said no. */
+  /** The error for a change that ended with neither an approval nor an objection. */
   #lapsed({ changeId, state, closed, author }: ChangeView): CountersignError {
     const id = shortId(changeId)
     const next = 'Run the job again. It proposes a new change.'
@@ -212,7 +215,7 @@ export class Gate {
     return this.#failure('DEPLOYMENT_PENDING', message, next)
   }
 
-  /** One exit code, whatever was the last reason to try again. */
+  /** Maps every retryable error to the same exit code. */
   #unanswered(error: CountersignError): CountersignError {
     const { next: own } = error.details
     const next = `${typeof own === 'string' ? own : 'Check the cluster with `countersign status`.'} Running the job again is safe.`
