@@ -74,6 +74,9 @@ export const slowFiles = [
   'test/storage/audit-log/log-mirror.test.ts',
   'test/storage/corruption-sweep.test.ts',
   'test/storage/crash-points.test.ts',
+  'test/storage/damage.test.ts',
+  'test/storage/leveldb-snapshots.test.ts',
+  'test/storage/log-store.test.ts',
   'test/system/cluster/linearizability.test.ts',
   'test/system/cluster/setup.test.ts',
   'test/system/process/attack.test.ts',
@@ -93,6 +96,7 @@ export const slowFiles = [
   'test/system/process/kill-loop.test.ts',
   'test/system/process/manifests.test.ts',
   'test/system/process/own-node-keys.test.ts',
+  'test/system/process/pruned-log.test.ts',
   'test/system/process/response.test.ts',
   'test/system/process/restore.test.ts',
   'test/system/process/signals.test.ts',
@@ -133,7 +137,7 @@ const waiting = [
 ]
 
 /** These files change the time zone, which the browser tests must share with their browser. */
-const ownProcess = ['test/web/sentences.test.ts', 'test/web/typed.test.ts']
+const ownProcess = ['test/web/parse-search.test.ts', 'test/web/sentences.test.ts']
 
 /** These tests use virtual time or none, so they may run at a low priority. */
 const computing = [

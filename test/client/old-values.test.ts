@@ -9,7 +9,7 @@ import { minute } from '../support/state-machine/harness.js'
 function sourceOf(harness: ReceiptHarness, asked: string[] = []): OldValueSource {
   const genesis = encodeCanonical(harness.genesis as unknown as Json)
   const check = createWriteCheck({ genesis, restores: harness.restores })
-  // A world makes one receipt at a time.
+  // A harness makes one receipt at a time.
   let receipt = Promise.resolve<Uint8Array | null>(null)
   const receiptOf = (changeId: string) =>
     (receipt = receipt.then(() => (changeId === '' ? null : harness.receiptBytes(changeId))))

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import t from 'tap'
-import { repositoryFiles, repositoryRoot } from '../support/repository.js'
+import { readRepositoryFile, repositoryFiles, repositoryRoot } from '../support/repository.js'
 
 interface Group {
   readonly files: readonly string[]
@@ -43,4 +43,16 @@ await t.test('the quick set has a file of every folder', async (t) => {
 await t.test('each file is in exactly one process', async (t) => {
   const { waiting, computing } = planOf(files)
   t.same([...waiting, ...computing].flatMap((group) => group.files).sort(), files)
+})
+
+await t.test('a page test that sets the time zone has a process of its own', async (t) => {
+  const shared = planOf(files).waiting.flatMap((group) =>
+    group.files.length > 1 ? group.files : [],
+  )
+  t.same(
+    shared.filter(
+      (file) => file.startsWith('test/web/') && readRepositoryFile(file).includes("['TZ']"),
+    ),
+    [],
+  )
 })

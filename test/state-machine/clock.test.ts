@@ -248,7 +248,7 @@ await t.test('whoever judges the audit log again finds the same', (t) => {
   t.end()
 })
 
-/** What happens in a world, by numbers. */
+/** What happens in a harness, by numbers. */
 const steps = fc.array(
   fc.record({
     what: fc.constantFrom(

@@ -11,7 +11,7 @@ import { json, minute, outcome, person } from '../support/state-machine/harness.
 const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] } as const
 const newerHarness = () => new AuditHarness({ prod: { bake: { for: '15m' }, rollback } }, 11)
 
-/** Applies it to the world and to a copy that has just started. */
+/** Applies it to the harness and to a copy that has just started. */
 async function applyCold(t: Test, harness: AuditHarness, command: Command) {
   const copy = await storedCopyOf(harness)
   const entry = { index: harness.index + 1, term: 1, command }

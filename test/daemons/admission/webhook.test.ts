@@ -1,4 +1,4 @@
-/** The webhook over TLS, with its copy of a signed world. */
+/** The webhook over TLS, with its copy of a ReceiptHarness. */
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import https from 'node:https'
 import path from 'node:path'
@@ -55,7 +55,7 @@ function cluster(t: Test): Promise<Upstream> {
 async function webhookBelow(t: Test, on: Upstream, options: Partial<AdmissionOptions> = {}) {
   const { harness } = on
   const events: AdmissionEvent[] = []
-  /** How far its clocks have run since the world last moved. */
+  /** How far its clocks have run since the harness last moved. */
   const passed = { wallMs: 0, elapsedMs: 0 }
   const directory = options.directory ?? path.join(t.testdir(), 'copy')
   const admission = await startAdmission({
@@ -73,7 +73,7 @@ async function webhookBelow(t: Test, on: Upstream, options: Partial<AdmissionOpt
   t.teardown(() => admission.stop())
   const ask = async (n: number, request: object = {}) =>
     (await post(admission.url, reviewBody(pod(imageOf(n)), request), { ca })).response
-  /** Until it has all that the world has certified. */
+  /** Until it has all that the harness has certified. */
   async function caughtUp(changeId: string): Promise<void> {
     on.cluster.deliver()
     const revision = harness.machine.reads.change(changeId)?.activation?.index ?? Infinity

@@ -286,7 +286,7 @@ export class StateMachineHarness {
     } = {},
   ): Extract<Command, { kind: 'checkpoint' }> {
     const facts = this.machine.audit()
-    if (facts === null) throw new Error('this world has no audit log')
+    if (facts === null) throw new Error('this state has no audit log')
     const { size = facts.size, root = facts.root, origin = facts.origin } = fields
     const { log = this.majority[0] ?? '', cosigners = this.majority } = fields
     const text = renderCheckpoint({ origin, size: BigInt(size), root })
