@@ -1,4 +1,4 @@
-/** What the command line touches of the process around it, so that a test can stand in for it. */
+/** The command line's access to its process, as an interface that tests can replace. */
 import { hostname } from 'node:os'
 import { setTimeout as delay } from 'node:timers/promises'
 import { version } from '../base/version.js'
@@ -12,40 +12,39 @@ export interface TextSink {
   readonly isTerminal: boolean
   /** Width of the terminal in columns; 80 when unknown. */
   readonly columns: number
-  /** Written, and not yet taken by a slow reader. */
+  /** Bytes written but not yet consumed by a slow reader. */
   readonly waitingBytes?: number
 }
 
 export interface CliEnvironment {
-  /** Variables of the process. */
+  /** Environment variables. */
   readonly variables: Readonly<Record<string, string | undefined>>
   readonly workingDirectory: string
   readonly stdout: TextSink
   readonly stderr: TextSink
   readonly stdinIsTerminal: boolean
-  /** What another program writes to this one. */
   readonly stdin: AsyncIterable<Uint8Array>
-  /** One line typed by a person, without echo when `hidden`; null at the end of input. */
+  /** Prompts for one line, without echo if `hidden`. Resolves to null at the end of input. */
   ask(question: string, options?: { readonly hidden?: boolean }): Promise<string | null>
-  /** The whole terminal, until it is closed. Only where stdin and stdout are one. */
+  /** Takes over the whole terminal until the screen is closed. Both stdin and stdout must be a terminal. */
   openScreen(events: ScreenEvents): Promise<Screen>
   wallMs(): number
   connect(options: ConnectOptions): Promise<CountersignClient>
-  /** Calls back on SIGINT, SIGTERM, or when the terminal is closed; returns the way to stop listening. */
+  /** Calls back on SIGINT, SIGTERM or SIGHUP. Returns a function that removes the listeners. */
   onInterrupt(callback: () => void): () => void
   /**
-   * For a command that serves until it is stopped: an output that is full or closed costs it lines, and SIGHUP ends
-   * it only in a terminal.
+   * Marks the command as long-running. A full or closed output then drops lines instead of ending the process, and
+   * SIGHUP stops it only in a terminal.
    */
   outliveOutput(): void
 }
 
 interface ProcessEnvironment extends CliEnvironment {
-  /** Sends what is left of the trace, if there is one and its collector is quick, and the last lines. */
+  /** Flushes pending output, and the trace if its collector answers quickly. */
   finish(): Promise<void>
 }
 
-/** A reader of a server's output that takes nothing for so long at the end keeps the process no longer. */
+/** How long a long-running command waits at exit for a slow reader of its output. */
 const lastLinesMs = 1000
 
 export function processEnvironment(): ProcessEnvironment {
@@ -57,7 +56,7 @@ export function processEnvironment(): ProcessEnvironment {
     workingDirectory: process.cwd(),
     stdout: sinkOf(process.stdout),
     stderr: sinkOf(process.stderr),
-    // Node makes the stream when it is first asked for, and most commands read nothing.
+    // A getter, because Node creates the stream on first access and most commands never read it.
     get stdinIsTerminal() {
       return process.stdin.isTTY
     },
@@ -111,21 +110,21 @@ function sinkOf(stream: NodeJS.WriteStream): TextSink {
     get waitingBytes() {
       return stream.writableLength
     },
-    // Read each time, since a window can be resized. A terminal without a size says 0.
+    // A getter, because the window can be resized. A terminal without a size reports 0.
     get columns() {
       return stream.isTTY && stream.columns > 0 ? stream.columns : 80
     },
   }
 }
 
-/** `countersign list | head` closes the pipe early: that is no failure of ours. */
+/** A pipe that is closed early, as in `countersign list | head`, is not a failure. */
 function ignoreClosedPipe(isServer: () => boolean): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (isServer()) return
     if (error.code !== 'EPIPE') throw error
     process.exit(0)
   })
-  // Nobody is left to be told.
+  // There is nowhere left to report an error on stderr.
   process.stderr.on('error', () => undefined)
 }
 
@@ -137,7 +136,7 @@ function emptied(stream: NodeJS.WriteStream): Promise<void> {
   })
 }
 
-/** Traces of the command line's own calls, where the environment names a collector as OpenTelemetry has it. */
+/** Traces the command's RPCs if the standard OpenTelemetry variables name a collector. */
 class Traces {
   readonly #url: string | undefined
   #tracing: Promise<Tracing> | undefined
@@ -147,7 +146,7 @@ class Traces {
     this.#url = own ?? (base && `${base.replace(/\/$/, '')}/v1/traces`)
   }
 
-  /** Undefined where nobody collects them; then nothing is loaded either. */
+  /** Returns undefined, without loading the tracing code, if no collector is configured. */
   begin(): Promise<Tracing> | undefined {
     const url = this.#url
     if (url === undefined || url === '') return undefined

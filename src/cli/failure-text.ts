@@ -1,4 +1,4 @@
-/** An error in words for the person who typed the command: what happened, the facts, and what to do next. */
+/** Formats an error for the user: what happened, the details, and what to do next. */
 import { errorTable, type CountersignError } from '../base/errors.js'
 import { plainWords } from '../client/review/index.js'
 import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
@@ -10,8 +10,8 @@ export interface FailureContext {
 }
 
 /**
- * A person reads the message first, so at a terminal the code comes last. Scripts read the first line of stderr,
- * which is `error CODE: message` everywhere else.
+ * At a terminal the message comes first and the code last. Elsewhere the first line is `error CODE: message`, which
+ * scripts parse.
  */
 export function failureLines(
   error: CountersignError,
@@ -21,7 +21,7 @@ export function failureLines(
   const { code, details } = error
   const { message, next, showsDetails } = explain(error, options)
   const text = message.split('\n').map(escapeSentence).join('\n')
-  // Saying no is not an error.
+  // A cancellation is not shown as an error.
   if (code === 'CANCELLED') return [text]
   const { requestId } = details
   const facts = showsDetails ? detailLines(error) : []
@@ -42,7 +42,7 @@ interface Explanation {
   readonly showsDetails: boolean
 }
 
-/** Not escaped yet. */
+/** Returns the message and the next step. The caller must escape them. */
 export function explain(error: CountersignError, context: FailureContext = {}): Explanation {
   const own = noAnswerText(error, context) ?? refusalText(error)
   const given = error.details['next']
@@ -54,7 +54,7 @@ export function explain(error: CountersignError, context: FailureContext = {}): 
   }
 }
 
-/** What the error table says after its first sentence. */
+/** Returns the error table's text after its first sentence. */
 function nextStepInTable(error: CountersignError): string {
   const { sentence } = errorTable[error.code]
   const rest = sentence.slice(firstSentence(sentence).length).trim()
@@ -66,7 +66,7 @@ function firstSentence(sentence: string): string {
   return end < 0 ? sentence : sentence.slice(0, end + 1)
 }
 
-/** Shown elsewhere, or of no use to a person; `--json` has them all. */
+/** Details that are shown elsewhere or do not help a person. `--json` includes them all. */
 const hiddenDetails: ReadonlySet<string> = new Set([
   ...['next', 'requestId', 'logIndex', 'repeated', 'revision'],
   ...['verdict', 'findings', 'cosignatures', 'level', 'change', 'promised'],
@@ -76,13 +76,13 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   ...['tried', 'deadlineMs'],
   // The message says how far the two clocks are apart.
   'serverTimeMs',
-  // What `check` compared with, and what `drift` found to be the same.
+  // Details of `check` and `drift`, which print their own report.
   ...['settings', 'knownGood', 'compared', 'same', 'differences'],
   // For several decisions, the message names those that failed.
   'changes',
 ])
 
-/** Facts that help a person and are not in the message: a short list of scalars and paths. */
+/** Lists up to eight short details that the message does not already contain. */
 function detailLines({ details, message }: CountersignError): string[] {
   const lines: string[] = []
   for (const [name, value] of Object.entries(details)) {
@@ -96,15 +96,15 @@ function detailLines({ details, message }: CountersignError): string[] {
   return lines.slice(0, 8)
 }
 
-/** What the command line says instead of the error's own words. The details are not listed then. */
+/** The command line's replacement for an error's text. If there is one, the details are not listed. */
 interface OwnText {
   readonly message?: string
   readonly next?: string
 }
 
 /**
- * The client has given up after trying every node. Its own advice is for programs, which can send the same signed
- * bytes again. A person cannot: running the command again signs a new message.
+ * Rewords the error of a client that has tried every node. The client's advice is for programs, which can resend the
+ * same signed bytes. A user cannot: running the command again signs a new message.
  */
 function noAnswerText(
   { code, details }: CountersignError,
@@ -133,7 +133,7 @@ function noAnswerText(
   }
 }
 
-/** Refusals whose message says it all, some with a better next step than the error table has for their code. */
+/** Handles refusals whose message needs no details. Some get a better next step than the error table has. */
 function refusalText({ code, message, details }: CountersignError): OwnText | undefined {
   switch (code) {
     case 'AUTHOR_NOT_ALLOWED':

@@ -1,4 +1,4 @@
-/** People, keys, groups and policies as they stand in the cluster now. */
+/** Reads the current people, keys, groups, policies, nodes and freezes from the cluster. */
 import {
   decodeDocuments,
   featureLevelMax,
@@ -20,7 +20,7 @@ import type { ChangeSummary, EntryView, KeyStanding } from '../state-machine/ind
 export interface Governance {
   readonly people: readonly Person[]
   readonly keys: readonly PersonKey[]
-  /** By key id; empty when the node is of a build that does not tell. */
+  /** Keyed by key id. Empty if the node's version does not report them. */
   readonly standings: ReadonlyMap<string, KeyStanding>
   readonly groups: readonly Group[]
   readonly governed: Governed
@@ -42,7 +42,7 @@ export async function readGovernance(
   const entries = [...(people?.value ?? []), ...others.flatMap(({ value }) => value)]
   const decoded = decodeDocuments(entries.flatMap(putOf))
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
-  // Genesis gives the floor and the nodes; what it says of people may have been replaced since.
+  // Take only the minimum approvals and the nodes from genesis. Its other documents may have been replaced since.
   const empty = governedBy({ ...genesis, people: [], keys: [], groups: [], policies: [] })
   const governed = overlay(empty, decoded.documents)
   return {
@@ -63,10 +63,9 @@ function putOf({ path, content }: EntryView): Op[] {
   return content.kind === 'value' ? [{ action: 'put', path, value: content.value }] : []
 }
 
-/** Nodes as the approved documents have them, and the open changes that are about one. */
 export const nodePath = (id: string): string => `/sys/nodes/${id}`
 
-/** By id. */
+/** Returns the approved nodes, sorted by id. */
 export async function readNodes(
   client: CountersignClient,
   options: { readonly signal?: AbortSignal } = {},
@@ -101,7 +100,7 @@ export interface NamedFreeze extends Freeze {
 
 export const freezePrefix = '/sys/freezes/'
 
-/** By their beginning. */
+/** Returns the freezes, sorted by start time. */
 export async function readFreezes(client: CountersignClient): Promise<readonly NamedFreeze[]> {
   const { value } = await client.list(freezePrefix)
   const found = value.flatMap(({ path, content }): NamedFreeze[] => {

@@ -3,10 +3,10 @@ import { processEnvironment } from './environment.js'
 import { runCommandLine } from './program.js'
 
 const environment = processEnvironment()
-// No `await` out here: the bundle is CommonJS. A command whose promise is never settled has not succeeded.
+// No top-level `await`, because the bundle is CommonJS. Preset a failure, in case the command's promise never settles.
 process.exitCode = errorTable.INTERNAL.exit
 void runCommandLine(process.argv.slice(2), environment).then(async (exitCode) => {
   await environment.finish()
-  // A connection to a node that hangs would keep the process alive after its last word.
+  // Exit explicitly, because a connection to a hung node would keep the process alive.
   process.exit(exitCode)
 })

@@ -1,6 +1,6 @@
 /**
- * Where a deployment stands: approved, asked for, refused, or none of these. All of it is read from the cluster, so
- * the gate keeps no state, and every attempt of a job comes to the same answer.
+ * Determines the status of a deployment: approved, requested, refused, or none of these. Everything is read from the
+ * cluster, so the gate keeps no state and every attempt of a job gets the same answer.
  */
 import type { Hex16, Hex32, Id, Revision } from '../../approval/index.js'
 import {
@@ -27,28 +27,28 @@ export type Standing =
 
 export interface Unasked {
   readonly kind: 'unasked'
-  /** The latest one. It holds until somebody asks again on purpose, by naming its change. */
+  /** The latest objection. It applies until `--again` names its change. */
   readonly objection: Objection | null
-  /** The newest change of the path, whatever it says. */
+  /** The newest change on the path, in any state. */
   readonly newest: Hex16 | null
-  /** Of the path; 0 when it is not set. */
+  /** The path's revision, or 0 if the path is not set. */
   readonly modRevision: Revision
 }
 
 export interface Asker {
   readonly client: CountersignClient
   readonly clusterId: Hex32
-  /** Who runs the gate; undefined when nobody is named. */
+  /** The person that the gate runs as, if any. */
   readonly person: Id | undefined
 }
 
-/** The reason of a change that the gate proposes after an objection begins with this. */
+/** Prefix of the reason of a change that the gate proposes after an objection. */
 export const askedAgain = 'Asked again.'
 
 export async function standingOf(asker: Asker, deployment: Deployment): Promise<Standing> {
   const { client, clusterId } = asker
   const path = deploymentPath(deployment)
-  // The changes first: one that becomes active between the two reads then shows in the write.
+  // List the changes first, so that one that becomes active between the two reads appears in the write.
   const { value: listed } = await client.listChanges({ prefix: path })
   const [write] = (await client.history(path, { limit: 1 })).value
   const summaries = listed.filter(({ paths }) => paths.includes(path))
@@ -58,14 +58,14 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
 
   const changes: ChangeView[] = []
   for (const { changeId, updatedIndex, state } of summaries) {
-    // The last write of the path has settled all that was said before it.
+    // The last write of the path supersedes all changes that were closed before it.
     if (!isOpenState(state) && updatedIndex <= (write?.modRevision ?? 0)) continue
     const { value: change } = await client.getChange(changeId)
     if (setsPath(change, clusterId, path) && !isClosedAsTwin(change)) changes.push(change)
   }
   if (overruled !== undefined) changes.push(overruled)
   const veto = lastVeto(changes)
-  // The oldest one, so that all jobs wait for the same.
+  // Take the oldest, so that all jobs wait for the same change.
   const asked = changes.findLast(
     (change) =>
       isOpenState(change.state) &&
@@ -82,14 +82,20 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
   }
 }
 
-/** Anybody who may propose can withdraw a change of their own, so only that of the gate's own change is a no. */
+/**
+ * Returns the change's objection. A withdrawal counts only for the gate's own changes, because any proposer can open a
+ * change and withdraw it.
+ */
 export function objectionFor({ person }: Asker, change: ChangeView): Objection | null {
   const objection = objectionIn(change)
   const isOthers = person !== undefined && change.revisions[0]?.author !== person
   return objection?.kind === 'withdrawn' && isOthers ? null : objection
 }
 
-/** The vetoed change that this approval went around. Below feature level 11 a veto closes no twin. */
+/**
+ * Returns the vetoed change that this approval bypassed. Below feature level 11, a veto does not close identical open
+ * changes.
+ */
 async function vetoAgainst(
   write: HistoryView,
   summaries: readonly ChangeSummary[],
@@ -119,8 +125,8 @@ function lastVeto(changes: readonly ChangeView[]): ChangeView | undefined {
 }
 
 /**
- * Proposed after the veto and on purpose: with `--again`, or by a person by hand. So its approvers have seen the
- * veto, which those of a twin that was open at the time may not have.
+ * Returns true if the change was proposed deliberately after the veto: with `--again`, or manually by a person. Its
+ * approvers have then seen the veto, unlike those of an identical change that was already open.
  */
 function isAskedAgain(change: ChangeView, veto: ChangeView, clusterId: Hex32): boolean {
   const { body, rationale = '' } = openRevision(change, { clusterId })
@@ -129,8 +135,8 @@ function isAskedAgain(change: ChangeView, veto: ChangeView, clusterId: Hex32): b
 }
 
 /**
- * By its signed bytes: it approves this artifact and does nothing else, so that nothing rides along. Its source may
- * differ, because two commits can build the same digest.
+ * Checks in the signed bytes that the change approves this artifact and does nothing else. Its source may differ,
+ * because two commits can build the same digest.
  */
 export function asksFor(change: ChangeView, clusterId: Hex32, deployment: Deployment): boolean {
   const opened = openRevision(change, { clusterId })

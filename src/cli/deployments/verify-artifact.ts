@@ -91,10 +91,13 @@ async function trustOf(session: Session, options: Options): Promise<Trust> {
   throw usage('Use --genesis or --policy, not both.')
 }
 
-/** The clock of this machine may be so far behind the cluster's. */
+/** How far this machine's clock may be behind the cluster's. */
 const clockSkewMs = 60_000
 
-/** The age of the approval, not of the file: a node hands out a fresh receipt of a change that was undone by another. */
+/**
+ * Checks the age of the approval, not of the file: a node issues a fresh receipt even for a change that was later
+ * undone.
+ */
 function refuseOld(
   { signed, changeId, deployment, restoredAt }: DeploymentApproval,
   { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },

@@ -1,10 +1,12 @@
-/** The nodes that vote, as far as signatures lead to them from what the gate trusts. */
 import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import { trustInFolder } from '../../client/audit-log/index.js'
 
-/** `receipt`: verified against `trust`. Throws UNPROVEN. */
+/**
+ * Returns the voters, as proven by signatures from what the gate trusts. `receipt` must already be verified against
+ * `trust`. Throws UNPROVEN.
+ */
 export async function votersOf(
   client: CountersignClient,
   receipt: Uint8Array,
@@ -12,13 +14,14 @@ export async function votersOf(
   trust: Trust,
 ): Promise<readonly string[]> {
   let file = fileOf(receipt)
-  // A value from before a restore comes without the later changes of the nodes. The receipt of the last one has them.
+  // The proof of a value from before a restore lacks later membership changes. The receipt of the last such change has
+  // them.
   if (file !== null && !('members' in file)) {
     const query = { prefix: '/sys/nodes/', states: ['ACTIVE'], limit: 1 } as const
     const [last] = (await client.listChanges(query)).value
     if (last !== undefined) file = fileOf(await client.receipt(last.changeId))
   }
-  // A trust policy may list only some of the nodes, so it counts only where genesis does not lead to them.
+  // A trust policy may list only some of the nodes, so use it only if they cannot be derived from genesis.
   const signers = file && (signersOf(file, trustInFolder(cluster)) ?? signersOf(file, trust))
   const names = [...(signers?.witnesses.values() ?? [])].map(({ key }) => key.name)
   const voters = names.flatMap((name) => /\/node\/([^/]+)$/.exec(name)?.[1] ?? [])

@@ -70,7 +70,10 @@ only verified changes (docs/operating.md#federation).
 With --json each event is one line. result.event is brought, refused or
 unreachable.`
 
-/** What may come. Later changes are signed without another question, each on the document as it is then. */
+/**
+ * Describes which changes will be imported. Later changes are signed without another prompt, under the federation
+ * document that is current then.
+ */
 function carriedLines(name: string, { cluster }: Followed): readonly string[] {
   const { carry, after } = cluster
   return carry.map(
@@ -79,7 +82,10 @@ function carriedLines(name: string, { cluster }: Followed): readonly string[] {
   )
 }
 
-/** One cluster that is away or lies holds up neither the others nor this one. */
+/**
+ * Imports the due changes of one cluster. Errors are only reported, so an unreachable or malicious cluster cannot block
+ * the others.
+ */
 async function bringAll(
   session: Session,
   route: Route,
@@ -93,7 +99,7 @@ async function bringAll(
       const nowMs = session.environment.wallMs()
       const step = `${route.name} ${there.changeId} ${next}`
       if (next === 'none' || nowMs < Math.max(dueAt, resting.get(step) ?? 0)) continue
-      // A receipt is some work for the other cluster, and most of what cannot come never will.
+      // Back off after a failure: a receipt is costly for the other cluster, and most failures are permanent.
       resting.set(step, nowMs + retryAfterMs)
       try {
         const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
@@ -103,7 +109,7 @@ async function bringAll(
       } catch (thrown) {
         const error = CountersignError.from(thrown)
         if (errorTable[error.code].retryable) resting.delete(step)
-        // Nodes at rest cosign their state only every two minutes.
+        // Idle nodes cosign their state only every two minutes.
         if (error.code === 'ORIGIN_TOO_EARLY') resting.set(step, nowMs + soonMs)
         else report.refused(route.name, there, error)
       }
@@ -114,7 +120,7 @@ async function bringAll(
   }
 }
 
-/** Says each thing once, however often it is tried. */
+/** Reports each problem once, however often it is retried. */
 class ProgressReport {
   readonly #output: Output
   readonly #said = new Set<string>()

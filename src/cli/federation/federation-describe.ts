@@ -67,7 +67,7 @@ Run it with the folder of the cluster to follow. The people of the other cluster
 review the output and propose it there as /sys/federation/<name>. It lists the
 current nodes and people: create it again when they change.`
 
-/** Its log has another name since it was restored. */
+/** Reads the epoch of a restored cluster, which is part of its log's origin. */
 async function epochOf(client: CountersignClient): Promise<Pick<FederatedCluster, 'epoch'>> {
   const [epoch] = documentsIn((await client.list(epochPath)).value)
   return typeof epoch === 'number' ? { epoch } : {}

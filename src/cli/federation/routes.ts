@@ -1,4 +1,3 @@
-/** Connects to the clusters that the federation commands name. */
 import { readClusterDirectory } from '../../client/index.js'
 import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'

@@ -11,7 +11,7 @@ import {
 } from '../../formats/index.js'
 import { badInput } from '../../base/failures.js'
 
-/** Each of them is asked for by a call of its own. */
+/** Limited because each change costs one RPC. */
 export const changesMax = 200
 const callsAtOnce = 10
 
@@ -22,7 +22,7 @@ export async function recentChanges(
   local: boolean,
 ): Promise<readonly ChangeView[]> {
   const { value: listed } = await client.listChanges({
-    // One that was rolled back since is the most likely cause.
+    // A change that has since been rolled back is the most likely cause.
     states: ['ACTIVE', 'ROLLED_BACK'],
     limit: changesMax,
     local,
@@ -52,8 +52,8 @@ export interface Samples {
 const directions: readonly Direction[] = ['up', 'down', 'either']
 
 /**
- * JSON, not the YAML of documents: measurements have fractions, which nothing that is signed may have. In the
- * exports of monitoring systems and spreadsheets each series is called like its service.
+ * Reads a samples file. Our own format is JSON, because measurements have fractions, which signed documents forbid. In
+ * an export from a monitoring system or spreadsheet, each series is named after its service.
  */
 export async function readSamples(file: string): Promise<Samples> {
   const text = await readSamplesText(file)
@@ -93,7 +93,7 @@ function readOneSeries(fields: Fields, signal: string): Series {
   return series
 }
 
-/** Whatever counts since 1970, from seconds to nanoseconds. */
+/** Converts a Unix time in any unit from seconds to nanoseconds. */
 function millisOf(time: number): number {
   const text = String(time)
   return looksLikeTime(text) ? (readTimes({ cells: [text], placeOf: () => text })[0] ?? time) : time

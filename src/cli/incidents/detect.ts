@@ -23,7 +23,7 @@ interface Options {
   readonly series?: string
 }
 
-/** Around an alert in the picture: enough to see what was usual. */
+/** Samples plotted around an alert: enough to show the baseline. */
 const [samplesBefore, samplesAfter] = [45, 15]
 
 export function define(command: Command, open: OpenSession): void {
@@ -105,7 +105,7 @@ function linesOf(
   ]
 }
 
-/** The usual one: some may be missing. */
+/** Returns the median interval, because some samples may be missing. */
 function intervalOf(samples: readonly Sample[]): number {
   const steps = samples.slice(1).map(({ at }, before) => at - (samples[before]?.at ?? at))
   return upperMedianOf(steps) ?? 0

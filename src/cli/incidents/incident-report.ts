@@ -1,4 +1,4 @@
-/** An incident for a terminal: what happened when, what the detectors saw, and where the audit log has it. */
+/** Renders an incident: its timeline, the detectors' evidence, and its audit log entries. */
 import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
 import { sparkline, type Evidence, type EvidenceSource } from '../../incidents/index.js'
@@ -99,8 +99,8 @@ function auditLines({ changeId, leaves, state }: IncidentView): string[] {
 }
 
 /**
- * An incident as one file that a browser shows without a network: for the review afterwards, and for people
- * without access to the cluster. Everything from the cluster is put in as text.
+ * Renders an incident as a self-contained HTML file, for postmortems and for people without access to the cluster. All
+ * data from the cluster is escaped.
  */
 export function incidentPage(incident: IncidentView, detections: readonly ReadDetection[]): string {
   const { changeId, title, state, timeToDetectMs, timeToRestoreMs, endedAt } = incident
@@ -155,7 +155,7 @@ function detectionPart({ detection, evidence }: ReadDetection, marks: Marks): st
 
 const [width, height, margin] = [720, 160, 24]
 
-/** The course of a source, with lines at the moments that matter as far as they lie within it. */
+/** Plots one source as SVG, with a vertical line for each mark in its time range. */
 function plot({ id, samples }: EvidenceSource, unit: string, marks: Marks): string {
   const times = samples.map(({ at }) => at)
   const values = samples.map(({ value }) => value)
@@ -165,7 +165,7 @@ function plot({ id, samples }: EvidenceSource, unit: string, marks: Marks): stri
     (margin + ((at - first) / (last - first || 1)) * (width - 2 * margin)).toFixed(1)
   const y = (value: number): string =>
     (height - margin - ((value - least) / (most - least || 1)) * (height - 2 * margin)).toFixed(1)
-  // Often a few seconds apart: each name has a place of its own.
+  // The marks are often seconds apart, so each label has its own position.
   const moments = [
     [marks.activatedAt, 'took effect', 'end', margin - 8],
     [marks.began, 'went bad', 'start', margin - 8],

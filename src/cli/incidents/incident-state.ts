@@ -12,7 +12,7 @@ export function tookText(ms: number | undefined): string {
   return ms < 1000 ? `${ms}ms` : lengthText(Math.round(ms / 1000))
 }
 
-/** `+25s`, `-1m 3s`: how far from the moment in which it began. */
+/** Formats the offset from `began`, such as `+25s` or `-1m 3s`. */
 export function relativeText(at: number, began: number): string {
   const seconds = Math.round((at - began) / 1000)
   if (seconds === 0) return '0s'

@@ -59,7 +59,7 @@ function rowOf(name: string, views: readonly NodeView[], style: Style): string[]
   ]
 }
 
-/** The worst that a node says. */
+/** Returns the worst state that any node reports. */
 function stateText(views: readonly NodeView[], style: Style): string {
   if (views.some(isFailing)) return style.red('FAILING: critical signal without data')
   const states = new Set(views.map(({ signal }) => signal.state))

@@ -49,7 +49,7 @@ export function answersJson(answers: readonly NodeAnswer[]): readonly object[] {
   }))
 }
 
-/** During a staged rollout: the units with the change compared with those without it. */
+/** Renders the comparison of units with and without the change during a staged rollout. */
 export function comparedLines(heard: readonly ListSignalsResponse[], style: Style): string[] {
   const rows = heard.flatMap(({ nodeId, signals }) =>
     signals.flatMap((signal) =>
@@ -93,7 +93,7 @@ interface Sample {
   readonly value: number
 }
 
-/** Four digits say what a person can compare at a glance. */
+/** Formats a value with four significant digits, which are easy to compare at a glance. */
 export function valueText(value: number, unit: string): string {
   const text = Math.abs(value) >= 10_000 ? String(Math.round(value)) : value.toPrecision(4)
   const plain = text.includes('e') ? text : String(Number(text))
@@ -102,7 +102,7 @@ export function valueText(value: number, unit: string): string {
 
 const bars = Array.from('▁▂▃▄▅▆▇█')
 
-/** One column an interval, the newest at the right; an interval without a sample stays empty. */
+/** Plots one column per interval, newest on the right. An interval without a sample stays blank. */
 export function plotText(
   samples: readonly Sample[],
   { intervalMs, nowMs, columns }: Readonly<Record<'intervalMs' | 'nowMs' | 'columns', number>>,
@@ -110,7 +110,7 @@ export function plotText(
   const values = samples.map(({ value }) => value)
   const least = Math.min(...values)
   const greatest = Math.max(...values)
-  // What moves by less than a twentieth shall not look like a storm.
+  // The scale spans at least 5% of the value, so that small noise does not look dramatic.
   const range = Math.max(greatest - least, Math.abs(greatest) / 20)
   const plot = Array.from({ length: columns }, () => ' ')
   for (const { at, value } of samples) {

@@ -1,4 +1,7 @@
-/** Asks a person for what options have not said. Each answer is checked at once; nothing is written here. */
+/**
+ * Prompts for the `init` settings that options did not give. Each answer is validated immediately. Nothing is written
+ * here.
+ */
 import { readdir } from 'node:fs/promises'
 import { stringify } from 'yaml'
 import { isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'
@@ -25,7 +28,7 @@ export interface Asked extends Answers {
   readonly places: readonly PlannedNode[]
 }
 
-/** `given`: what needs no question. Throws CANCELLED when the person stops. */
+/** Settings in `given` are not asked for. Throws CANCELLED if the user cancels. */
 export async function askFounders(session: Session, given: Partial<Asked>): Promise<Asked> {
   const { output } = session
   output.note(
@@ -84,7 +87,7 @@ async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
   })
 }
 
-/** As `--node` takes it. */
+/** Converts an answer to the form that `--node` takes. */
 function nodeIn(word: string, at: number): string {
   if (isRequestFile(word)) return word
   try {
@@ -131,7 +134,7 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
   }
 }
 
-/** Requests in the working directory, if the person wants them. */
+/** Offers the key requests in the working directory, and returns them if the user accepts. */
 async function foundHere(session: Session): Promise<Founder[]> {
   const names = (await readdir(session.resolve('.'))).filter((name) =>
     name.endsWith('.key-request.json'),
@@ -157,7 +160,7 @@ export function yesOrNo(text: string): boolean {
   throw badInput('Answer y or n.')
 }
 
-/** Again until the answer can be used. */
+/** Repeats the prompt until `read` accepts the answer. */
 export async function ask<T>(
   { environment, output }: Session,
   question: string,
@@ -181,26 +184,23 @@ function wordsIn(text: string): readonly string[] {
   return listIn(normalizeSigns(text).replaceAll(' ', ','))
 }
 
-/**
- * What founders decide when they write no genesis file. The document that is made of it is one: `--draft` writes
- * it down, and it is read like any other.
- */
+/** A person who is a member of the cluster from genesis. */
 export interface Founder extends KeyDescription {
   readonly id: string
   readonly accounts?: readonly string[]
-  /** To compare with what its owner sees. */
+  /** The key's short code, to compare with the one that its owner sees. */
   readonly keyCode: string
-  /** Where the key came from, as it was typed. */
+  /** The key request file, as the user typed it. */
   readonly file: string
 }
 
 interface Answers {
   readonly name: string
   readonly founders: readonly Founder[]
-  /** Of others than the author. */
+  /** Required approvals, not counting the author. */
   readonly approvals: number
   readonly coolOff: string
-  /** Globs of the configuration that people change. */
+  /** Globs of the paths that people may change. */
   readonly paths: readonly string[]
 }
 
@@ -211,7 +211,7 @@ export const usual = {
   paths: ['/prod/**'],
 } as const
 
-/** No cluster takes fewer (approval/genesis.ts). */
+/** The lowest value that genesis accepts (approval/genesis.ts). */
 const approvalsMin = 2
 
 export function genesisDocument({ name, founders, approvals, coolOff, paths }: Answers): Json {
@@ -247,7 +247,7 @@ export function genesisFileText(answers: Answers): string {
   return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
 
-/** The request of a person who is to approve. `file` is the resolved path, `typed` the path as entered. */
+/** Reads a founder's key request. `file` is the resolved path, `typed` the path as entered. */
 export async function readFounder(file: string, typed: string): Promise<Founder> {
   const { request, keyId, ...key } = await readPublicKeyFile(file)
   if (request === undefined) {
@@ -284,7 +284,7 @@ export function refuseTwice(founders: readonly Founder[]): void {
   }
 }
 
-/** A change needs its author and the others who approve it. */
+/** A change needs its author plus `approvals` other people. */
 export function refuseTooFew(founders: readonly Founder[], approvals: number): void {
   if (founders.length > approvals) return
   const have = founders.length === 1 ? '1 person' : `${founders.length} people`

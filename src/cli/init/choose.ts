@@ -1,4 +1,6 @@
-/** What a cluster begins with when there is no genesis file: by options, and by questions where there is a terminal. */
+/**
+ * Collects the settings of a new cluster when there is no genesis file: from options, and from prompts at a terminal.
+ */
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -65,7 +67,7 @@ export function addChoices(command: Command): Command {
     .option('--draft <file>', 'only write the answers to a genesis file that you can edit')
 }
 
-/** Null when only a draft was asked for. Throws CANCELLED when the person does not want it. */
+/** Returns null with `--draft`. Throws CANCELLED if the user declines. */
 export async function choose(
   session: Session,
   options: Choices,
@@ -151,7 +153,7 @@ function summaryOf(session: Session, chosen: Asked): string[] {
   ]
 }
 
-/** One option a line, so that a narrow terminal breaks no word and the command can be pasted. */
+/** Prints one option per line, so that the command can be pasted even from a narrow terminal. */
 function initLines(options: readonly string[]): string[] {
   const lines = ['  countersign init', ...options.map((option) => `    ${option}`)]
   return lines.map((line, at) => (at < options.length ? `${line} \\` : line))
@@ -178,7 +180,7 @@ function nodeOptions({ places }: Asked): string[] {
   )
 }
 
-/** What to type after `init`. */
+/** Returns the instructions to print after `init`. */
 export function nextSteps(
   session: Session,
   places: readonly PlannedNode[],
@@ -186,7 +188,7 @@ export function nextSteps(
 ): string[] {
   const { directory, dirAgain, resolve, environment } = session
   const folder = shellWord(path.relative(environment.workingDirectory, directory) || '.')
-  // Keys that were made in this very folder: the founder's own, or everybody's of a trial.
+  // Keys created in the working directory: the founder's own, or all keys of a trial.
   const keys = genesis.people
     .map(({ id }) => `${id}.key.pem`)
     .filter((name) => existsSync(resolve(name)))

@@ -92,7 +92,7 @@ export function define(command: Command, open: OpenSession): void {
         for (const warning of warnings) output.warn(warning)
         return
       }
-      // Before anybody has answered a question.
+      // Fail before the user has answered any prompt.
       await refuseExisting([directory, ...elsewhere.values()])
       const begun = await foundingOf(session, options, given)
       if (begun === null) return
@@ -175,7 +175,7 @@ function levelOption(text: string): number {
   )
 }
 
-/** Undefined when nobody has said anything about nodes. */
+/** Returns undefined if no option specifies the nodes. */
 async function placesOf(session: Session, options: Options): Promise<PlannedNode[] | undefined> {
   if (options.node !== undefined && options.basePort !== undefined) {
     throw usage('Use --base-port or --node, not both. --node sets its own ports.')
@@ -206,8 +206,8 @@ function placementOf(
 }
 
 /**
- * What is gone of a founded cluster: ids of nodes whose folder is, and `cluster.json`. Null when no node is left, or
- * when it was never founded to the end: that puts the folders of nodes in place first, and `cluster.json` last.
+ * Returns what is missing from an existing cluster: the ids of nodes without a folder, and `cluster.json`. Returns null
+ * if no node is left or `init` never finished. `init` writes the node folders first and `cluster.json` last.
  */
 async function lostOf(
   directory: string,
@@ -240,7 +240,7 @@ interface Begun {
   readonly places: readonly PlannedNode[]
 }
 
-/** Null when only a draft was asked for. */
+/** Returns null with `--draft`. */
 async function foundingOf(
   session: Session,
   options: Options,

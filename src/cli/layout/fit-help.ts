@@ -1,4 +1,4 @@
-/** The help at a terminal of any width. */
+/** Lays out the help for a terminal of any width. */
 import type { HelpConfiguration, OutputConfiguration } from 'commander'
 import type { TextSink } from '../environment.js'
 import { blanks, joinWords, widthOf, wordsOf } from './width.js'
@@ -17,7 +17,7 @@ export function helpLayout(stdout: TextSink): {
   const columns = Math.min(stdout.columns, helpColumnsMax)
   const output: OutputConfiguration = {
     getOutHelpWidth: () => columns,
-    // Commander writes its own part in one piece, and then each text of `addHelpText`.
+    // Commander writes its generated help in one call, then each `addHelpText` text in its own.
     writeOut: (text) => {
       if (!stdout.isTerminal) stdout.write(text)
       else if (text.startsWith('Usage:')) stdout.write(fitEach(text.split('\n'), columns))
@@ -29,7 +29,7 @@ export function helpLayout(stdout: TextSink): {
     formatItem: (term, termWidth, description) =>
       itemLines(term, termWidth, description, columns).join('\n'),
   }
-  // In a pipe Commander wraps, but by default not next to an option as long as `--node` of `init`.
+  // In a pipe Commander does the wrapping, but by default not beside an option as long as `init --node`.
   return { output, help: stdout.isTerminal ? help : { minWidthToWrap: descriptionColumnsMin } }
 }
 
@@ -51,12 +51,12 @@ function fitEach(lines: readonly string[], columns: number): string {
     .join('\n')
 }
 
-/** A command alone in its line. */
+/** Matches a line that holds only a command. */
 const example = /^ +countersign(?: [^ ]+)*$/
 
 const listItem = /^ *(?:[-*]|\d+\.) |[^ ] {2}/
 
-/** Continued with backslashes, so that it can be pasted as it is. An option stays with its value. */
+/** Wraps an example with backslashes, so that it can be pasted. An option stays on the line of its value. */
 function exampleLines(line: string, columns: number): string[] {
   if (widthOf(line) <= columns) return [line]
   const words = joinWords(wordsOf(line), (_, before) => isInQuotes(before))
@@ -74,7 +74,7 @@ function exampleLines(line: string, columns: number): string[] {
   )
 }
 
-/** Undoes the line breaks that a remark has in the middle of a sentence because of the width of its source file. */
+/** Joins lines that were broken in mid-sentence only to fit the source file. */
 function paragraphsOf(text: string): string[] {
   const lines: string[] = []
   for (const line of text.split('\n')) {

@@ -1,6 +1,6 @@
 /**
- * Makes what a command prints fit its terminal. Commands lay their lines out for a pipe, which has no width; here
- * tables, values and prose are told apart by their form. So a command needs to know nothing about the terminal.
+ * Fits a command's output to the terminal. Commands format their lines without a width, as for a pipe. Tables, values
+ * and prose are recognized here by their form, so commands need not know about the terminal.
  */
 import { fitTable, tableAt } from './fit-table.js'
 import { widthOf, withoutColours } from './width.js'
@@ -27,7 +27,8 @@ export function fitLines(texts: readonly string[], columns: number): readonly st
   return parts.flat()
 }
 
-// People sign what they read, so no blank of a value may turn into a line break. See present/diff.ts for the forms.
+// Values are never wrapped: people sign what they read, so a space must not turn into a line break. present/diff.ts
+// produces the forms below.
 
 /** `~ /prod/a  (revision 7)`, `/prod/a` or `  /prod/a:`. The value or its diff follows, indented by four. */
 const pathHeading = /^(?:[-+~] \/|\/\S*$| +\/\S*:$)/

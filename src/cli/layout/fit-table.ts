@@ -1,4 +1,4 @@
-/** A table that is too wide for the terminal: its last column wraps, or each row becomes a block. */
+/** Fits a table that is too wide for the terminal: its last column wraps, or each row becomes a block. */
 import { blanks, joinWords, widthOf, withoutColours, wordsOf, type Piece } from './width.js'
 import { fill, wrap } from './wrap.js'
 
@@ -10,11 +10,11 @@ interface Column {
 export interface Table {
   readonly head: readonly Column[]
   readonly rows: readonly (readonly string[])[]
-  /** As `table` of columns.ts made them, the heading first. */
+  /** The original lines from `table` in columns.ts, heading first. */
   readonly lines: readonly string[]
 }
 
-/** The table whose heading is the line at `start`: names in capitals, two or more blanks apart. */
+/** Parses the table whose heading is at line `start`. A heading has names in capitals, two or more spaces apart. */
 export function tableAt(lines: readonly string[], start: number): Table | undefined {
   const heading = withoutColours(lines[start] ?? '')
   if (!/^ *[A-Z][^a-z]* {2}[A-Z][^a-z]*$/.test(heading)) return undefined
@@ -29,7 +29,7 @@ export function tableAt(lines: readonly string[], start: number): Table | undefi
   return { head, rows, lines: lines.slice(start, start + 1 + rows.length) }
 }
 
-/** Undefined if the line does not keep to the columns: the table has ended. */
+/** Returns undefined if the line does not align with the columns, which ends the table. */
 function rowOf(line: string, head: readonly Column[]): string[] | undefined {
   const row = head.map(() => '')
   let isAligned = false

@@ -1,6 +1,6 @@
 /**
- * How many columns a text takes at a terminal. Every command loads this, so it does without string-width, whose
- * tables and emoji patterns slow the start. It can be off for rare characters, which only moves a line break.
+ * Measures text in terminal columns. Every command loads this file, so it avoids string-width, which slows startup. The
+ * result can be off for rare characters, which only moves a line break.
  */
 
 const colourCodes = /\u001b\[[0-9;]*m/g
@@ -19,7 +19,7 @@ export function widthOf(text: string): number {
 
 function widthOfCharacter(character: string): number {
   if (/[\p{Mn}\p{Me}\p{Cf}\p{Emoji_Modifier}\u1160-\u11ff]/u.test(character)) return 0
-  // Two of them make one flag.
+  // Two regional indicators form one flag of two columns.
   if (/\p{Regional_Indicator}/u.test(character)) return 1
   return wide.test(character) ? 2 : 1
 }
@@ -34,7 +34,7 @@ export interface Piece {
   readonly text: string
 }
 
-/** The words of a line. A colour code that stands alone goes to the next word: blanks have no colour. */
+/** Splits a line into words. A colour code between spaces is attached to the next word. */
 export function wordsOf(line: string): Piece[] {
   const words: Piece[] = []
   let [gap, codes] = [0, '']
@@ -50,7 +50,7 @@ export function wordsOf(line: string): Piece[] {
   return last === undefined ? [] : [...words, { ...last, text: last.text + codes }]
 }
 
-/** Joins each word to the piece before it where `belongs` says so. */
+/** Joins each word to the previous piece if `belongs` returns true. */
 export function joinWords(
   words: readonly Piece[],
   belongs: (word: Piece, before: string) => boolean,

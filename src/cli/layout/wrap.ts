@@ -1,4 +1,4 @@
-/** Breaks one line at blanks. A word or a command is never broken: if it is too long, the terminal wraps it. */
+/** Wraps one line at spaces. A word or a command is never broken: if it is too long, the terminal wraps it. */
 import { blanks, joinWords, widthOf, withoutColours, wordsOf, type Piece } from './width.js'
 
 /** `hang`: the indent of the lines after the first. By default they start under the text, after its label. */
@@ -8,14 +8,14 @@ export function wrap(line: string, columns: number, hang?: number): string[] {
   return fill(pieces, columns, hang ?? hangOf(line, columns))
 }
 
-/** As many pieces in each line as fit. */
+/** Fills each line with as many pieces as fit. */
 export function fill(pieces: readonly Piece[], columns: number, hang: number): string[] {
   const lines: string[] = []
   const indentMin = Math.min(hang, (pieces[0]?.gap ?? 0) + 2)
   let [line, width] = ['', 0]
   for (const { gap, text } of pieces) {
     const needed = widthOf(text)
-    // A key or a path that is too long for every line stays next to its label.
+    // A key or path that fits on no line stays next to its label.
     const isHopeless = width + gap <= hang && indentMin + needed > columns
     if (line === '' || width + gap + needed <= columns || isHopeless) {
       line += blanks(gap) + text
@@ -30,7 +30,10 @@ export function fill(pieces: readonly Piece[], columns: number, hang: number): s
   return [...lines, line]
 }
 
-/** `  author   alice`: the text after two blanks. `warning: ...`, `- ...`, `1. ...`: the text after the label. */
+/**
+ * Returns the hanging indent: the column after the gap in `author   alice`, or after a label such as `warning:`, `-` or
+ * `1.`.
+ */
 function hangOf(line: string, columns: number): number {
   const plain = withoutColours(line)
   const afterGap = [...plain.slice(0, columns).matchAll(/(?<=[^ ]) {2,}/g)]
@@ -40,12 +43,12 @@ function hangOf(line: string, columns: number): number {
   return afterGap ?? label?.length ?? plain.search(/[^ ]/) + 2
 }
 
-/** `2026-12-24 18:00:00Z` reads as one word. */
+/** Keeps `2026-12-24 18:00:00Z` together as one word. */
 function isTimeOfDate({ text }: Piece, before: string): boolean {
   return /^\d\d:\d\d/.test(text) && /\d{4}-\d\d-\d\d$/.test(before)
 }
 
-/** People copy commands, so each becomes one piece. */
+/** Joins each command into one piece, so that it can be copied. */
 function keepCommands(words: readonly Piece[]): Piece[] {
   const plain = words.map(({ gap, text }) => ({ gap, text: withoutColours(text) }))
   const pieces: Piece[] = []
@@ -59,8 +62,8 @@ function keepCommands(words: readonly Piece[]): Piece[] {
 }
 
 /**
- * The last word of the command that starts at `start`; `start` itself if none does. A command is in backticks, or
- * runs from `countersign` to the end of its clause.
+ * Returns the index of the last word of the command at `start`, or `start` if there is none. A command is in backticks,
+ * or runs from `countersign` to the end of its clause.
  */
 function commandEnd(words: readonly Piece[], start: number): number {
   const first = words[start]?.text ?? ''
@@ -81,7 +84,7 @@ function commandEnd(words: readonly Piece[], start: number): number {
   return words.length - 1
 }
 
-/** Whether the shell would still wait for a closing quote. */
+/** Returns true if `command` has an unclosed shell quote. */
 export function isInQuotes(command: string): boolean {
   return /["']/.test(command.replace(/\\.|"(?:\\.|[^"\\])*"|'[^']*'/g, ''))
 }

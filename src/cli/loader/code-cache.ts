@@ -1,8 +1,8 @@
 /**
- * What V8 has compiled of the bundle, in a folder beside it (docs/decisions/074-one-package.md).
+ * Caches V8's compiled code for the bundle in a folder beside it (docs/decisions/074-one-package.md).
  *
- * V8 runs such data without a check, so it is code: only the owner of the bundle writes it, and none is taken that
- * somebody could have written who cannot write the bundle. Every failure means "no cache".
+ * V8 runs this data unchecked, so it must be protected like code. Only the bundle's owner writes it, and it is ignored
+ * if its permissions are wider than the bundle's. Every failure means "no cache".
  */
 import {
   closeSync,
@@ -21,12 +21,12 @@ import path from 'node:path'
 import { crc32 } from 'node:zlib'
 
 export interface Compiled {
-  /** Its functions are those that these jobs have called. */
+  /** The jobs whose functions `data` contains. */
   readonly jobs: readonly string[]
   readonly data: Buffer
 }
 
-/** A file is: checksum of the source and all that follows, the jobs as a line of JSON, the data. */
+/** File layout: a checksum of the source and the rest of the file, the jobs as one line of JSON, then the data. */
 const checksumBytes = 4
 const writableByOthers = 0o022
 
@@ -39,7 +39,7 @@ export class CodeCache {
     this.#bundle = statSync(bundleFolder)
   }
 
-  /** Null: there is none, or it is damaged, of another source or not to be trusted. */
+  /** Returns null if the entry is missing, damaged, untrusted or made from another source. */
   read(name: string, sourceChecksum: number): Compiled | null {
     try {
       const bytes = this.#readTrusted(name)
@@ -54,9 +54,9 @@ export class CodeCache {
     }
   }
 
-  /** `compile` is called only where its result can be kept. */
+  /** `compile` is called only if its result can be stored. */
   write(name: string, sourceChecksum: number, compile: () => Compiled): void {
-    // What root leaves in somebody's installation, they could neither use nor remove.
+    // Only the owner writes. Users could neither use nor remove files that root left in their installation.
     if ((process.geteuid?.() ?? this.#bundle.uid) !== this.#bundle.uid) return
     const file = path.join(this.#folder, name)
     const draft = `${file}.${process.pid}`

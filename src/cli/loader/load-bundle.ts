@@ -1,6 +1,6 @@
 /**
- * Runs a program of the bundle as `require` would, but with the code that V8 compiled for it in earlier runs.
- * Node's own compile cache needs version 22, and holds no function that is compiled when it is first called: most are.
+ * Runs a program of the bundle as `require` would, but with the code that V8 compiled in earlier runs. Node's own
+ * compile cache needs version 22 and omits lazily compiled functions, which are the majority.
  */
 import { isAscii } from 'node:buffer'
 import { readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ interface Chunk {
   readonly script: Script
   readonly checksum: number
   readonly variant: string
-  /** Those whose functions are in the cache. */
+  /** The jobs whose functions are in the cache. */
   jobs: readonly string[]
 }
 
@@ -29,7 +29,7 @@ type ChunkCode = (
   folder: string,
 ) => void
 
-/** `job`: the program has done it when it is loaded. Others say so themselves, with `workDone`. */
+/** Pass `job` if loading the program does all its work. Other programs report their jobs with `workDone`. */
 export function loadBundle(file: string, job?: string): void {
   if (!isCacheWanted()) {
     createRequire(file)(file)
@@ -43,16 +43,18 @@ export function loadBundle(file: string, job?: string): void {
   if (job !== undefined) bundle.keep(job)
 }
 
-/** Node maps lines and counts coverage only in files that it has loaded itself. Node 22.0 has no `crc32`. */
+/** Source maps and coverage work only for files that Node loaded itself. Node 22.0 has no `crc32`. */
 function isCacheWanted(): boolean {
   const { NODE_DISABLE_COMPILE_CACHE: off, NODE_V8_COVERAGE: coverage } = process.env
   return !off && !coverage && !process.sourceMapsEnabled && typeof crc32 === 'function'
 }
 
-/** A node calls many functions of the files that it shares with commands, and each command would have to read them. */
+/**
+ * A node has its own cache. It calls many functions in shared files, which every command would otherwise have to load.
+ */
 const use = process.argv[2] === 'node' ? 'node' : 'command'
 
-/** Compiled code fits one version of V8 with one set of options. A node sets some while it runs. */
+/** Compiled code is valid for one V8 version and one set of flags. A node changes some flags at run time. */
 function variantNow(): string {
   return `${use}-${process.version}-${process.arch}-${cachedDataVersionTag().toString(16)}`
 }
@@ -74,7 +76,7 @@ class Bundle {
     if (loaded !== undefined) return loaded.exports
     const chunk = this.#compile(name)
     const { exports, script } = chunk
-    // Before it runs: chunks may need each other.
+    // Register the chunk before it runs, because chunks may require each other.
     this.#chunks.set(name, chunk)
     try {
       const run = script.runInThisContext() as ChunkCode

@@ -28,7 +28,7 @@ import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
 import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 
-/** `place`: the folder that `key new --node` made, if it is not `./<id>`. */
+/** `place` is the folder that `key new --node` created. The default is `./<id>`. */
 export async function acceptEnrolment(
   session: Session,
   file: string,
@@ -87,7 +87,7 @@ export async function acceptEnrolment(
       incarnation,
     })
   }
-  // It comes last: with it the node can run, and the folder is never given new data again.
+  // Write node.json last: once it exists the node can run, and the folder never gets fresh data again.
   const configuration = inFolder('node.json')
   await replaceFile(
     configuration,
@@ -118,7 +118,9 @@ export async function acceptEnrolment(
   )
 }
 
-/** A folder is completed once. A node that got empty data a second time could vote twice. */
+/**
+ * Reads the request in a folder that is not enrolled yet. A node that got empty data a second time could vote twice.
+ */
 async function waitingRequest(folder: string, id: string): Promise<NodeRequest> {
   const file = path.join(folder, `${id}${nodeRequestSuffix}`)
   if (!(await exists(file))) {
@@ -137,7 +139,7 @@ async function waitingRequest(folder: string, id: string): Promise<NodeRequest> 
   return readNodeRequest(file)
 }
 
-/** Null unless genesis lets somebody else speak for this node, or for its detector. */
+/** Returns a problem if genesis lists other keys or another address for this node, or another key for its detector. */
 function genesisProblem(genesis: Genesis, self: GenesisNode, { keys }: NodeRequest): string | null {
   const listed = genesis.nodes.find(({ id }) => id === self.id)
   const fields = ['nodeKey', 'logKey', 'cosignerKey', 'incarnation', 'address'] as const

@@ -1,6 +1,6 @@
 import type { CountersignClient, StatusView } from '../../client/index.js'
 
-/** What each node says of itself; a silent one is left out, and holds the others up for no longer than this. */
+/** Returns the status of every node that answers within `eachNodeMs`. */
 export async function askEveryNode(
   client: CountersignClient,
   eachNodeMs: number,

@@ -1,4 +1,4 @@
-/** `key new --node`: on the machine of a node, makes its folder with every private key, and its request. */
+/** `key new --node`: on the machine of a node, creates its folder with all private keys and its request. */
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { chmod, rename, rm } from 'node:fs/promises'
 import path from 'node:path'

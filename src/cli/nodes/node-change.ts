@@ -1,4 +1,7 @@
-/** What `node add` and `node replace` do alike: material first, then one proposal, then what next. */
+/**
+ * The steps that `node add` and `node replace` share: create the node's files, propose one change, print the next
+ * steps.
+ */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
@@ -65,7 +68,7 @@ export function addNewNodeOptions(command: Command): Command {
   return addTextOptions(described)
 }
 
-/** `instead`: this node goes in the same change. */
+/** `instead` names a node that the same change removes. */
 export async function proposeNewNode(
   session: Session,
   id: string,
@@ -145,7 +148,7 @@ export async function proposeNewNode(
   )
 }
 
-/** Null: the keys are to be made here. */
+/** Reads the `--key-file` request. Returns null if the keys are to be created here. */
 async function handedRequest(
   session: Session,
   id: string,
@@ -201,7 +204,7 @@ interface NodeProposal {
   readonly json: object
 }
 
-/** Signs and proposes; an open change about the same node is shown instead of a second one. */
+/** Signs and proposes the change. If a change for the same node is already open, shows that one instead. */
 export async function proposeNodes(
   session: Session,
   client: CountersignClient,
@@ -241,7 +244,7 @@ export async function proposeNodes(
   session.output.note(...proposal.next)
 }
 
-/** Same fields in every answer of a command, whether something had to be proposed or not. */
+/** Reports that nothing had to be proposed, with the same `--json` fields as a proposal. */
 export function reportAsItIs(session: Session, json: object, sentence: string): void {
   session.output.result(
     {
@@ -305,7 +308,7 @@ export async function putClusterNode(directory: string, node: ClusterNode): Prom
   await update(directory, (nodes) => [...nodes.filter(({ id }) => id !== node.id), node])
 }
 
-/** Takes the node out of cluster.json, and says whether it was listed. */
+/** Removes the node from cluster.json. Returns true if the file changed. */
 export async function dropClusterNode(directory: string, id: string): Promise<boolean> {
   return update(directory, (nodes) => nodes.filter((node) => node.id !== id))
 }

@@ -18,7 +18,7 @@ export function define(command: Command, open: OpenSession): void {
     const peers = [...heard.values()].find(({ role }) => role === 'leader')?.peers ?? []
     const lacks = new Map(peers.map((peer) => [peer.nodeId, promotionText(peer)]))
     const members = new Set(nodes.map(({ id }) => id))
-    // Its process still runs, though the cluster has let it go: somebody should stop it.
+    // Removed nodes that are still running. The operator should stop them.
     const left = [...heard.values()].filter(
       ({ nodeId, removed }) => removed && !members.has(nodeId),
     )
@@ -68,7 +68,7 @@ function notPromotedText(lacks: string | null | undefined): string {
   return typeof lacks === 'string' ? `not a voter yet: ${lacks}` : ''
 }
 
-/** A node that knows it is removed says so, whatever role its Raft stopped in. */
+/** A removed node is shown as removed, whatever its last Raft role was. */
 function nowOf(status: StatusView): string {
   return status.removed ? 'removed' : status.role
 }
