@@ -1,9 +1,10 @@
 /**
- * What a command says: for people on stdout (results) and stderr (remarks, errors), or with
- * `--json` one line on stdout, always of the same shape:
- *   {"ok":true,"command":"get","result":{...}}
- *   {"ok":false,"command":"get","error":{"code":...,"message":...,"details":{...},"retryable":...}}
- * A command that goes on (watch) prints one such line for each thing that happens.
+ * The output of a command. For people, results go to stdout, and notes and errors to stderr. With `--json` there is one
+ * line on stdout, in one of two shapes:
+ * - `{"ok":true,"command":"get","result":{...}}`
+ * - `{"ok":false,"command":"get","error":{"code":...,"message":...,"details":{...},"retryable":...}}`
+ *
+ * A streaming command such as `watch` prints one line per event.
  */
 import { errorTable, type CountersignError } from '../base/errors.js'
 import type { CliEnvironment, TextSink } from './environment.js'
@@ -18,12 +19,12 @@ export interface Output {
   /** Colours for remarks on stderr. */
   readonly remarkStyle: Style
   readonly columns: number
-  /** The result, once a command (or once for each event of a stream). Lines are escaped already. */
+  /** Prints the result: once per command, or once per event of a stream. `lines` must already be escaped. */
   result(value: object, lines: () => readonly string[]): void
-  /** A remark for people only: what will be signed, warnings, what to type next. */
+  /** Prints a note on stderr, such as what will be signed or what to run next. Omitted with `--json`. */
   note(...lines: readonly string[]): void
   warn(line: string): void
-  /** What is going on right now; only at a terminal, and gone when the next line comes. */
+  /** Shows a transient status line, only at a terminal. The next output erases it. */
   progress(line: string): void
   failure(error: CountersignError): void
 }
@@ -31,11 +32,11 @@ export interface Output {
 interface OutputOptions extends FailureContext {
   readonly json: boolean
   readonly command: () => string
-  /** The result is data, such as a value or a file: it is not wrapped at a terminal either. */
+  /** The result is data, such as a value or a file, and is not wrapped even at a terminal. */
   readonly printsData?: boolean
 }
 
-/** Kept by terminal, because a failure is printed by another `Output` than the progress of its command. */
+/** Tracked per stream, because a command's failure and its progress are printed by different `Output` objects. */
 const showsProgress = new WeakSet<TextSink>()
 
 export function createOutput(environment: CliEnvironment, options: OutputOptions): Output {
@@ -67,7 +68,7 @@ export function createOutput(environment: CliEnvironment, options: OutputOptions
     progress(line) {
       if (options.json || !stderr.isTerminal) return
       clearProgress()
-      // Only one line can be erased again.
+      // Only a single line can be erased.
       const [first = ''] = fitLines([line], stderr.columns - 1)
       stderr.write(remarks.dim(first))
       showsProgress.add(stderr)
@@ -109,7 +110,7 @@ export function failureJson(error: CountersignError): FailureJson {
   }
 }
 
-/** JSON never carries a raw control character, so a line stays a line on any terminal. */
+/** Writes one line of JSON. Control and invisible characters are escaped, so it stays one line on any terminal. */
 function writeJson(sink: TextSink, value: object): void {
   const text = JSON.stringify(value)
   sink.write(`${text.replace(invisible, jsonEscape)}\n`)

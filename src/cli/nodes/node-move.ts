@@ -91,7 +91,7 @@ export function define(command: Command, open: OpenSession): void {
           options,
         )
       }
-      // Others need the new cluster.json, too; from here it is found at once.
+      // Update the local cluster.json now. Other users need a copy of it.
       if (known !== undefined) {
         const { client: clientAddress, status } = place
         await putClusterNode(session.directory, { ...known, client: clientAddress, status })
@@ -99,7 +99,10 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** An open change about the same node would be shown instead of this one (node-change.ts). */
+/**
+ * Refuses if another change for this node is open, because `proposeNodes` would show that one instead of proposing the
+ * move.
+ */
 async function refuseOtherMove(
   session: Session,
   client: CountersignClient,
@@ -140,7 +143,7 @@ function placeOf(text: string, before: Ports) {
     Number(match?.[3] ?? before.client ?? peerPort + 100),
     Number(match?.[4] ?? before.status ?? peerPort + 200),
   ]
-  // An IPv6 address without brackets is no address with a port.
+  // An IPv6 address needs brackets, or its colons would be read as ports.
   if (match === null || !all.every((port) => isAddress(address(port)))) {
     const next = isIP(text) === 6 ? `[${text}]` : '10.0.0.13, or 10.0.0.13:7100:7200:7300'
     throw usage(`--to ${text} is not a valid address.`, `Write it like ${next}.`)

@@ -9,7 +9,7 @@ import type { Session } from '../session.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
-    // Not a required option of commander: that would be asked of `node add` and the others too.
+    // Not a `requiredOption`, because commander would require it of the subcommands too.
     .option(
       '--config <file>',
       'the node.json to use (default: ./node.json, or the only one in <dir>/nodes)',
@@ -22,13 +22,13 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const config =
         options.config === undefined ? await ownNode(session) : session.resolve(options.config)
-      // Only this command loads the server.
+      // Imported lazily, so that other commands do not load the server.
       const { runNode } = await import('../../server/index.js')
       await runNode(config)
     })
 }
 
-/** On the machine of a node there is one folder of a node. With several, the user has to choose. */
+/** Finds the node.json to run: the one in the working directory, or else the only one in the cluster folder. */
 async function ownNode({ directory, resolve, output }: Session): Promise<string> {
   const nodes = path.join(directory, 'nodes')
   const ids = await readdir(nodes).catch(() => [])

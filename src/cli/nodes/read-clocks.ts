@@ -1,4 +1,4 @@
-/** What the nodes say of time: the cluster's, and that of their own clocks. */
+/** Reads the cluster's log time and the wall clocks of its nodes. */
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
 import { badInput } from '../../base/failures.js'
@@ -6,15 +6,15 @@ import { momentText } from '../../formats/index.js'
 import { lengthText } from '../../base/time-text.js'
 import { askEveryNode } from './ask-every-node.js'
 
-/** Clocks that are kept by a time service differ by less. */
+/** The tolerated clock skew. Synchronized clocks differ by less. */
 export const clocksDifferMs = 5 * 60_000
 
 interface Clocks {
   readonly logTime: number
   readonly featureLevel: number
-  /** By voter, the earliest first; those that answered. */
+  /** The voters that answered, earliest clock first. */
   readonly nodes: readonly { readonly nodeId: string; readonly wallTime: number }[]
-  /** How many are a majority. */
+  /** The number of voters that form a majority. */
   readonly majority: number
 }
 
@@ -24,7 +24,7 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
   const [voters = []] = statuses
     .map((status) => status.voters)
     .toSorted((a, b) => b.length - a.length)
-  // Log time goes by the clocks of voters alone.
+  // Log time depends only on the voters' clocks.
   const byNode = new Map(
     statuses.flatMap(({ nodeId, wallTime }) =>
       wallTime === undefined || !voters.includes(nodeId) ? [] : [[nodeId, { nodeId, wallTime }]],
@@ -46,8 +46,8 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
 }
 
 /**
- * The time to go back to. The clock here and those of a majority of the nodes have to agree on it: else the next
- * Tick would take the cluster ahead again.
+ * Returns the time to set log time back to. The local clock and a majority of the nodes must agree on it, or the next
+ * Tick would move log time ahead again.
  */
 export function timeToSet(clocks: Clocks, ownMs: number): number {
   const { nodes, majority, logTime } = clocks
@@ -59,7 +59,7 @@ export function timeToSet(clocks: Clocks, ownMs: number): number {
       'Correct the wrong clocks first. Log time follows the clocks of a majority of the nodes.',
     )
   }
-  // A little behind: Ticks move it on, and never back.
+  // Choose the earliest clock, because Ticks move log time only forward.
   const backTo = Math.min(ownMs, earliest.wallTime)
   if (logTime - backTo > clocksDifferMs) return backTo
   throw badInput(

@@ -1,4 +1,4 @@
-/** The commands that alter one field of a person; each is a row of command-table.ts. */
+/** The commands that edit one field of a person. Each has a row in command-table.ts. */
 import type { Command } from 'commander'
 import type { Person } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -11,7 +11,7 @@ import { findPerson, nameOf } from './find-person.js'
 import { proposeIdentity, putPerson, type IdentityPlan } from './propose-identity.js'
 
 interface PersonEdit {
-  /** Whom it is about; then what is given beside them, if anything. */
+  /** The command's arguments: the person, then an optional value. */
   readonly takes: readonly (readonly [name: string, meaning: string])[]
   readonly options?: readonly (readonly [flags: string, meaning: string, parse: typeof gather])[]
   readonly remark?: string
@@ -111,7 +111,7 @@ export function definePersonEdit(command: Command, open: OpenSession, name: Pers
   addTextOptions(command)
   if (remark !== undefined) command.addHelpText('after', `\n${remark}`)
   command.action(async (text: string, ...given: readonly unknown[]) => {
-    // After the arguments of the command come its options.
+    // Commander passes the arguments first, then the options.
     const value = typeof given[0] === 'string' ? given[0] : undefined
     await proposeIdentity(
       open(),

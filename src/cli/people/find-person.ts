@@ -1,4 +1,4 @@
-/** Who is meant by what somebody typed: an id, or a name that only one person has. */
+/** Finds a person by id, or by a display name that is unique. */
 import type { Person, PersonKey } from '../../approval/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import { nearest } from '../../base/nearest.js'
@@ -39,7 +39,7 @@ export function findPerson({ people, governed }: Governance, text: string): Pers
   )
 }
 
-/** `bob (Bob Smith)`. */
+/** For example `bob (Bob Smith)`. */
 export function nameOf({ id, displayName }: Person): string {
   return displayName === id ? id : `${id} (${displayName})`
 }
@@ -54,7 +54,7 @@ export function activeKeysOf({ keys }: Governance, { id }: Person): readonly Per
   return keys.filter(({ person, status }) => person === id && status === 'active')
 }
 
-/** By the beginning of its id, as `people` shows it, or by its owner who has no other. */
+/** Finds a key by a prefix of its id, or by its owner if they have only one. */
 export function findKey(found: Governance, text: string): PersonKey {
   const beginning = text.toLowerCase()
   if (/^[0-9a-f]{6,64}$/.test(beginning)) {
@@ -69,7 +69,7 @@ export function findKey(found: Governance, text: string): PersonKey {
   return onlyKeyOf(found, findPerson(found, text), 'countersign key revoke <key>')
 }
 
-/** `command`: names one of several. */
+/** Returns the person's only active key. If there are several, the error suggests `command`. */
 export function onlyKeyOf(found: Governance, person: Person, command: string): PersonKey {
   const [only, ...others] = activeKeysOf(found, person)
   if (only === undefined) {
@@ -90,7 +90,7 @@ function sinceText({ standings }: Governance, { keyId }: PersonKey): string {
     : ` (registered ${timeText(registeredAt)})`
 }
 
-/** A key is registered once, for one person, and never again after it was revoked. */
+/** A key can be registered only once and for one person, even after it was revoked. */
 export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyRequest): void {
   const known = governed.key(keyId)
   if (known === undefined) return
@@ -115,7 +115,7 @@ export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyR
 
 const prefix = '/sys/readers/'
 
-/** Names of the lists of readers that name this person (docs/security.md#read-access), which are policies of their own. */
+/** Returns the names of the reader lists that contain this person (docs/security.md#read-access). */
 export async function closedPathsFor(
   client: CountersignClient,
   person: string,

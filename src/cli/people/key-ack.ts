@@ -22,7 +22,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async ({ node, place }: { readonly node?: string; readonly place?: string }) => {
       const session = open()
       if (node !== undefined) {
-        // Only this needs the stores of a node.
+        // Imported lazily, because only `--node` needs the storage code.
         const { acceptEnrolment } = await import('../nodes/accept-enrolment.js')
         await acceptEnrolment(session, node, place)
         return
@@ -30,7 +30,7 @@ export function define(command: Command, open: OpenSession): void {
       if (place !== undefined) throw usage('--place needs --node.')
       const { signer } = await session.signer()
       const author = await session.author()
-      // The key cannot prove who reads before it is acknowledged.
+      // Read anonymously, because the key cannot authenticate a reader until it is acknowledged.
       const client = await session.client({ proven: false, asNobody: true })
       const notAfter = await client.notAfter()
       session.output.note(
@@ -51,7 +51,10 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** What the key can do, and from when. Nothing if that cannot be read: the acknowledgement has succeeded anyway. */
+/**
+ * Describes what the key can do, and from when. Read errors are ignored, because the acknowledgement has already
+ * succeeded.
+ */
 async function abilityLines(
   session: Session,
   client: CountersignClient,

@@ -97,7 +97,7 @@ export function define(command: Command, open: OpenSession): void {
       const folder = keyFolder(session, cluster)
       const keyFile =
         named === undefined ? path.join(folder, `${person}.key.pem`) : session.resolve(named)
-      // Before anybody thinks of a passphrase.
+      // Fail before prompting for a passphrase.
       if (await exists(keyFile)) throw alreadyThere(keyFile, person)
       const passphrase = await newPassphrase(session, options.encrypt === true)
       const signer = generateSigner()
@@ -118,7 +118,7 @@ with --from-ssh, only the request; with --node, a folder with keys and a request
 The request contains no secret: send it to the person who adds you.
 See docs/operating.md#people-and-keys.`
 
-/** As `--key` would name it. Undefined: a new key is wanted. */
+/** Returns the ssh key in the form that `--key` takes, or undefined if a new key is to be generated. */
 function sshKeyNamed({ fromSsh, encrypt }: Options, out: string | undefined): string | undefined {
   if (fromSsh === undefined) return out?.startsWith(agentPrefix) ? out : undefined
   if (out !== undefined || encrypt) {
@@ -137,7 +137,10 @@ function alreadyThere(file: string, person: string): CountersignError {
   })
 }
 
-/** At a terminal it is asked for; there an empty answer is a choice, unless --encrypt says that one is wanted. */
+/**
+ * Reads the passphrase from its file, or prompts at a terminal. An empty answer means no passphrase, unless --encrypt
+ * is given.
+ */
 async function newPassphrase(session: Session, encrypt: boolean): Promise<string | undefined> {
   const { options, output, environment } = session
   if (options.passphraseFile !== undefined) {

@@ -19,16 +19,16 @@ export const defaultUses = 'approve,propose'
 export interface HeldKey {
   readonly person: string
   readonly signer: AsyncSigner
-  /** Its file, or what `--key` calls it in the ssh-agent. */
+  /** The key's file, or its `--key` name in the ssh-agent. */
   readonly keyFile: string
-  /** It is one of the person's ssh keys: nothing is written beside it. */
+  /** True for one of the person's ssh keys. The request is then not written next to it. */
   readonly isSsh?: boolean
   readonly uses: readonly KeyUse[]
   readonly accounts: readonly string[]
   readonly isProtected: boolean
 }
 
-/** Whose key it is: the argument, else `--as`. */
+/** Returns the owner of the key: the argument, or else `--as`. */
 export function ownerOf(session: Session, argument: string | undefined): string {
   const person = argument ?? session.person()
   if (person === undefined) {
@@ -58,7 +58,7 @@ export function usesOf(text: string): KeyUse[] {
   })
 }
 
-/** The cluster that the request is for. Undefined: there is none yet; then it is good for a founding. */
+/** Returns the cluster that the request is for. Without one, the request can only be used to create a cluster. */
 export async function clusterFor(
   session: Session,
   clusterId: string | undefined,
@@ -77,7 +77,7 @@ export async function clusterFor(
   return { clusterId }
 }
 
-/** Where new keys and their requests go. */
+/** Returns the folder for new keys and their requests. */
 export function keyFolder(
   session: Session,
   cluster: Awaited<ReturnType<typeof clusterFor>>,
@@ -87,7 +87,7 @@ export function keyFolder(
     : path.join(session.directory, 'people')
 }
 
-/** Writes the request, shows it and the key, and says what each situation asks for next. */
+/** Writes the request, and prints the key and the next steps. */
 export async function writeKeyRequest(
   session: Session,
   key: HeldKey,
@@ -156,7 +156,7 @@ async function nextSteps(
   const withKey =
     keyFile === usualFile || (isInAgent && !existsSync(usualFile)) ? '' : ` --key ${key}`
   const isKnown = material === undefined ? undefined : await isPerson(session, material, person)
-  // A colleague has the file under its name; the owner may propose a further key from here.
+  // A colleague receives the file under its base name. The owner can propose another key with the local path.
   const sent = shellWord(path.basename(requestFile))
   const here = shellWord(shortPath(session.environment, requestFile))
   const add = `  countersign person add ${person} ${kindOf(uses)} --key-file ${sent}`
@@ -175,7 +175,7 @@ async function nextSteps(
   ]
 }
 
-/** Undefined when nobody answers, and the founding document does not tell. */
+/** Returns whether the person is in the cluster, or undefined if they are not in genesis and no node answers. */
 async function isPerson(
   session: Session,
   { genesis }: ClusterDirectory,
@@ -183,7 +183,7 @@ async function isPerson(
 ): Promise<boolean | undefined> {
   if (genesis.people.some(({ id }) => id === person)) return true
   try {
-    // The key may be so new that nobody knows it.
+    // Read anonymously, because the key may not be registered yet.
     const client = await session.client({ proven: false, asNobody: true })
     const { value } = await client.list(`/sys/people/${person}`, { local: true, deadlineMs: 1_500 })
     return value.length > 0
@@ -192,7 +192,10 @@ async function isPerson(
   }
 }
 
-/** Who only proposes may be anybody: an agent, or a service that brings what another cluster proves. */
+/**
+ * Returns the `person add` option that fits the key's uses. A key that only proposes may belong to a human, an agent or
+ * a federation service.
+ */
 function kindOf(uses: readonly KeyUse[]): string {
   if (uses.includes('approve')) return '--group <group>'
   return uses.includes('propose') ? '--kind <human|agent|service>' : '--kind service'

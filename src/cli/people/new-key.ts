@@ -18,7 +18,7 @@ import {
 import { findPerson, nameOf, refuseKnownKey, shortKeyId } from './find-person.js'
 import { putKey, putPerson, revokeKey, type IdentityPlan } from './propose-identity.js'
 
-/** A further key of somebody; those that `instead` names are revoked in the same change. */
+/** Plans an additional key for a person. The keys that `instead` returns are revoked in the same change. */
 export async function planNewKey(
   session: Session,
   found: Governance,
@@ -51,22 +51,22 @@ export async function planNewKey(
   }
 }
 
-/** A passkey signs only in the browser. */
+/** A passkey can sign only in the browser, so it is acknowledged there. */
 export function acknowledgeText({ person, authenticator }: KeyRequest): string {
   return authenticator?.origins === undefined
     ? `When the change is active, ${person} runs this with the new key: countersign key ack --as ${person}`
     : `When the change is active, ${person} acknowledges the passkey on the web page, under "Your key".`
 }
 
-/** A request that was swapped on its way has another short code. */
+/** Comparing the short code detects a request that was swapped in transit. */
 export function compareCodeText({ person, keyId, authenticator }: KeyRequest): string {
   const where = authenticator?.origins === undefined ? '`key new`' : 'the web page'
   return `Ask ${person} whether ${where} showed the short code ${shortCode(keyId)}.`
 }
 
 /**
- * The request by which somebody's new key is let in. Without a file that which `key new` writes here; the private
- * key itself will do, too.
+ * Reads the request to register a key. The default file is the one that `key new` writes. A private key is accepted
+ * too.
  */
 export async function readKeyRequest(
   session: Session,
@@ -88,9 +88,9 @@ export async function readKeyRequest(
   }
   refuseOtherCluster(request, clusterId, file)
   if (kind === 'human') return request
-  // A service that was given `--uses propose` brings what other clusters prove.
+  // A service with `--uses propose` is a federation service.
   if (kind === 'service' && request.uses.join() === 'propose') return request
-  // Never more than was asked for; `key new` asks for what people need when it is not told.
+  // Narrow the uses to those that fit the kind, because `key new` requests the uses of a human by default.
   const fitting = request.uses.filter((use) => usesFor(kind).includes(use))
   return { ...request, uses: fitting.length === 0 ? usesFor(kind) : fitting }
 }
@@ -106,7 +106,7 @@ function usesFor(kind: PersonKind): KeyRequest['uses'] {
   }
 }
 
-/** Where `key new` writes when it is not told otherwise. */
+/** Returns the request file that `key new` writes by default. */
 async function usualFile(session: Session, id: string): Promise<string> {
   const file = path.join(session.directory, 'people', `${id}.key-request.json`)
   try {

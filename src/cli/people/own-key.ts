@@ -1,4 +1,7 @@
-/** Who signs, and with which key: the one that `--key` names, else a file in the cluster's folder, else one in the ssh-agent. */
+/**
+ * Finds the signer and their key: the one that `--key` names, else a file in the cluster folder, else a key in the
+ * ssh-agent.
+ */
 import { existsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { isId, type PersonKey } from '../../approval/index.js'
@@ -29,7 +32,7 @@ import {
   type Terminal,
 } from './ssh-keys.js'
 
-/** What a session has for finding a key. */
+/** The parts of a session that are needed to find a key. */
 interface KeyContext extends Terminal {
   readonly directory: string
   readonly options: SharedOptions
@@ -42,7 +45,7 @@ interface Signatory {
   readonly signer: AsyncSigner
 }
 
-/** Opened once, so that a passphrase is asked for once. */
+/** Opens the user's key once, so that the passphrase is asked for only once. */
 export class OwnKey {
   readonly #session: KeyContext
   readonly #dial: (how: Partial<ConnectOptions>) => Promise<CountersignClient>
@@ -59,19 +62,22 @@ export class OwnKey {
 
   signatory(): Promise<Signatory> {
     return (this.#signatory ??= this.#find().catch((thrown: unknown) => {
-      // A command that waits out an outage asks again.
+      // Do not cache a failure: a command that waits out an outage tries again.
       this.#signatory = undefined
       throw thrown
     }))
   }
 
-  /** Undefined: the person has no key here and reads as everybody, or a touch would prove nothing that is asked for. */
+  /**
+   * Returns the credentials for reading, or undefined to read anonymously: if the person has no key here, or if the key
+   * needs a touch and reading is unrestricted.
+   */
   async readAs(reader: Omit<ReadAs, 'signer'>): Promise<ReadAs<AsyncSigner> | undefined> {
     const session = this.#session
     const named = session.options.key ?? defaultCaKeyFile(session, reader.person)
     if (!named.startsWith(agentPrefix) && !existsSync(session.resolve(named))) {
       if (session.options.key !== undefined) return undefined
-      // Reading must work without it, as for a person who has no key at all.
+      // Reading must still work if the lookup fails, as it does for a person without a key.
       const found = await this.#inAgent(reader.person).catch(() => {
         const why = 'The cluster did not say which key of the ssh-agent is yours.'
         if (reader.isRequired === true)
@@ -83,7 +89,7 @@ export class OwnKey {
     const { signer } = await this.signatory()
     const readAs = { ...reader, signer }
     if (signer.mayAskOwner !== true) return readAs
-    // A program that goes on for long must not miss a restriction that comes later.
+    // A long-running command always authenticates, because reading may be restricted later.
     if (reader.isRequired !== true && !(await this.#isReadingRestricted())) return undefined
     return { ...readAs, firstToken: await composeReadTokenAsync(readAs) }
   }
@@ -164,7 +170,7 @@ export class OwnKey {
     )
   }
 
-  /** Everybody may read `/sys/`. The session's own client is not there yet: it needs the key. */
+  /** Reads with a temporary anonymous client. `/sys/` is public, and the session's own client needs the key first. */
   async #asEverybody<T>(read: (client: CountersignClient) => Promise<T>): Promise<T> {
     const client = await this.#dial({ local: true })
     try {
@@ -184,13 +190,13 @@ export function defaultCaKeyFile({ directory }: KeyContext, person: string): str
 
 interface NamedKey {
   readonly signer: AsyncSigner
-  /** Its file, or what `--key` calls it in the agent. */
+  /** The key's file, or its `--key` name in the agent. */
   readonly keyFile: string
   readonly isSsh: boolean
   readonly isProtected: boolean
 }
 
-/** `named` is what `--key` takes. `option` is how another key of the agent would be named on this command line. */
+/** `named` is a value of `--key`. `option` is the option that an error suggests for choosing among agent keys. */
 export async function openNamedKey(
   session: KeyContext,
   named: string,
@@ -216,7 +222,10 @@ export async function openNamedKey(
   return { signer, keyFile: file, isSsh, isProtected: needsPassphrase(text) }
 }
 
-/** Undefined for a file that has to be opened. As with `ssh -i`, a file may stand for its key in the agent. */
+/**
+ * Returns the agent keys that `named` refers to, or undefined for a file that must be opened. As with `ssh -i`, a file
+ * can refer to its key in the agent.
+ */
 async function agentKeysNamed(
   session: KeyContext,
   named: string,

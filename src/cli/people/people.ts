@@ -42,7 +42,7 @@ function humanLines(found: Governance, style: Style): string[] {
   const services = found.people.filter(({ kind }) => kind === 'service')
   const statusOf = ({ status }: Person): string =>
     status === 'active' ? style.green(status) : style.yellow(status)
-  // Each further key gets a row of its own.
+  // Each additional key gets its own row.
   const rowsOf = (person: Person, before: readonly string[], ...after: string[]): string[][] => {
     const [first = style.yellow('no key'), ...others] = keysOf(found, person).map((key) =>
       keyText(key, found.standings.get(key.keyId), style),

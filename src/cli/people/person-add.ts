@@ -141,7 +141,7 @@ function alreadyExists(person: Person, { keyId }: KeyRequest): CountersignError 
   )
 }
 
-/** A key for risk reports and nothing else, or that of a node's detector. */
+/** Returns true for the key of a node's analyser or detector. */
 function isOfNode({ uses }: KeyRequest, { beside }: Options): boolean {
   return uses.join() === 'analyse' || (beside !== undefined && uses.join() === 'detect')
 }

@@ -1,6 +1,6 @@
 /**
- * Changes of people, keys and groups: one signed change for everything that belongs together, and before it is
- * signed what becomes of open changes and of who can approve.
+ * Proposes changes to people, keys and groups. Related writes go into one signed change. Before it is signed, the user
+ * sees its effect on open changes and on who can approve.
  */
 import {
   decodeDocuments,
@@ -42,16 +42,16 @@ import {
 export interface IdentityPlan {
   readonly ops: readonly ProposedOp[]
   readonly title: string
-  /** What the signer should know beside what the change writes. */
+  /** Notes to show before signing. */
   readonly remarks?: readonly string[]
-  /** What to do once it is proposed. */
+  /** Next steps to show after proposing. */
   readonly next?: readonly string[]
   readonly json?: object
-  /** What can be done instead when too few people would be left to approve. */
+  /** The alternative to suggest if too few approvers would be left. */
   readonly otherwise?: string
 }
 
-/** `plan` is asked again when somebody changes people meanwhile: it goes by what it is given. */
+/** `plan` is called again if people change in the meantime, so it must depend only on its arguments. */
 export async function proposeIdentity(
   session: Session,
   plan: (found: Governance, genesis: Genesis) => IdentityPlan | Promise<IdentityPlan>,
@@ -71,7 +71,7 @@ export async function proposeIdentity(
     output.note('Open changes that this affects:', ...affectedRows(openChanges, output.columns), '')
   }
   const approvals = approvalsAfter(session, found, documents, genesis)
-  // Who may not read every path is shown no risk report, which says the same.
+  // The risk report has the same findings, but it is hidden from people who cannot read every path.
   const isReported = (await client.list('/sys/readers/')).value.length === 0
   const remarks = [
     ...(first.remarks ?? []),
@@ -111,7 +111,7 @@ export async function proposeIdentity(
   output.note(...(first.next ?? []))
 }
 
-/** What the change does to the approvals of later ones. */
+/** Returns findings on how the change affects the approval of later changes. */
 function approvalsAfter(
   { environment }: Session,
   { governed, standings }: Governance,
@@ -124,9 +124,9 @@ function approvalsAfter(
     after: overlay(governed, documents),
     registeredAt: (keyId) => {
       const standing = standings.get(keyId)
-      // Nodes of an older build do not tell.
+      // Nodes with an older version do not report key standings.
       if (standing === undefined) return governed.key(keyId) === undefined ? undefined : 0
-      // A key of the founding has no such moment, and counts from the first day.
+      // A genesis key has no registration time, and counts from the start.
       return standing.registeredAt ?? (standing.state === 'active' ? 0 : undefined)
     },
     coolOffMs: durationMs(coolOff),
@@ -135,7 +135,7 @@ function approvalsAfter(
   return findingsOfGaps({ approvals: { gaps, coolOff }, now })
 }
 
-/** How long the change waits once it is approved; undefined when it only takes power away, or no rule delays it. */
+/** Returns the weakening delay after approval. Undefined if the change only removes rights, or if no rule delays it. */
 export function delayOf(
   { governed }: Governance,
   documents: readonly GovernedDocument[],
@@ -156,7 +156,7 @@ export function documentsOf(ops: readonly ProposedOp[]): readonly GovernedDocume
   return decoded.documents
 }
 
-/** The nodes refuse it too; they do not know what else could be done. */
+/** Refuses a change that would leave too few approvers. The nodes refuse it too, but cannot suggest an alternative. */
 function refuseDeadEnd(
   { governed }: Governance,
   documents: readonly GovernedDocument[],
@@ -209,7 +209,7 @@ async function affectedBy(
 ): Promise<readonly AffectedChange[]> {
   const standings = new Map(found.standings)
   for (const document of documents) {
-    // Of a new key no approval counts in a change that is open already.
+    // A new key cannot approve a change that is already open.
     if (document.kind === 'key' && found.governed.key(document.name) === undefined) {
       standings.set(document.name, { state: 'pending' })
     }
@@ -221,7 +221,6 @@ async function affectedBy(
     .filter(({ effect }) => effect !== 'none')
 }
 
-/** Operations that write people, keys and groups as they are to be. */
 export function putPerson(person: Person): ProposedOp {
   return { action: 'put', path: `/sys/people/${person.id}`, value: person as unknown as Json }
 }

@@ -1,4 +1,4 @@
-/** Which key of the ssh-agent is meant: one that is named, or one that the cluster knows as somebody's. */
+/** Finds a key in the ssh-agent: one that the user names, or one that is registered in the cluster. */
 import { CountersignError } from '../../base/errors.js'
 import type { PersonKey } from '../../approval/index.js'
 import { toHex, type AsyncSigner } from '../../signing/index.js'
@@ -23,7 +23,7 @@ export interface Terminal {
   readonly output: Pick<Output, 'note' | 'warn'>
 }
 
-/** Of `--key`, for a key in the agent. */
+/** Prefix of a `--key` value that names a key in the agent. */
 export const agentPrefix = 'ssh:'
 
 const create = 'Create one with `ssh-keygen -t ed25519`, and load it with `ssh-add`.'
@@ -43,10 +43,10 @@ function usable(agent: AgentOptions, keys: readonly SshKey[]): readonly AgentKey
   })
 }
 
-/** Nobody has asked for the agent, and a forwarded one may hang for good. */
+/** Timeout for an agent that the user did not ask for. A forwarded agent may hang forever. */
 const guessMsMax = 2000
 
-/** For a guess: an agent that is not there, or is silent, has no keys. */
+/** Lists the agent's keys on a best-effort basis: a missing or unresponsive agent has none. */
 export async function keysInAgentIfAny(terminal: Terminal): Promise<readonly AgentKey[]> {
   const agent = agentOf(terminal)
   if (agent === undefined) return []
@@ -57,8 +57,8 @@ export async function keysInAgentIfAny(terminal: Terminal): Promise<readonly Age
 export const isSameKey = (a: SshKey, b: SshKey): boolean => toHex(a.blob) === toHex(b.blob)
 
 /**
- * At least one. `wanted` is a public key, a comment, the start of a fingerprint, or empty for all. Throws SSH_AGENT with
- * what the agent has instead.
+ * Returns at least one key. `wanted` is a public key, a comment, a fingerprint prefix, or empty for all. Otherwise
+ * throws SSH_AGENT, listing the agent's keys.
  */
 export async function keysInAgent(
   terminal: Terminal,
@@ -93,7 +93,7 @@ function matches(key: SshKey, wanted: SshKey | string): boolean {
   return wanted === '' || key.comment === wanted
 }
 
-/** `option` is how one of them is named on this command line. */
+/** Returns the only key. If there are several, the error suggests choosing one with `option`. */
 export function onlyKey(keys: readonly AgentKey[], option: string): AgentKey {
   const [only] = keys
   if (only !== undefined && keys.length === 1) return only
@@ -109,7 +109,7 @@ export function sshKeyText(key: SshKey): string {
   return `${fingerprintOf(key)}${comment}`
 }
 
-/** Those of the keys that are registered and not revoked, each with its owner. */
+/** Returns the keys that are registered and not revoked, each with its owner. */
 export async function registered(
   keys: readonly AgentKey[],
   documentOf: (keyId: string) => Promise<PersonKey | undefined>,

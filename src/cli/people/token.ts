@@ -14,13 +14,13 @@ export function define(command: Command, open: OpenSession): void {
     const { audience } = session.options
     const readAs = { clusterId, person, signer, ...(audience !== undefined && { audience }) }
     const token = await composeReadTokenAsync(readAs, session.environment.wallMs())
-    // Scripts capture the token, and may capture both streams.
+    // Print notes only at a terminal, because a script may capture both streams with the token.
     if (session.environment.stderr.isTerminal) session.output.note(...claimLines(token, name))
     session.output.result({ person, token }, () => [token])
   })
 }
 
-/** What the token says, from its signed bytes. */
+/** Describes the token's claims, read from its signed bytes. */
 function claimLines(token: string, clusterName: string): string[] {
   const read = envelopeFromJson(JSON.parse(Buffer.from(token, 'base64url').toString()) as Json)
   const claim = read.kind === 'refused' ? read : decodeReadToken(read.envelope)

@@ -8,7 +8,6 @@ import type { Session } from '../session.js'
 import { cut, table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 
-/** An open or past change that different people or policies would affect. */
 export interface AffectedChange {
   readonly change: ChangeView
   readonly effect: Outlook['effect'] | 'not-passed'

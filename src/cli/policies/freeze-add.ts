@@ -109,7 +109,7 @@ function freezeOf(session: Session, given: readonly string[], options: Options):
   return { paths: [...new Set(given.map(globOf))], from, until, ...stopsOf(options), reason }
 }
 
-/** "monday 8:00" is the first one after the beginning. */
+/** Parses `--until`. A time such as "monday 8:00" means the first one after the freeze starts. */
 function endOf(text: string, from: number, nowMs: number): number {
   const until = parseMoment(text, nowMs)
   const isNextOne =
@@ -117,7 +117,7 @@ function endOf(text: string, from: number, nowMs: number): number {
   return until <= from && isNextOne.test(text.trim()) ? parseMoment(text, from) : until
 }
 
-/** `/prod/` and `/prod/**` are everything under it. */
+/** Converts `/prod/` to `/prod/**`. */
 function globOf(text: string): string {
   const glob = text.endsWith('/') ? `${text}**` : text
   if (parseGlob(glob) !== null) return glob

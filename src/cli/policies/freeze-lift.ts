@@ -14,7 +14,7 @@ export function define(command: Command, open: OpenSession): void {
       '\nThis proposes a change. The freeze ends when that change is approved.\nYou do not need to lift a freeze that is over.',
     )
     .action(async (typed: string, { title, reason }: TextOptions) => {
-      // `show` names a freeze by its path.
+      // Accept the path too, because `show` names a freeze by its path.
       const name = typed.startsWith(freezePrefix) ? typed.slice(freezePrefix.length) : typed
       const session = open()
       const author = await session.author()

@@ -73,7 +73,7 @@ function nameOf(file: string, given: string | undefined): string {
   return given === undefined ? policyNameOf(file, instead) : policyName(given, instead)
 }
 
-/** Could people satisfy it, beside everything else that is in force? */
+/** Checks that enough people can approve under this policy, together with the other active policies. */
 async function checkPolicy(
   session: Session,
   options: Options,
@@ -107,7 +107,7 @@ async function fromGenesis(
   return { genesis: decoded.genesis, governed: governedBy(decoded.genesis) }
 }
 
-/** Fields of a policy that are decoded and kept, but have no effect. */
+/** A warning about a policy field that is valid but has no effect or is unsafe. */
 export interface PolicyRemark {
   readonly rule: string
   readonly field: string
@@ -132,7 +132,7 @@ function remarksOn(rule: Rule, bakes: boolean): [string, string][] {
   return found
 }
 
-/** The signals that a policy watches, checked against the documents of the cluster. */
+/** Checks the signals that a policy watches against those defined in the cluster. */
 export async function watchRemarks(
   client: CountersignClient,
   policy: PolicyDocument,

@@ -47,7 +47,7 @@ function lines(entry: EntryView): string[] {
   ]
 }
 
-/** Fields in the order in which people write them; a stored document has them by name. */
+/** Sorts fields into the order in which people write them. A stored document has them sorted by name. */
 function asWritten(document: Json): Json {
   if (Array.isArray(document)) return (document as readonly Json[]).map(asWritten)
   if (typeof document !== 'object' || document === null) return document

@@ -63,7 +63,7 @@ export function define(command: Command, open: OpenSession): void {
         .filter(({ effect }) => effect !== 'none')
       const pastChanges = passed.flatMap((change): AffectedChange[] => {
         const why = whyNotPassed(change, then)
-        // What people and policies of today would not let through either is not the edit's doing.
+        // Skip changes that would also fail under the current people and policies.
         if (why === null || whyNotPassed(change, now) !== null) return []
         return [{ change, effect: 'not-passed', why, lost: [] }]
       })

@@ -21,7 +21,7 @@ interface Options {
   readonly offline?: true
 }
 
-/** A value and where it was found: a path of the cluster, or a file. */
+/** A value and its origin: a path in the cluster, or a file. */
 interface CheckedValue {
   readonly from: string
   readonly value: Json
@@ -29,7 +29,7 @@ interface CheckedValue {
 
 interface Finding {
   readonly from: string
-  /** Inside the value; empty for the whole. */
+  /** The location inside the value. Empty for the whole value. */
   readonly place: string
   readonly why: string
 }
@@ -102,11 +102,11 @@ async function entriesUnder(
     const { value } = await client.list(folderOf(glob), { reader: 'tree' })
     for (const entry of value) if (globMatches(glob, entry.path)) found.set(entry.path, entry)
   }
-  // A wide glob matches documents of the system too, which no schema applies to.
+  // A wide glob also matches system documents, to which schemas do not apply.
   return [...found.values()].filter(({ path }) => !path.startsWith('/sys/'))
 }
 
-/** The path above everything that the glob matches. */
+/** Returns the longest path prefix without a wildcard. */
 function folderOf(glob: Glob): string {
   const star = glob.indexOf('*')
   return star < 0 ? glob : glob.slice(0, glob.lastIndexOf('/', star)) || '/'
@@ -125,11 +125,11 @@ function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue) {
   }
 }
 
-/** Nobody else waits for it. */
+/** The limit can be high, because a local check blocks no other work. */
 const stepsMax = 100_000_000
 const faultsMax = 100
 
-/** A schema document out of a file that somebody wrote; `file` is what messages call it. */
+/** Reads a hand-written schema document from the path `at`. `file` names it in messages. */
 export async function readSchema(at: string, file: string): Promise<SchemaDocument> {
   const document = await readDocument(at)
   const first = schemaDocument(document, '')

@@ -1,4 +1,4 @@
-/** Everything that a person reads of a change before signing a decision about it. */
+/** Renders a change for review before a decision is signed, and for `show`. */
 import { restoreId } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { openComment, openRevision } from '../../client/index.js'
@@ -54,7 +54,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines, '']))
 }
 
-/** Last on the sheet, since the values above it are those that go away. */
+/** Shown last, because the values above it are the ones that the rollback replaces. */
 function rollbackWriteLines({ rollbackWrites }: OpenChange, style: Style): string[] {
   if (rollbackWrites === undefined) return []
   const { items, doubt } = rollbackWrites
@@ -65,7 +65,7 @@ function rollbackWriteLines({ rollbackWrites }: OpenChange, style: Style): strin
   ]
 }
 
-/** All that there is to say about one change, for people. */
+/** Renders the full view of a change for `show`. */
 export function wholeChangeLines(
   found: OpenChange,
   style: Style,
@@ -151,7 +151,9 @@ export function movedText(paths: readonly string[]): string {
   return `Somebody changed ${namesOf(paths)} after this revision was proposed.`
 }
 
-/** Which changes made this one STALE. Undefined when that is not known of every path, e.g. of a deleted one. */
+/**
+ * Names the changes that made this one STALE. Undefined if the writer of any path is unknown, as for a deleted path.
+ */
 export function staleText({ change, writers }: OpenChange): string | undefined {
   const reason = change.closed?.reason
   const moved = reason?.details?.['paths']
@@ -170,8 +172,8 @@ export function staleText({ change, writers }: OpenChange): string | undefined {
 const briefCharactersMax = 300
 
 /**
- * Who said what, in the order of the log, and whether it counts. `brief` has only the start of each person's last
- * comment, so that nobody can push the diff off the screen of a signer.
+ * Lists decisions and actions in log order, and whether each counts. `brief` shows only the start of each person's last
+ * comment, so that comments cannot push the diff off a signer's screen.
  */
 export function decisionLines(
   change: ChangeView,
@@ -197,7 +199,7 @@ export function decisionLines(
   })
 }
 
-/** A rollback, pause or resume may need several people, so each one only asks for it. */
+/** A rollback, pause or resume may need several people, so one person's action is only a request. */
 const actionWords: Readonly<Record<ActionView['action'], string>> = {
   withdraw: 'withdraws it',
   activate: 'activates it',
@@ -240,7 +242,7 @@ function notCountedText(decision: DecisionView, style: Style): string {
   )
 }
 
-/** A comment that does not open is left out here; `approve` and `show` never rely on it. */
+/** Omits a comment that cannot be decoded. `approve` and `show` do not depend on comments. */
 function commentOf(said: DecisionView | ActionView): string | undefined {
   try {
     return openComment(said)
@@ -249,14 +251,14 @@ function commentOf(said: DecisionView | ActionView): string | undefined {
   }
 }
 
-/** For somebody who approved or rejected an earlier revision: what has changed since. */
+/** The difference to the earlier revision that a person approved or rejected. */
 interface SinceDecision {
   readonly decision: 'approve' | 'reject'
   readonly revision: number
   readonly difference: RevisionDifference
 }
 
-/** Undefined where the person has said nothing, or has decided about this very revision. */
+/** Returns undefined if the person has not decided, or decided on the current revision. */
 export function sinceDecision(
   { change, opened }: Pick<OpenChange, 'change' | 'opened'>,
   person: string | undefined,

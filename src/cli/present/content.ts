@@ -1,4 +1,4 @@
-/** The value at a path, as text. Values come from others: everything is escaped. */
+/** Renders values as text. Values are untrusted, so everything is escaped. */
 import { beginningOf } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { contentLine, valueLines } from '../../client/review/index.js'
@@ -15,7 +15,7 @@ export function contentLines(content: Content): string[] {
     : [contentLine(content)]
 }
 
-/** What wrote a value, for people. */
+/** Names the writer of a value: genesis, a restore or a change. */
 export function writerText({
   changeId,
   modRevision,

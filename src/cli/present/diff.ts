@@ -1,4 +1,4 @@
-/** What a change does to the old values, line by line. Computed from raw data, never fetched. */
+/** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
 import stringWidth from 'string-width'
 import type { ChangeKind, ChangeState } from '../../approval/index.js'
 import {
@@ -24,7 +24,7 @@ export function diffLines(diff: readonly ShownDiff[], style: Style): string[] {
   return diff.flatMap((item) => itemLines(item, style))
 }
 
-/** The difference against its base, or of a closed change all that it wrote or would have written. */
+/** Renders the diff of an open change, or what a closed change wrote or would have written. */
 export function changeLines(
   diff: readonly ShownDiff[],
   style: Style,
@@ -38,7 +38,7 @@ export function changeLines(
   return [style.dim(heading), ...lines(diff, style)]
 }
 
-/** What the ops write, without the old values. */
+/** Renders the new values without the old ones. */
 export function writtenLines(diff: readonly ShownDiff[], style: Style): string[] {
   return diff.flatMap(({ path, after, missing }) => {
     if (missing !== undefined) return missingLine(path, style)
@@ -54,7 +54,7 @@ function missingLine(path: string, style: Style): string {
 
 const namesMax = 10
 
-/** In one line, however many there are. */
+/** Lists paths on one line, abbreviating a long list. */
 export function namesOf(paths: readonly string[]): string {
   const more = paths.length > namesMax ? ` and ${paths.length - namesMax} more` : ''
   return paths.slice(0, namesMax).map(escapeLine).join(', ') + more
@@ -91,7 +91,7 @@ function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style):
   return [...differenceLines(style.yellow(`~ ${escapeLine(path)}`), whole, style), warning]
 }
 
-/** Keys are compared by their facts, unless they differ in something that the facts leave out. */
+/** Compares keys by their readable summary, unless they differ only in something that it omits. */
 function differenceOf(path: string, before: Content, after: Content): ContentDifference {
   const [was, is] = [keyLines(path, before), keyLines(path, after)]
   return was === undefined || is === undefined || was.join('\n') === is.join('\n')
@@ -153,7 +153,10 @@ function lineText({ mark, parts }: DiffLine, style: Style): string[] {
 /** A terminal wraps longer lines, and the marks would no longer be under their words. */
 const underlinedColumnsMax = 100
 
-/** Without colours the changed words are underlined. No line of a value begins with the colon of this one. */
+/**
+ * Underlines the changed words when there are no colours. The line begins with a colon, so a value's line cannot
+ * imitate it.
+ */
 function underlined(parts: DiffLine['parts']): string {
   if (stringWidth(parts.map(({ text }) => text).join('')) > underlinedColumnsMax) {
     const words = parts.filter(({ isMarked }) => isMarked).map(({ text }) => text)
@@ -165,7 +168,7 @@ function underlined(parts: DiffLine['parts']): string {
 
 type WriteDifference = RevisionDifference['writes'][number]
 
-/** What a later revision of a change does differently, in as few lines as it takes. */
+/** Renders compactly how a later revision of a change differs from an earlier one. */
 export function revisionDifferenceLines(
   { writes, rollbackWrites, terms }: RevisionDifference,
   style: Style,
@@ -185,14 +188,14 @@ function writeLines({ path, before, after }: WriteDifference, style: Style): str
   if (after === undefined) return [`  ${name}: no longer changed`]
   const [was, is] = [before && writtenLine(before), writtenLine(after)]
   if (was === undefined) return [`  ${name}: ${is} (added)`]
-  // Only the lines of a difference point out characters that look the same.
+  // Only the full diff points out look-alike characters, so the short form is limited to ASCII.
   const isShort = was.length + is.length <= shortColumns && /^[ -~]*$/.test(was + is)
   if (isShort || !isContent(before) || !isContent(after)) return [`  ${name}: ${was} -> ${is}`]
   const [, ...lines] = diffLines([{ path, modRevision: 0, before, after }], style)
   return [`  ${name}:`, ...lines]
 }
 
-/** Of both values in one line. */
+/** The maximum combined width of both values in the short form. */
 const shortColumns = 60
 
 type StoredContent = Exclude<WrittenContent, { readonly kind: 'deleted' | 'missing' }>

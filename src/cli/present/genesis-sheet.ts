@@ -1,4 +1,4 @@
-/** Everything in a genesis file that has an effect. Its founders agree to all of it by comparing one code. */
+/** Renders every part of a genesis file that has an effect, since founders agree to all of it by comparing one code. */
 import { type Genesis, type Person, type PersonKey } from '../../approval/index.js'
 import { keyKindText, needText, nodeCode, valueLines } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
@@ -38,13 +38,13 @@ function peopleLines({ people, keys, groups }: Genesis): string[] {
   )
 }
 
-/** The usual key of a human is its code alone. */
+/** Omits the uses if they are the default for a human. */
 function keyText({ keyId, uses }: PersonKey): string {
   const isUsual = uses.join() === 'approve,propose'
   return isUsual ? shortCode(keyId) : `${shortCode(keyId)} (${uses.join(', ')})`
 }
 
-/** What the table has no column for. */
+/** Lists the details of a person that the table has no column for. */
 function personLines(person: Person, keys: readonly PersonKey[]): string[] {
   const { id, displayName, kind, sponsor, scope, quota, node, accounts } = person
   const facts = [

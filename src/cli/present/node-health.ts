@@ -1,9 +1,9 @@
-/** An unhealthy member: what is wrong with it, and what happens next. */
+/** Renders the health problems of nodes, and what happens next. */
 import type { NodeHealthView, PeerStatusView, StatusView } from '../../client/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText } from '../../base/time-text.js'
 
-/** Null: it is healthy. `leads`: it is the leader. */
+/** Returns null for a healthy node. `leads` is true for the leader. */
 export function healthText(
   { nodeId, symptoms, since, why }: NodeHealthView,
   { leads, nowMs }: { readonly leads: boolean; readonly nowMs: number },
@@ -15,7 +15,7 @@ export function healthText(
   return `${escapeLine(nodeId)} is unhealthy (${what}, for ${forText}): ${escapeLine(why)}.${next}`
 }
 
-/** Nodes that run on an older disk, or run twice, and what to do about them. */
+/** Reports nodes that run on an older disk or run twice, with advice. */
 export function identityLines(
   known: readonly Pick<StatusView, 'setBack' | 'copies' | 'voters'>[],
 ): readonly string[] {
@@ -32,7 +32,9 @@ export function identityLines(
   ]
 }
 
-/** To replace a minority loses nothing. After a majority, a node that looks wrong may hold the last good copy. */
+/**
+ * Replacing a minority loses nothing. If a majority was set back, a node that looks wrong may hold the last good copy.
+ */
 function setBackLines(setBack: readonly string[], voters: readonly string[]): readonly string[] {
   const others = voters.filter((id) => !setBack.includes(id))
   if (others.length * 2 >= voters.length) {
@@ -51,7 +53,7 @@ function setBackLines(setBack: readonly string[], voters: readonly string[]): re
   ]
 }
 
-/** Why the leader has not promoted a learner to voter yet. */
+/** Explains why the leader has not promoted a learner to voter yet. */
 export function promotionText(peer: PeerStatusView): string | null {
   switch (peer.waitsFor) {
     case 'silent':

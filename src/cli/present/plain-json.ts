@@ -1,4 +1,4 @@
-/** Views as JSON for machines: signed messages become DSSE JSON envelopes, other bytes base64. */
+/** Converts a view to JSON. Signed messages become DSSE envelopes, and other bytes become base64. */
 import { envelopeToJson, toBase64, type Envelope, type Json } from '../../signing/index.js'
 
 export function plainJson(value: unknown): Json {
