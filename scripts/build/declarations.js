@@ -18,8 +18,8 @@ if (!existsSync(stamp)) {
     cwd: root,
     input: libraries,
     platform: 'node',
-    // Users have the types of Node and of the peer dependency themselves.
-    external: /^(node:|@openfeature\/)/,
+    // Other packages' types are not bundled. The install test fails if one remains that users do not have.
+    external: (name) => !name.startsWith('.') && !path.isAbsolute(name) && !name.startsWith('src/'),
     // Without this, rolldown warns that the compiler takes nearly all of the time.
     checks: { bundlerTimings: false },
     plugins: [dts({ cwd: root, emitDtsOnly: true, compilerOptions: { noCheck: true } })],
