@@ -1,7 +1,6 @@
 /**
- * Where a search begins. From rest, a few thousand worlds reach little more than the first election;
- * so the searches also begin where the literature says that it gets hard. Every beginning is a world
- * that Raft itself can reach.
+ * Initial states of the search. From empty nodes, a few thousand states cover little more than the first election, so
+ * searches also start from hard cases in the literature. Raft can reach each of them.
  */
 import type { Beginning } from './model.js'
 
@@ -10,9 +9,8 @@ const fresh = { log: [], term: 0, votedFor: null }
 export const beginnings: readonly Beginning[] = [
   { name: 'rest', nodes: [fresh, fresh, fresh] },
   {
-    // Dissertation, figure 3.7 (c), with three nodes: `a` led term 2 and has its entry only on
-    // itself, `b` led term 3 and has its entry only on itself; `a` may come back in term 4 and
-    // replicate the entry of term 2 to a majority, which commits nothing.
+    // Dissertation, figure 3.7 (c), with three nodes. `a` led term 2 and `b` led term 3, and neither replicated its
+    // entry. `a` may be elected in term 4 and replicate the entry of term 2 to a majority, which must not commit it.
     name: 'figure-3.7',
     nodes: [
       { log: [1, 2], term: 3, votedFor: null },
@@ -21,7 +19,7 @@ export const beginnings: readonly Beginning[] = [
     ],
   },
   {
-    // A candidate of term 2 has its own vote on disk and asked nobody yet; another node voted for it.
+    // A candidate of term 2 has stored its own vote, and one other node has voted for it. No message is in flight.
     name: 'vote-on-its-way',
     nodes: [
       { log: [1], term: 2, votedFor: 'a' },
@@ -30,7 +28,7 @@ export const beginnings: readonly Beginning[] = [
     ],
   },
   {
-    // Three logs of three terms: each conflicts with each.
+    // Three logs that end in different terms, so that every pair conflicts.
     name: 'three-tails',
     nodes: [
       { log: [1, 1], term: 3, votedFor: null },

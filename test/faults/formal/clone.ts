@@ -1,6 +1,6 @@
 /**
- * A deep copy that keeps classes: the core's objects are made of fields, arrays, maps and sets only.
- * What never changes after it was made is shared: options, messages, entries, bytes.
+ * Returns a deep copy that keeps prototypes. The core's objects consist only of fields, arrays, maps and sets.
+ * Immutable values (options, messages, entries, bytes) are shared.
  */
 export function cloneDeep<Value>(value: Value): Value {
   return copyOf(value, new Map()) as Value

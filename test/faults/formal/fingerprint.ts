@@ -1,16 +1,15 @@
 /**
- * One text for everything that decides a node's future. The core's own objects are walked as they
- * are, so that a field which is added later takes part by itself. Moments count by their distance
- * from now, and only up to where no timeout tells them apart; counters that nothing is decided by
- * are left out. A field that is left out wrongly would hide behaviours: the list is short.
+ * Serializes everything that determines a node's future behaviour. It walks the core's own objects, so a new field is
+ * included automatically. Times are taken relative to now and capped where no timeout distinguishes them. Keep the list
+ * of ignored fields short: ignoring a relevant one hides behaviours.
  */
 import { ticks } from './model.js'
 import type { Names } from './names.js'
 
-/** One more than the longest time that the core compares with. */
+/** One tick more than the longest timeout of the core. */
 const ageMax = ticks.electionMax + 1
 
-/** Counters for operators, and numbers that only have to differ from each other. */
+/** Ignored fields: statistics for operators, and numbers that only have to be unique. */
 const undecided = new Set([
   'now',
   'electionsStarted',
@@ -18,27 +17,27 @@ const undecided = new Set([
   'preVotesRefused',
   'proposalsRefused',
   'reportedLeadership',
-  // Decides only when to campaign after a refused redial, which is no event of the model.
+  // Only affects when to campaign after a refused reconnect, which the model does not include.
   'withheldFrom',
   'options',
-  // Compares what the core is with what it was.
+  // The invariant checker only compares the core with its previous state.
   'checker',
-  // Writes complete in the order in which they were asked for.
+  // Writes complete in the order in which they were requested.
   'token',
   'lastToken',
-  // One leadership has one session with each node here: replica.ts hands it in.
+  // In this model a leader has one session per peer and term. replica.ts fills it in.
   'session',
   'lastSession',
 ])
 
 interface Context {
-  /** Ticks of the core that is walked. */
+  /** The current tick of the core being serialized. */
   readonly now: number
   readonly names: Names
   readonly naming: number
 }
 
-/** With the nodes renamed. */
+/** Serializes `value` with the node names permuted by `naming`. */
 export function fingerprint(value: unknown, names: Names, naming: number): string {
   const parts: string[] = []
   walk(value, { now: 0, names, naming }, parts)
@@ -53,7 +52,7 @@ function walk(value: unknown, context: Context, parts: string[]): void {
   } else if (value instanceof Uint8Array) {
     parts.push(value.join('.'), ';')
   } else if (Array.isArray(value)) {
-    // The order of voters decides only who is written to first.
+    // The order of voters only affects which is sent to first, so lists of names are sorted.
     const items = value.map((each) => textOf(each, context))
     parts.push('[', ...(isOfNames(value, context.names) ? items.sort() : items), ']')
   } else if (value instanceof Map || value instanceof Set) {
@@ -67,7 +66,7 @@ function isOfNames(value: readonly unknown[], names: Names): boolean {
   return value.every((each) => typeof each === 'string' && names.isName(each))
 }
 
-/** Of an entry of a map, or an element of a set. */
+/** Serializes a map entry or a set element. */
 function pairText(value: unknown, context: Context): string {
   return Array.isArray(value)
     ? value.map((each) => textOf(each, context)).join('=')

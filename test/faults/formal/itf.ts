@@ -1,15 +1,15 @@
 /**
- * Reads the traces that Quint writes (Informal Trace Format): JSON with tagged numbers, sets, maps
- * and tuples. Decoded, a number is a number, a set or a tuple an array, a map a Map.
+ * Reads the traces that Quint writes (Informal Trace Format): JSON with tagged numbers, sets, maps and tuples. Sets and
+ * tuples are decoded to arrays, and maps to a Map.
  */
 export interface TraceState {
-  /** Value of a variable of the specification, by its own name, without those of modules. */
+  /** Returns the value of a specification variable, named without its module prefix. */
   readonly variable: (name: string) => unknown
 }
 
 type Json = Readonly<Record<string, unknown>>
 
-/** Throws when the text is no trace. */
+/** Throws if the text is not a trace. */
 export function readTrace(text: string): readonly TraceState[] {
   const { states } = record(JSON.parse(text))
   return list(states).map((state) => stateOf(record(state)))

@@ -1,9 +1,14 @@
 /**
- * `npm run search`: breadth-first search over the real core (search.ts), from each beginning.
- * `--terms N` and `--entries N` say how many more than a beginning has, `--crashes N` and
- * `--messages N` how many there may be. `--worlds N` bounds each search, `--beginning NAME[,NAME]` takes some of them, `--exhaust` demands that all
- * worlds within the bounds are seen, `--json` prints one object. The last line sums up; the exit
- * status is 1 when a fault was found, or when `--exhaust` was asked for and worlds are left.
+ * `npm run search`: breadth-first search over the real core (search.ts), from each initial state. The output calls a
+ * state of the cluster a "world".
+ * - `--terms N`, `--entries N`: how many may be added to those of the initial state.
+ * - `--crashes N`, `--messages N`: the most crashes, and the most messages in flight.
+ * - `--worlds N`: the most states per search.
+ * - `--beginning NAME[,NAME]`: selects initial states.
+ * - `--exhaust`: requires that all states within the bounds are visited.
+ * - `--json`: prints one object.
+ *
+ * The last line is a summary. Exits with 1 if a fault was found, or if states remain despite `--exhaust`.
  */
 import { parseArgs } from 'node:util'
 import { beginnings } from './beginnings.js'
@@ -46,7 +51,7 @@ function boundsFrom({ nodes }: Beginning): Bounds {
   }
 }
 
-/** Those of an exhaustive search fit into memory. */
+/** The default for an exhaustive search is chosen to fit into memory. */
 const worldsMax = wholeNumber('worlds', flags.worlds ?? (flags.exhaust ? '40000000' : '100000'))
 const wanted = flags.beginning?.split(',') ?? beginnings.map(({ name }) => name)
 const chosen = beginnings.filter(({ name }) => wanted.includes(name))

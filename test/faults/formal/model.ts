@@ -1,6 +1,6 @@
 /**
- * What a search may do, and where it ends. Time is counted in the fewest ticks that still tell the
- * timeouts apart; all randomness of the core is fixed.
+ * The actions and bounds of a search. Timeouts use the fewest ticks that keep them distinct, and the core's randomness
+ * is fixed.
  */
 import type { NodeId } from '../../../src/raft/index.js'
 
@@ -11,13 +11,13 @@ export interface Bounds {
   /** No proposal makes a log longer than this; no-ops count. */
   readonly entries: number
   readonly crashes: number
-  /** Messages in flight; while there are more, each choice of those that are lost is a world. */
+  /** The most messages in flight. Above that, each choice of messages to drop gives its own state. */
   readonly messages: number
 }
 
 export interface Beginning {
   readonly name: string
-  /** Terms of the log of each node, from index 1, its current term, and for whom it voted there. */
+  /** For each node: the terms of its log entries from index 1, its current term, and its vote in that term. */
   readonly nodes: readonly {
     readonly log: readonly number[]
     readonly term: number
@@ -26,20 +26,19 @@ export interface Beginning {
 }
 
 /**
- * One step of the world. A node's writes become durable at the end of the step that asked for them,
- * unless it crashes there: `crash` is the node's end before its disk has heard of the step. A
- * `restart` is a crash between two steps.
+ * One step of the cluster. A node's writes become durable at the end of the step that requested them. With `crash`, the
+ * node crashes before any of them reaches the disk. A `restart` is a crash between two steps.
  */
 export interface Action {
   readonly kind: 'timeout' | 'heartbeat' | 'propose' | 'restart' | 'deliver'
-  /** Who acts; of a delivery the receiver. */
+  /** The node that acts. For a delivery, this is the receiver. */
   readonly node: NodeId
-  /** Of a delivery. */
+  /** The delivered message, or null for other kinds. */
   readonly message: string | null
   readonly crash: boolean
 }
 
-/** Two ticks without a leader are an election timeout; a heartbeat is one. */
+/** The election timeout is two ticks, and the heartbeat interval is one. */
 export const ticks = { heartbeat: 1, electionMin: 2, electionMax: 3 }
 
 export class SafetyViolation extends Error {}

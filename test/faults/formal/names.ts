@@ -1,7 +1,6 @@
 /**
- * Nodes have equal rights: a world with its names exchanged has the same future, with the names
- * exchanged. So a search needs one world of each such family. A naming is an order of the nodes:
- * the node at place `i` takes the name of the one at `naming[i]`.
+ * Symmetry reduction. Nodes are interchangeable, so states that differ only in node names behave alike and the search
+ * needs only one of them. A naming is a permutation: node `i` takes the name of node `naming[i]`.
  */
 import type { NodeId } from '../../../src/raft/index.js'
 import { nodeId } from './model.js'
@@ -9,7 +8,7 @@ import { nodeId } from './model.js'
 export type Naming = readonly number[]
 
 export class Names {
-  /** The first is the one that changes nothing. */
+  /** All permutations. The first is the identity. */
   readonly namings: readonly Naming[]
   readonly count: number
   private readonly products: readonly (readonly number[])[]
@@ -28,7 +27,7 @@ export class Names {
     )
   }
 
-  /** `first`, and what comes of it renamed by `then`. */
+  /** Returns the permutation that applies `first` and then `then`. */
   product(then: number, first: number): number {
     return this.products[then]?.[first] ?? 0
   }

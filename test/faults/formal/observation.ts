@@ -1,14 +1,13 @@
 /**
- * What is compared after each step, as the specification says it. Commands and messages are told by
- * one text each, the same for both sides: a message of the specification is known by it among those
- * that the core has sent.
+ * The state that is compared after each step, in the specification's terms. Commands and messages are rendered to the
+ * same text on both sides, which is how a message of the specification is matched with one that the core sent.
  */
 import type { Entry, Message } from '../../../src/raft/index.js'
 import { integer, list, mapping, record, text, type TraceState } from './itf.js'
 
 export interface Observation {
   readonly nodes: Readonly<Record<string, ObservedNode>>
-  /** Messages under way, sorted. */
+  /** Messages in flight, sorted. */
   readonly network: readonly string[]
 }
 
@@ -21,7 +20,7 @@ export interface ObservedNode {
   readonly log: readonly string[]
   readonly commitIndex: number
   readonly durableIndex: number
-  /** Writes that the disk owes. */
+  /** The number of pending disk writes. */
   readonly writes: number
   readonly disk: {
     readonly term: number
@@ -119,7 +118,7 @@ export function entryOfCore(entry: Entry): string {
   return `${entry.term}:${command}`
 }
 
-/** Throws for a kind that the specification does not know. */
+/** Throws for a kind of message that the specification does not model. */
 export function messageOfCore(message: Message): string {
   const [kind, content] = contentOfCore(message)
   return lineOf(kind, message.from, message.to, message.term, content)

@@ -1,6 +1,6 @@
 /**
- * Values by number, with all their renamings. Of each family one value is kept as an object; the
- * others are known by their text, and by which naming leads to them.
+ * Numbers values together with all their renamings (a family, or orbit). One value per family is kept as an object. The
+ * others are stored as a fingerprint and the permutation that produces them.
  */
 import { fingerprint } from './fingerprint.js'
 import type { Names } from './names.js'
@@ -14,14 +14,14 @@ export class Orbits<Value> {
   private readonly names: Names
   private readonly numbers = new Map<string, number>()
   private readonly variants: Variant[] = []
-  /** Of a family: its value as it came, and the numbers of its renamings. */
+  /** For each family: its representative, and the numbers of all its renamings. */
   private readonly families: { readonly value: Value; readonly numbers: readonly number[] }[] = []
 
   constructor(names: Names) {
     this.names = names
   }
 
-  /** How many values are known, renamed ones too. */
+  /** The number of known values, including renamings. */
   get count(): number {
     return this.variants.length
   }
@@ -52,7 +52,7 @@ export class Orbits<Value> {
     return this.variant(number).family
   }
 
-  /** The value that is kept of its family, and the naming that makes this one of it. */
+  /** Returns the representative of the value's family, and the permutation that turns it into this value. */
   kept(number: number): { readonly value: Value; readonly naming: number } {
     const { family, naming } = this.variant(number)
     return { value: this.family(family).value, naming }

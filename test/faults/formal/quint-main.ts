@@ -1,8 +1,8 @@
 /**
- * `npm run formal`: checks the specification (types, schedules, mutants), walks it at random, and
- * replays each walk against the real core. `--traces N` walks of `--steps M` actions, `--seed S`
- * the first one's; the same numbers give the same walks. The last line sums up; the exit status is
- * 1 when a schedule fails, an invariant is broken or specification and code differ.
+ * `npm run formal`: checks the specification (types, schedules, mutants), makes random walks through it, and replays
+ * each against the real core. It makes `--traces N` walks of `--steps M` actions, starting with `--seed S`. The same
+ * numbers give the same walks. The last line is a summary. Exits with 1 if a schedule fails, an invariant is violated,
+ * or specification and code differ.
  */
 import { parseArgs } from 'node:util'
 import { isByTheCode, randomTraces, scheduleTraces, type Trace } from './quint.js'

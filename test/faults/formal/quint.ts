@@ -1,6 +1,6 @@
 /**
- * Runs Quint on the specification. Only its TypeScript backend: the other one is downloaded when it
- * is first used. Paths are those of the repository, which is the current directory.
+ * Runs Quint on the specification. It uses the TypeScript backend, because the other one is downloaded on first use.
+ * Paths are relative to the repository, which must be the current directory.
  */
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, readdir, rm } from 'node:fs/promises'
@@ -16,12 +16,12 @@ export type Trace = readonly TraceState[]
 
 export interface Walk {
   readonly traces: number
-  /** Actions of each trace. */
+  /** The number of actions per trace. */
   readonly steps: number
   readonly seed: number
 }
 
-/** Rejects with what Quint said when it fails; `timeoutMs` ends it. */
+/** Rejects with Quint's output if it fails. Quint is killed after `timeoutMs`. */
 async function quint(args: readonly string[], timeoutMs: number): Promise<void> {
   const limits = { timeout: timeoutMs, maxBuffer: 1 << 26 }
   try {
@@ -36,8 +36,8 @@ async function quint(args: readonly string[], timeoutMs: number): Promise<void> 
 }
 
 /**
- * Runs the tests of the specification, whose schedules leave nothing to chance: the trace of each by
- * its name. Rejects when a type is wrong, or when one ends otherwise than it must.
+ * Runs the specification's tests, which are deterministic schedules, and returns their traces by name. Rejects on a
+ * type error or a failed test.
  */
 export async function scheduleTraces(): Promise<ReadonlyMap<string, Trace>> {
   return withTraces('{test}.json', async (output) => {
@@ -46,13 +46,13 @@ export async function scheduleTraces(): Promise<ReadonlyMap<string, Trace>> {
   })
 }
 
-/** False of a schedule whose rules are broken on purpose: the core does otherwise. */
+/** Returns false for a schedule that breaks a rule on purpose, which the core cannot reproduce. */
 export function isByTheCode(trace: Trace): boolean {
   const rules = record(trace[0]?.variable('rules'))
   return Object.values(rules).every((isKept) => isKept === true)
 }
 
-/** Random traces, on each of which the invariants hold; rejects when they do not. */
+/** Returns random traces. Rejects if one violates an invariant. */
 export async function randomTraces(walk: Walk): Promise<readonly Trace[]> {
   const traces = await withTraces('{seq}.json', async (output) => {
     const args = [
@@ -65,7 +65,7 @@ export async function randomTraces(walk: Walk): Promise<readonly Trace[]> {
   return [...traces.values()]
 }
 
-/** `run` writes its traces where the option says that it is given. By name, shorter names first. */
+/** Passes `run` the option that directs traces to a temporary folder, and returns them by name, shorter names first. */
 async function withTraces(
   pattern: string,
   run: (output: string) => Promise<void>,

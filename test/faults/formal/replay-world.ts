@@ -1,7 +1,7 @@
 /**
- * The real core, one instance a node, stepped exactly as the specification steps: an event and one
- * drain; a write completes as a step of its own; the network keeps what was sent until it is taken.
- * Timeouts pass only where an action says so: the ticks below are chosen so that nothing else fires.
+ * Drives one real core per node in the same steps as the specification. A step is one event followed by taking the
+ * output. A write completes in a separate step, and a message stays in the network until it is delivered. The tick
+ * counts below ensure that a timeout fires only when an action asks for it.
  */
 import {
   InvariantChecker,
@@ -23,7 +23,7 @@ interface Member {
   readonly id: NodeId
   hardState: HardState
   readonly disk: Entry[]
-  /** The log as the writes so far tell it. */
+  /** The log including writes that are not durable yet. */
   log: Entry[]
   writing: PersistEffect[]
   raft: Raft
@@ -33,8 +33,8 @@ interface Member {
 const voters: readonly NodeId[] = ['a', 'b', 'c']
 
 /**
- * The election timeout is 12 ticks: the least one and the same small part of the range each time.
- * The greatest one bounds what the specification leaves out, a quorum or a disk that is silent.
+ * The election timeout is always 12 ticks: the minimum plus a fixed, tiny share of the range. The maximum is huge
+ * because it also limits the waits for a quorum and for the disk, which the specification omits.
  */
 const ticks = { heartbeat: 1, electionMin: 2, electionMax: 1_000_002, timeout: 20 }
 const random = () => 0.00001
@@ -58,7 +58,7 @@ export class ReplayWorld {
     this.step(this.member(id), { kind: 'tick', ticks: ticks.timeout })
   }
 
-  /** The least election timeout passes, and no more. */
+  /** Advances the node by exactly the minimum election timeout. */
   elapse(id: NodeId): void {
     this.step(this.member(id), { kind: 'tick', ticks: ticks.electionMin })
   }
@@ -74,7 +74,7 @@ export class ReplayWorld {
     })
   }
 
-  /** `keep`: the message may arrive once more. Throws when the core has sent no such message. */
+  /** With `keep`, the message can be delivered again. Throws if the core has not sent it. */
   deliver(message: string, keep: boolean): void {
     const sent = this.network.get(message)
     if (sent === undefined) throw new Error(`the core has not sent: ${message}`)
@@ -166,7 +166,7 @@ function start(
     electionTicksMax: ticks.electionMax,
     refusalTicksMax: 0,
     limits: {
-      // One entry always fits, and no second one: as in the specification.
+      // Exactly one entry fits into an append, as in the specification.
       appendBytesMax: 1,
       inflightMessagesMax: 1 << 20,
       inflightBytesMax: 1 << 30,

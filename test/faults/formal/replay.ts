@@ -1,6 +1,6 @@
 /**
- * Replays a trace of the specification against the real core: each action becomes the same step of
- * the core, and after each both must show the same nodes, disks and messages.
+ * Replays a trace of the specification against the real core. Each action becomes one step of the core, after which
+ * both must have the same nodes, disks and messages.
  */
 import { record, text, type TraceState } from './itf.js'
 import {
@@ -11,16 +11,16 @@ import {
 } from './observation.js'
 import { ReplayWorld } from './replay-world.js'
 
-/** What a replay saw; to tell a walk that reached something from one that did not. */
+/** Statistics of a replay, which show whether the walk got anywhere. */
 export interface Replayed {
   readonly steps: number
-  /** A node led. */
+  /** True if some node became leader. */
   readonly led: boolean
-  /** Greatest commit index of any node at any time. */
+  /** The highest commit index that any node reached. */
   readonly committed: number
 }
 
-/** Specification and code differ. `step` counts from 0, the initial state. */
+/** Thrown when specification and code differ. Step 0 is the initial state. */
 export class Mismatch extends Error {
   readonly step: number
 
@@ -53,7 +53,7 @@ export function replay(trace: readonly TraceState[]): Replayed {
   return { steps: trace.length - 1, led, committed }
 }
 
-/** What the specification did to come to this state, as one line. */
+/** Describes, in one line, the action that led to this state. */
 export function actionOf(state: TraceState): string {
   const { tag, value } = record(state.variable('latest'))
   switch (tag) {
@@ -105,7 +105,7 @@ function act(world: ReplayWorld, state: TraceState): void {
   }
 }
 
-/** The first thing that differs, as one sentence; null when nothing does. */
+/** Describes the first difference, or returns null if there is none. */
 function differenceOf(expected: Observation, found: Observation): string | null {
   for (const [id, node] of Object.entries(expected.nodes)) {
     const own = Object.entries(found.nodes[id] ?? {})

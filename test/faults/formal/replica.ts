@@ -1,4 +1,4 @@
-/** One node of the search: the real core, its disk, and what one step makes of them. */
+/** One node of the search: the real core and its disk, and how a step changes them. */
 import {
   InvariantChecker,
   Raft,
@@ -21,7 +21,7 @@ interface Disk {
   entries: Entry[]
 }
 
-/** Not changed once it is made: a step works on a copy. */
+/** Immutable once created: each step works on a copy. */
 export interface Replica {
   readonly id: NodeId
   readonly voters: readonly NodeId[]
@@ -36,10 +36,10 @@ export type Stimulus =
   | { readonly kind: 'timeout' | 'heartbeat' | 'propose' | 'restart' }
   | { readonly kind: 'deliver'; readonly message: Message }
 
-/** What others may judge a node by, at one point within a step. */
+/** What the safety checks see of a node at one point within a step. */
 export interface Moment {
   readonly applied: readonly Entry[]
-  /** The term that it leads. */
+  /** The term in which the node is leader, or null. */
   readonly leads: number | null
   readonly log: readonly Entry[]
 }
@@ -66,7 +66,7 @@ export function beginReplica(at: number, nodes: number, beginning: Beginning): R
   return { id, voters, disk, ...started(id, voters, disk), log: [...disk.entries] }
 }
 
-/** The same replica and stimulus have the same outcome. Throws the core's InvariantViolation. */
+/** Takes one step, deterministically. Throws the core's InvariantViolation. */
 export function act(before: Replica, stimulus: Stimulus, crash: boolean): Outcome {
   const step = new Step(cloneDeep(before))
   if (stimulus.kind === 'restart') step.restart()
@@ -88,7 +88,7 @@ function eventOf(
     case 'heartbeat':
       return { kind: 'tick', ticks: ticks.heartbeat }
     case 'propose':
-      // Index and term tell entries apart already.
+      // The payload can be constant, because index and term already identify an entry.
       return { kind: 'propose', id: 1, payload: Uint8Array.of(200) }
     case 'deliver':
       return { kind: 'receive', message: inSession(replica, stimulus.message) }
@@ -155,9 +155,8 @@ class Step implements Outcome {
 }
 
 /**
- * A node leads a term once, and has one session with each other node in it, since no connection
- * breaks here. So its number follows from leader, term and peer; it is taken off on the way, to make
- * equal what differs in it alone, and put back for the leader who knows it.
+ * Clears the session number, so that messages which differ only in it compare equal. No connection breaks in this
+ * model, so the number follows from leader, term and peer, and `inSession` restores it on delivery to the leader.
  */
 function outOfSession(message: Message): Message {
   return 'session' in message ? { ...message, session: 0 } : message
@@ -170,7 +169,7 @@ function inSession({ raft }: Replica, message: Message): Message {
   return session === undefined ? message : { ...message, session }
 }
 
-/** The core shows its sessions to nobody, since nobody else has a use for them. */
+/** Reaches into the private core, because no public method exposes the sessions. */
 function coreOf(raft: Raft) {
   return (
     raft as unknown as {

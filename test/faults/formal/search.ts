@@ -1,6 +1,6 @@
 /**
- * Breadth-first search over the real core: every order of timeouts, deliveries, losses, proposals
- * and crashes within the bounds. The actions that lead to a fault are the report.
+ * Breadth-first search over the real core: every order of timeouts, deliveries, losses, proposals and crashes within
+ * the bounds. A fault is reported with the actions that lead to it.
  */
 import type { Message } from '../../../src/raft/index.js'
 import type { Action, Beginning, Bounds } from './model.js'
@@ -10,13 +10,13 @@ import { BrokenStep, Worlds, type Canonical, type Step, type World } from './wor
 export interface SearchResult {
   readonly beginning: string
   readonly worlds: number
-  /** Ways from one world to another that were looked at. */
+  /** The number of transitions explored. */
   readonly steps: number
-  /** Of those, how many the real core had to take: the others were met before in another world. */
+  /** The transitions that ran the real core. The others came from the cache. */
   readonly coreSteps: number
-  /** Actions of the longest way that was looked at. */
+  /** The length of the longest path explored. */
   readonly depth: number
-  /** Everything within the bounds was seen. */
+  /** True if every state within the bounds was visited. */
   readonly exhausted: boolean
   readonly fault: { readonly message: string; readonly actions: readonly Action[] } | null
 }
@@ -25,7 +25,7 @@ export interface SearchOptions {
   readonly bounds: Bounds
   readonly beginning: Beginning
   readonly worldsMax: number
-  /** A network that plants a fault. */
+  /** Alters messages in the network, to inject a fault. */
   readonly distort?: (message: Message) => Message
   readonly progress?: (worlds: number, depth: number) => void
 }
@@ -52,7 +52,7 @@ class Search {
     const first = this.worlds.first(beginning)
     this.seen.add(first)
     let layer: World[] = [first]
-    /** Worlds are numbered as they are found; those of a layer follow each other. */
+    /** States are numbered in order of discovery, so those of one layer are consecutive. */
     let number = 0
     while (layer.length > 0) {
       const next: World[] = []
@@ -85,12 +85,12 @@ class Search {
     })
   }
 
-  /** The way to a fault is walked again from the beginning, to tell its actions by one set of names. */
+  /** Retraces the path from the initial state, so that all actions are reported with the same node names. */
   private fault(broken: BrokenStep, number: number): SearchResult['fault'] {
     const { worlds } = this
     const actions: Action[] = []
     let world = worlds.first(this.options.beginning)
-    /** From the names of `world` to those of the first one. */
+    /** The permutation from the current state's node names to those of the initial state. */
     let naming = 0
     for (const wanted of this.before.to(number)) {
       const taken = this.next(world)[wanted]
@@ -126,11 +126,11 @@ class Search {
   }
 }
 
-/** From which world each one was found, and as which of those that follow it. */
+/** Records each state's parent, and its position among the parent's successors. */
 class Ways {
   private parents = new Int32Array(1 << 16)
   private places = new Int32Array(1 << 16)
-  /** The first world has no parent. */
+  /** Starts at 1, because the initial state has no parent. */
   private count = 1
 
   push(parent: number, place: number): void {
@@ -143,7 +143,7 @@ class Ways {
     this.count += 1
   }
 
-  /** The places to take, from the first world on. */
+  /** Returns the successor to take at each step from the initial state to state `number`. */
   to(number: number): readonly number[] {
     const places: number[] = []
     for (let at = number; at > 0; at = this.parents[at] ?? 0) places.push(this.places[at] ?? 0)

@@ -1,16 +1,16 @@
 /**
- * Which worlds were seen, by 64 bits of a hash each, in a table that grows: a set of as many strings
- * would not fit. Two different worlds are taken for one with a chance of about worlds^2 / 2^65.
+ * The set of visited states, as 64-bit hashes in a growing table. That many strings would not fit into memory. The
+ * chance of any collision among n states is about n^2 / 2^65.
  */
 import type { World } from './world.js'
 
 export class SeenWorlds {
   count = 0
   private slots = 1 << 16
-  /** Two words a slot; both 0 is an empty one. */
+  /** Two words per slot. An empty slot holds zeros. */
   private table = new Uint32Array(2 * this.slots)
 
-  /** False when it was there already. */
+  /** Returns false if the state was already in the set. */
   add(world: World): boolean {
     const low = hashOf(world, 0xcc9e2d51, 0x1b873593) || 1
     const high = hashOf(world, 0x239b961b, 0xab0e9789)
@@ -45,7 +45,7 @@ export class SeenWorlds {
   }
 }
 
-/** MurmurHash3 (32 bits, by A. Appleby), over whole numbers, with one pair of its multipliers. */
+/** MurmurHash3 (32 bits, by A. Appleby) over integers, with the given pair of multipliers. */
 function hashOf(world: World, first: number, second: number): number {
   let hash = 0
   for (const value of world) {

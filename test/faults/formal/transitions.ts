@@ -1,14 +1,13 @@
 /**
- * What each node does in each of its states, found out once: the real core is stepped for a state
- * and a stimulus that were not met before, and the outcome is kept as numbers. A search meets the
- * same state of one node in many worlds, so this is what makes it fast.
+ * Caches the transitions of a single node. The real core runs only for a new pair of node state and stimulus, and the
+ * outcome is stored as numbers. The same node state occurs in many cluster states, so this cache makes the search fast.
  */
 import type { Entry, Message, NodeId } from '../../../src/raft/index.js'
 import { placeOf, type Names } from './names.js'
 import { Orbits } from './orbits.js'
 import { act, type Moment, type Outcome, type Replica, type Stimulus } from './replica.js'
 
-/** Of one step; replicas, messages, logs and entries by number. */
+/** The outcome of one step. Replicas, messages, logs and entries are given by number. */
 export interface Transition {
   readonly replica: number
   readonly sent: readonly number[]
@@ -17,11 +16,11 @@ export interface Transition {
     readonly leads: number | null
     readonly log: number
   }[]
-  /** An invariant of the core is broken: this is how the way ends. */
+  /** The error message if the step violated an invariant of the core, which ends the path. */
   readonly broken: string | null
 }
 
-/** What decides which steps a replica may take. */
+/** The part of a replica that determines which steps it may take. */
 export interface ReplicaView {
   readonly leads: boolean
   readonly term: number
@@ -35,10 +34,10 @@ export type OwnStimulus = (typeof stimuli)[number]
 export class Transitions {
   readonly replicas: Orbits<Replica>
   readonly messages: Orbits<Message>
-  /** Steps that the real core took. */
+  /** The number of steps that ran the real core. */
   coreSteps = 0
   private readonly names: Names
-  /** What a network does to messages; the true one does nothing. */
+  /** Alters sent messages to inject a fault. Normally the identity. */
   private readonly distort: (message: Message) => Message
   private readonly known = new Map<number, Map<number, Transition>>()
   private readonly renamedOnes = new Map<number, Map<number, Transition>>()
@@ -56,7 +55,7 @@ export class Transitions {
     this.messages = new Orbits(names)
   }
 
-  /** Of a replica by itself. */
+  /** Returns the transition for a stimulus that is not a message. */
   own(replica: number, kind: OwnStimulus, crash: boolean): Transition {
     return this.transition(replica, stimuli.indexOf(kind), crash)
   }
@@ -75,7 +74,7 @@ export class Transitions {
     return view
   }
 
-  /** The place of the node that a message is for. */
+  /** Returns the index of the node that a message is addressed to. */
   receiver(message: number): number {
     const known = this.receivers[message]
     if (known !== undefined) return known
@@ -89,7 +88,7 @@ export class Transitions {
     return this.renamedMessage(value, naming)
   }
 
-  /** The entries of a log, by number, from index 1. */
+  /** Returns the numbers of a log's entries, from index 1. */
   entriesOf(log: number): readonly number[] {
     return this.logs[log] ?? []
   }
@@ -109,7 +108,7 @@ export class Transitions {
     return transition
   }
 
-  /** The kept one of the family takes the step, with its names, and the outcome is named back. */
+  /** Takes the step on the family's representative, and renames the outcome to match `replica`. */
   private asNamed(replica: number, stimulus: number, crash: boolean): Transition {
     const { value, naming } = this.replicas.kept(replica)
     const back = this.names.inverse(naming)

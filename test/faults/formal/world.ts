@@ -1,10 +1,9 @@
 /**
- * A small world around the real core, as numbers: the state of each node, the messages under way,
- * and what was seen so far of leaders and of committed entries. Every step is one numbered action,
- * and of worlds that differ in names alone one is kept.
+ * The state space of a small cluster of real cores. A state consists of numbers for each node's state, the messages in
+ * flight, and the leaders and committed entries seen so far. States that differ only in node names are merged.
  *
- * The network keeps each message until it is delivered, in any order, or never; a crash loses what
- * the disk does not hold yet. An election timeout is one step: no tick of it does anything else.
+ * The network delivers messages in any order, or never. A crash loses what is not on disk yet. An election timeout is a
+ * single step, since its individual ticks have no other effect.
  */
 import type { Message } from '../../../src/raft/index.js'
 import { SafetyViolation, nodeId, type Action, type Beginning, type Bounds } from './model.js'
@@ -13,14 +12,14 @@ import { beginReplica } from './replica.js'
 import { Transitions, type Transition } from './transitions.js'
 
 /**
- * One number for each node, then crashes, the leader of each term (1 for the first node, 0 for
- * none), how many entries are committed, these, and the messages under way in ascending order.
+ * In order: one number per node, the crash count, the leader of each term (1 for the first node, 0 for none), the
+ * number of committed entries, those entries, and the messages in flight, ascending.
  */
 export type World = readonly number[]
 
 export interface Canonical {
   readonly world: World
-  /** By which its nodes were renamed. */
+  /** The permutation that was applied to the node names. */
   readonly naming: number
 }
 
@@ -59,10 +58,7 @@ export class Worlds {
     }).world
   }
 
-  /**
-   * Hands out every world that one step leads to, always in the same order. Throws SafetyViolation,
-   * with the steps that were handed out before it.
-   */
+  /** Visits every successor of a state, always in the same order. Throws SafetyViolation at the first unsafe step. */
   forEachNext(world: World, visit: (next: Canonical, step: Step) => void): void {
     const parts = this.partsOf(world)
     for (const step of this.steps(parts)) {
@@ -97,7 +93,7 @@ export class Worlds {
       const own: (Step['kind'] & ('timeout' | 'heartbeat' | 'propose'))[] = []
       if (view.leads) own.push('heartbeat')
       if (view.leads && view.lastIndex < bounds.entries) own.push('propose')
-      // Who would campaign beyond the bound waits for ever, one of its behaviours anyway.
+      // A node at the term bound never times out, which is a legal behaviour.
       if (!view.leads && view.term < bounds.terms) own.push('timeout')
       for (const kind of own) {
         for (const crash of variants) {
@@ -121,7 +117,7 @@ export class Worlds {
     }
   }
 
-  /** Every choice of what is lost when more is under way than there may be. */
+  /** Returns every way to drop messages so that the number in flight stays within the bound. */
   private networks(
     before: readonly number[],
     sent: readonly number[],
@@ -130,7 +126,7 @@ export class Worlds {
     return choices(all, this.bounds.messages)
   }
 
-  /** What is known of leaders and committed entries after a step. Throws SafetyViolation. */
+  /** Checks safety, and returns the leaders and committed entries after the step. Throws SafetyViolation. */
   private judge(parts: Parts, step: Step): Pick<Parts, 'leaders' | 'committed'> {
     let { leaders, committed } = parts
     for (const { applied, leads, log } of step.transition.moments) {
@@ -138,7 +134,7 @@ export class Worlds {
         const known = committed[index - 1]
         if (known === undefined) committed = [...committed, entry]
         else if (known !== entry) {
-          // State-machine safety (3.6.3): nobody applies another entry at an index.
+          // State machine safety (dissertation 3.6.3): all nodes apply the same entry at an index.
           throw new BrokenStep(`another entry is applied at ${index}`, step)
         }
       }
@@ -158,7 +154,7 @@ export class Worlds {
     return leaders.with(term, step.node + 1)
   }
 
-  /** Leader completeness (3.6.3): a leader holds all that was committed in earlier terms. */
+  /** Leader completeness (dissertation 3.6.3): a leader has every entry committed in earlier terms. */
   private checkCompleteness(
     committed: readonly number[],
     term: number,
@@ -174,7 +170,7 @@ export class Worlds {
     }
   }
 
-  /** Log matching (3.5): logs that share index and term of an entry are equal up to it. */
+  /** Log matching (dissertation 3.5): logs with the same index and term at an entry are equal up to it. */
   private checkLogMatching(parts: Parts, log: number, step: Step): void {
     for (const [other, replica] of parts.replicas.entries()) {
       if (other === step.node) continue
@@ -200,7 +196,7 @@ export class Worlds {
     return holds
   }
 
-  /** The least of all renamings; nodes of one family first stand in the order of these. */
+  /** Returns the smallest renaming of the state, among those that sort the nodes by family. */
   private canonical(parts: Parts): Canonical {
     const { transitions, names } = this
     const families = parts.replicas.map((replica) => transitions.replicas.familyOf(replica))
@@ -246,7 +242,7 @@ export class Worlds {
   }
 }
 
-/** An action with what it makes of its node, and what stays under way. */
+/** An action, the transition of its node, and the messages that stay in flight. */
 export interface Step {
   readonly kind: Action['kind']
   readonly node: number
@@ -265,7 +261,7 @@ export class BrokenStep extends SafetyViolation {
   }
 }
 
-/** All ways to keep `size` of ascending numbers, none of them twice. */
+/** Returns every distinct way to choose `size` of the sorted numbers. */
 function choices(all: readonly number[], size: number): readonly (readonly number[])[] {
   if (all.length <= size) return [all]
   const kept: number[][] = []

@@ -1,4 +1,4 @@
-/** Keys and signatures of passkeys and security keys. */
+/** Fuzz targets for the keys and signatures of passkeys and security keys. */
 import assert from 'node:assert/strict'
 import { SoftAuthenticator } from '../../../cluster/harness/soft-authenticator.js'
 import { authenticatorAlgorithms } from '../../../src/signing/assertion.js'

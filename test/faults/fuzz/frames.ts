@@ -1,4 +1,4 @@
-/** Bytes from other machines: frames between nodes, entries of the log, exports of OpenTelemetry. */
+/** Fuzz targets for bytes from other machines: peer frames, log entries and OpenTelemetry exports. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -21,7 +21,7 @@ import { repositoryRoot } from '../../support/repository.js'
 import { commands, oneOfEach, submitted } from './recorded.js'
 import { refusedWith, type Parser, type Target } from './target.js'
 
-/** What is read once is written and read again the same. */
+/** Checks that any value that decodes survives being encoded and decoded again. */
 function codec<Value>(
   name: string,
   examples: readonly Value[],
@@ -30,7 +30,7 @@ function codec<Value>(
 ): Parser {
   return {
     name,
-    // An encoder may hand out bytes of a pool that it uses again.
+    // Copied, because an encoder may return bytes from a pool that it reuses.
     seeds: examples.map((example) => new Uint8Array(encode(example))),
     run(input) {
       let value: Value

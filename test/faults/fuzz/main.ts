@@ -1,7 +1,7 @@
 /**
- * `npm run fuzz -- [--minutes N] [TARGET ...]`: the targets side by side under Jazzer.js (libFuzzer), guided by
- * coverage. An input that throws, takes 10 s or needs 2 GiB ends its target and is kept. npx fetches the fuzzer, so that
- * those who never fuzz do not install it.
+ * `npm run fuzz -- [--minutes N] [TARGET ...]`: runs the targets in parallel under Jazzer.js (libFuzzer), guided by
+ * coverage. An input that throws, takes 10 s or needs 2 GiB stops its target and is saved. npx fetches the fuzzer, so
+ * only those who fuzz install it.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -13,7 +13,7 @@ import { inputFor, type Target } from './target.js'
 import { targets } from './targets.js'
 
 const jazzer = ['--yes', '--package', '@jazzer.js/core@4.0.0', 'jazzer']
-/** The corpus of a target stays here, so that the next run goes on from it. */
+/** Holds each target's corpus, so that the next run continues from it. */
 const folder = path.join(repositoryRoot, '.fuzz')
 
 function corpusOf(name: string, target: Target): string {
@@ -27,7 +27,7 @@ function corpusOf(name: string, target: Target): string {
   return corpus
 }
 
-/** True when nothing was found. */
+/** Returns true if no fault was found. */
 async function fuzz(name: string, seconds: number): Promise<boolean> {
   const corpus = corpusOf(name, (await targets[name]?.()) ?? [])
   const log = `${corpus}.log`
@@ -37,7 +37,7 @@ async function fuzz(name: string, seconds: number): Promise<boolean> {
     [
       ...[...jazzer, path.join(import.meta.dirname, 'targets.js'), corpus],
       ...['--includes', path.join(repositoryRoot, 'dist', 'src'), '--timeout', '10000'],
-      // They watch for injection into shells and file names, which no parser here touches.
+      // The bug detectors look for shell and path injection, and these parsers use neither.
       ...['--disable_bug_detectors', '.*', '--'],
       ...[`-max_total_time=${seconds}`, '-rss_limit_mb=2048', `-artifact_prefix=${corpus}-`],
     ],
@@ -60,7 +60,7 @@ if (!(seconds > 0) || !names.every((name) => Object.hasOwn(targets, name))) {
   console.error(`npm run fuzz -- [--minutes N] [${Object.keys(targets).join(' | ')} ...]`)
   process.exit(2)
 }
-// Once, before all of them ask for it at the same time.
+// Fetches the fuzzer once, so that the targets do not all download it at the same time.
 await once(spawn('npx', [...jazzer, '--version'], { stdio: ['ignore', 'ignore', 2] }), 'close')
 const clean = await Promise.all(names.map((name) => fuzz(name, seconds)))
 if (clean.includes(false)) process.exitCode = 1

@@ -1,4 +1,4 @@
-/** Real messages to start from: the recorded logs hold one of every kind. */
+/** Seed inputs from the recorded logs, which contain every kind of message. */
 import type { Command } from '../../../src/state-machine/index.js'
 import { decodeCommand } from '../../../src/wire/index.js'
 import { readRepositoryFile } from '../../support/repository.js'
@@ -38,7 +38,7 @@ export const commands: readonly Command[] = lines
 
 export const submitted = commands.filter((command) => command.kind === 'submit')
 
-/** The first item of each kind: many alike only slow a fuzzer down. */
+/** Returns the first item of each kind. Many similar seeds only slow a fuzzer down. */
 export function oneOfEach<Item>(items: readonly Item[], kindOf: (item: Item) => string): Item[] {
   return [...new Map(items.toReversed().map((item) => [kindOf(item), item])).values()]
 }

@@ -1,4 +1,4 @@
-/** What is signed or hashed: canonical JSON, envelopes and their bodies, signed notes, receipts. */
+/** Fuzz targets for signed or hashed formats: canonical JSON, envelopes and their bodies, signed notes and receipts. */
 import assert from 'node:assert/strict'
 import canonicalize from 'canonicalize'
 import {
@@ -45,7 +45,10 @@ import { refusedWith, utf8, type Parser, type Target } from './target.js'
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
-/** Hardly a mutation leaves JSON canonical. Put in order again, it reaches the checks behind that one. */
+/**
+ * Canonicalizes the input if it is JSON. Few mutations stay canonical, so they would otherwise never reach the later
+ * checks.
+ */
 function inOrder(input: Uint8Array): Uint8Array {
   try {
     return encodeCanonical(JSON.parse(textOf(input)) as Json)
@@ -60,7 +63,7 @@ function jsonIn(input: Uint8Array): Json {
   return decoded.kind === 'ok' ? decoded.value : null
 }
 
-/** The first line, and what follows it. */
+/** Splits the input into its first line and the rest. */
 function headed(input: Uint8Array): readonly [string, Uint8Array] {
   const end = input.indexOf(10)
   return [textOf(input.subarray(0, Math.max(end, 0))), input.subarray(end + 1)]
@@ -98,7 +101,7 @@ const bodies = submitted
 
 const namesIn = (value: Json): string => String(textOf(encodeCanonical(value)).match(/"\w+":/g))
 
-/** The oldest rules and the newest; true when one of them accepts. */
+/** Returns true if the lowest or the highest feature level accepts the input. */
 const atSomeLevel = (decode: (level: number) => { readonly kind: string }): boolean =>
   [1, featureLevelMax].map(decode).some(({ kind }) => kind === 'ok')
 
@@ -227,7 +230,7 @@ export const notes: Target = [
   },
 ]
 
-/** Whatever is done to the file: if it is still valid, it says the same of the change. */
+/** Checks that a mutated receipt which still verifies reports the same change. */
 async function receiptOf(
   name: string,
   story: (harness: ReceiptHarness) => string,

@@ -1,7 +1,7 @@
-/** Every target by its name. Jazzer.js loads this file and calls `fuzz`. */
+/** All fuzz targets by name. Jazzer.js loads this file and calls `fuzz`. */
 import { runTarget, type Target } from './target.js'
 
-/** Loaded on demand: a fuzzer instruments all that is loaded, which takes its time. */
+/** Loaded on demand, because the fuzzer instruments every loaded module, which is slow. */
 export const targets: Readonly<Record<string, () => Promise<Target>>> = {
   'canonical-json': async () => (await import('./signed-formats.js')).canonicalJson,
   envelopes: async () => (await import('./signed-formats.js')).envelopes,

@@ -1,4 +1,4 @@
-/** What people and their tools write: settings in every format, samples, times, templates. */
+/** Fuzz targets for files that users and their tools write: settings in every format, samples, times and templates. */
 import assert from 'node:assert/strict'
 import { decodeText } from '../../../src/base/text.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
@@ -30,7 +30,7 @@ function ofText(
   }
 }
 
-/** What a reader accepts can be signed, and written as JSON it is read back the same. */
+/** Checks that any accepted value can be signed, and survives a round trip through JSON. */
 function values(name: string, seeds: readonly string[], read: (text: string) => RawValue): Parser {
   return ofText(name, seeds, (text) => {
     let written: RawValue

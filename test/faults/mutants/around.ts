@@ -1,6 +1,6 @@
 /**
- * Bugs of the folders around the core: what it hands over must be kept. The simulator's level of the
- * core does not run these files; that of whole clusters runs most of them.
+ * Mutants outside the Raft core, in the code that must store and apply its output. The simulator's core level does not
+ * run these files. The cluster level runs most of them.
  */
 import type { Mutant } from './mutant.js'
 

@@ -1,43 +1,43 @@
-/** One mutant against all that could notice it. */
+/** Runs the scenarios and the simulator against one mutant. */
 import type { Mutant } from './mutant.js'
 import type { Ran, Sandbox } from './sandbox.js'
 
 export interface Hunted {
   readonly mutant: Mutant
-  /** Why nothing can be said of it; null: it was hunted. */
+  /** Why the mutant could not be tested, or null if it was. */
   readonly notHunted: string | null
-  /** Numbers of the scenarios that failed, ascending; each once. */
+  /** The numbers of the failed scenarios, ascending and without duplicates. */
   readonly scenarios: readonly number[]
   readonly scenarioSeconds: number
-  /** The first seed of the simulator that failed; null: none of those that ran. */
+  /** The first simulator seed that failed, or null if none did. */
   readonly seed: number | null
   readonly seedsRan: number
   readonly seedSeconds: number
-  /** Fewer seeds ran than were asked for, and none failed. */
+  /** True if no seed failed and fewer ran than requested. */
   readonly cutShort: boolean
-  /** What the first of them said. */
+  /** The message of the first failure. */
   readonly sentence: string
 }
 
 export interface HuntOptions {
-  /** Seeds of the simulator for each mutant; 0: scenarios alone, which is not to be cut short. */
+  /** Simulator seeds per mutant. With 0 only the scenarios run, which does not count as cut short. */
   readonly seeds: number
-  /** All scenarios that notice, and not the first alone. */
+  /** Finds every failing scenario instead of stopping at the first. */
   readonly all: boolean
 }
 
 const scenariosMsMax = 180_000
-/** No seed begins after it, and whoever is within one then has as long again. */
+/** No seed starts after this time. A running seed gets as long again to finish. */
 const seedsSecondsMax = 45
 
-/** What a hunt needs of a {@link Sandbox}. */
+/** The part of a {@link Sandbox} that testing a mutant needs. */
 export type HuntingGround = Pick<Sandbox, 'plant' | 'heal' | 'run'>
 
 export function isCaught(hunted: Hunted): boolean {
   return hunted.scenarios.length > 0 || hunted.seed !== null
 }
 
-/** Nobody may take it for caught. */
+/** Returns the result for a mutant that could not be tested. It never counts as caught. */
 export function notHunted(mutant: Mutant, why: string): Hunted {
   return {
     mutant,
@@ -48,7 +48,7 @@ export function notHunted(mutant: Mutant, why: string): Hunted {
   }
 }
 
-/** Never rejects: a mutant that cannot be hunted says nothing of the others. */
+/** Never rejects, so that one untestable mutant does not stop the others. */
 export async function hunt(
   sandbox: HuntingGround,
   mutant: Mutant,
@@ -96,7 +96,10 @@ function secondsSince(startedMs: number): number {
   return Math.round((performance.now() - startedMs) / 100) / 10
 }
 
-/** The unchanged program must pass, else nothing is proved. Returns what failed. */
+/**
+ * Runs the scenarios without a mutant, and returns the failure or null. If they fail here, catching a mutant proves
+ * nothing.
+ */
 export async function baseline(sandbox: HuntingGround): Promise<string | null> {
   try {
     const ran = await sandbox.run('test/faults/scenarios/main.js', ['--json'], scenariosMsMax)
@@ -116,7 +119,7 @@ interface ScenarioLine {
   readonly failure: string | null
 }
 
-/** The last line. */
+/** The summary on the last line of the output. */
 interface ScenarioSum {
   readonly passed: number
   readonly failed: number
@@ -134,7 +137,7 @@ function failedScenarios(ran: Ran): {
   const failed = lines.filter(({ failure }) => failure !== null)
   const numbers = [...new Set(failed.map(({ number }) => number))].sort((a, b) => a - b)
   if (ran.exitCode !== 0 && failed.length === 0) {
-    // Not a scenario that failed, but a program that does not load or end: that proves nothing.
+    // The program failed to load or to finish. That is not a failed scenario and proves nothing.
     throw new Error(ran.timedOut ? 'the scenarios do not end' : lastLine(ran.stderr))
   }
   return { numbers, sentence: shortened(failed[0]?.failure ?? '') }
@@ -169,7 +172,7 @@ async function failedSeed(
   }
 }
 
-/** The second line says what was not so; the first names the statement. */
+/** Keeps the first two lines, which name the statement and say what failed. */
 function shortened(failure: string): string {
   return failure.split('\n').slice(0, 2).join(' ').replaceAll(/\s+/g, ' ').slice(0, 200)
 }

@@ -1,14 +1,17 @@
 /**
- * `npm run mutants`: puts known bugs into the protocol, one at a time, and checks that the tests
- * notice. The last line sums up, whatever became of a single one. Exit code 0: each was caught; 1:
- * one survives or could not be hunted, as its text is no longer in its source, its scenarios do not
- * end, the simulator does not run with it, or the scenarios fail without any; 2: the options are
- * wrong, and one line says how.
+ * `npm run mutants`: injects known protocol bugs, one at a time, and checks that the tests catch them. The last line is
+ * always a summary.
  *
- *     --only NAME    those whose name contains this      --ten         the ten of every merge
- *     --seeds N      simulator seeds for each (0: none)  --json        one line of JSON for each
- *     --all          every scenario that notices, not the first alone
- *     --jobs N       side by side (2)                    --report FILE a table in Markdown
+ * Exits with 0 if all were caught, and with 2 for invalid options. Exits with 1 if a mutant survives or could not be
+ * tested: its text is missing from the source, the scenarios hang, the simulator does not start, or the scenarios fail
+ * without a mutant.
+ * - `--only NAME`: only mutants whose name contains NAME.
+ * - `--ten`: only the ten that run on every merge.
+ * - `--seeds N`: simulator seeds per mutant (0 for none).
+ * - `--all`: finds every failing scenario, not only the first.
+ * - `--jobs N`: mutants tested in parallel (default 2).
+ * - `--json`: prints one line of JSON per mutant.
+ * - `--report FILE`: writes a Markdown table.
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -26,7 +29,7 @@ function commit(): string {
   try {
     return execFileSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).trim()
   } catch {
-    // Outside of a checkout there is no commit to name.
+    // There is no commit outside a git checkout.
     return 'unknown'
   }
 }
@@ -44,7 +47,7 @@ async function work(
   }
 }
 
-/** In the order of the list. */
+/** Returns the results in the order of `options.chosen`. */
 async function huntAll(options: MutantsOptions): Promise<readonly Hunted[]> {
   const { chosen, jobs } = options
   const done: Hunted[] = []

@@ -1,21 +1,21 @@
-/** One protocol bug, put into the source on purpose to see the tests notice it. */
+/** A protocol bug that is injected into the source to check that the tests catch it. */
 export interface Mutant {
   readonly name: string
-  /** What goes wrong for whom. */
+  /** The effect of the bug. */
   readonly breaks: string
-  /** Where it is known from: paper, or the issue of a project that had it. */
+  /** Where the bug is documented: a paper, or an issue of a project that had it. */
   readonly source: string
-  /** The file it lives in, and the text there that occurs exactly once. */
+  /** The file to change. `find` must occur in it exactly once. */
   readonly file: string
   readonly find: string
   readonly replace: string
-  /** The level of the simulator whose program holds the file; absent: the core. */
+  /** The simulator level that runs the file. Defaults to the core level. */
   readonly level?: 'cluster'
-  /** One of the ten that every merge is held against. */
+  /** Marks the ten mutants that run on every merge. */
   readonly ten?: true
 }
 
-/** The mutated source. Throws when the text to replace is not there exactly once. */
+/** Returns the mutated source. Throws unless the text to replace occurs exactly once. */
 export function mutate(mutant: Mutant, source: string): string {
   const parts = source.split(mutant.find)
   if (parts.length !== 2) {

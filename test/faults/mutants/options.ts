@@ -1,18 +1,18 @@
-/** The options of `npm run mutants`; main.ts says what each is for. */
+/** The options of `npm run mutants`, which main.ts describes. */
 import { parseArgs } from 'node:util'
 import type { HuntOptions } from './hunt.js'
 import type { Mutant } from './mutant.js'
 
 export interface MutantsOptions extends HuntOptions {
-  /** Those that are hunted; at least one. */
+  /** The mutants to test. Never empty. */
   readonly chosen: readonly Mutant[]
   readonly jobs: number
   readonly json: boolean
-  /** Where a table of the results goes. */
+  /** The file to write the table of results to. */
   readonly report: string | undefined
 }
 
-/** Throws an error whose message is the one line that says what is wrong. */
+/** Throws an error with a one-line message if the options are invalid. */
 export function readOptions(args: readonly string[], known: readonly Mutant[]): MutantsOptions {
   const values = parsed(args)
   const chosen = known.filter(

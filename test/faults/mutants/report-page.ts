@@ -1,8 +1,8 @@
-/** The report of `--report`: which bugs were put in, what noticed each, and how long that took. */
+/** The page that `--report` writes: each mutant, what caught it, and how long that took. */
 import { isCaught, type Hunted } from './hunt.js'
 
 export interface HuntedBy {
-  /** Seeds that each mutant was given. */
+  /** Simulator seeds per mutant. */
   readonly seeds: number
   readonly commit: string
   readonly date: string

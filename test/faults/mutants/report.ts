@@ -1,7 +1,7 @@
-/** What `npm run mutants` prints: a few words for each mutant, and the line that sums up. */
+/** The output of `npm run mutants`: a short result per mutant, and a summary line. */
 import { isCaught, type Hunted } from './hunt.js'
 
-/** `seeds`: that each mutant was to be given. */
+/** `seeds` is the number of seeds requested per mutant. */
 export function textOf(hunted: Hunted, seeds: number): string {
   const { mutant, notHunted, scenarios, scenarioSeconds, seed, seedsRan, seedSeconds } = hunted
   if (notHunted !== null) return `${mutant.name}: NOT HUNTED\n    ${notHunted}`

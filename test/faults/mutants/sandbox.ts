@@ -1,7 +1,6 @@
 /**
- * A copy of the compiled program in a folder of its own, in which one source file at a time is
- * replaced by its mutant. The source is transpiled file by file, without types: a mutant is a bug of
- * behaviour, and need not please the compiler.
+ * A temporary copy of the compiled program, in which one file at a time is replaced by its mutant. Files are transpiled
+ * without type checking, so a mutant need not be type-correct.
  */
 import { spawn } from 'node:child_process'
 import {
@@ -19,7 +18,7 @@ import { dirname, join } from 'node:path'
 import { transformSync } from 'esbuild'
 import { mutate, type Mutant } from './mutant.js'
 
-/** What the scenarios and the simulator need. */
+/** The folders that the scenarios and the simulator need. */
 const folders = [
   'src',
   'cluster/chaos/linearizability',
@@ -27,7 +26,7 @@ const folders = [
   'test/faults/simulation',
   'test/faults/mutants',
 ] as const
-/** Of tests that scenarios build on. */
+/** Test folders whose helpers the scenarios import. */
 const helpers = ['test/support', 'test/node', 'test/raft'] as const
 
 export interface Ran {
@@ -46,7 +45,7 @@ export class Sandbox {
     this.folder = folder
   }
 
-  /** `root`: the repository. The folder is removed by `close`. */
+  /** `root` is the repository. `close` removes the copy. */
   static create(root: string): Sandbox {
     const folder = mkdtempSync(join(tmpdir(), 'countersign-mutants-'))
     const sandbox = new Sandbox(root, folder)
@@ -56,7 +55,7 @@ export class Sandbox {
     return sandbox
   }
 
-  /** A second one, for work side by side. */
+  /** Returns a copy of this sandbox, for a parallel job. */
   clone(): Sandbox {
     const folder = mkdtempSync(join(tmpdir(), 'countersign-mutants-'))
     cpSync(this.folder, folder, { recursive: true, verbatimSymlinks: true })
@@ -72,7 +71,7 @@ export class Sandbox {
     this.write(mutant.file, readFileSync(join(this.root, mutant.file), 'utf8'))
   }
 
-  /** Runs a compiled program of the sandbox in a process of its own; ends it after `timeoutMs`. */
+  /** Runs a program of the sandbox in a child process, and kills it after `timeoutMs`. */
   run(program: string, args: readonly string[], timeoutMs: number): Promise<Ran> {
     return new Promise((resolve, reject) => {
       const child = spawn(process.execPath, [join(this.folder, program), ...args], {
@@ -105,7 +104,7 @@ export class Sandbox {
       const file = `${folder}/${entry.name}`
       if (entry.isDirectory()) this.copy(file)
       else if (entry.name.endsWith('.ts') && !entry.name.endsWith('.d.ts')) {
-        // Tests of other folders only lend their helpers.
+        // Only the helpers are needed, not the tests.
         if (!entry.name.endsWith('.test.ts'))
           this.write(file, readFileSync(join(this.root, file), 'utf8'))
       } else {

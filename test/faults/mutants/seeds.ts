@@ -1,8 +1,7 @@
 /**
- * Runs one level of the simulator from one seed on until a seed fails:
- * `seeds.js --level core --from 1 --count 40 --seconds 30`. Prints one line of JSON for each seed,
- * so that whoever ends it in the middle knows how far it came: {"seed": 7, "failure": "..."}, with
- * null for a seed that held.
+ * Runs consecutive seeds at one simulator level until one fails: `seeds.js --level core --from 1 --count 40 --seconds
+ * 30`. Prints one line of JSON per seed, so that a caller who kills it knows how far it got: {"seed": 7, "failure":
+ * "..."}. `failure` is null for a seed that passed.
  */
 import { parseArgs } from 'node:util'
 import { levels } from '../simulation/level.js'

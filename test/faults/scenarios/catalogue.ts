@@ -1,4 +1,7 @@
-/** Every scenario: the texts beside this file, and those that need the code around the core. */
+/**
+ * Lists all scenarios: the .scenario files in this folder, and those written in TypeScript because they need code
+ * outside the core.
+ */
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { codedScenarios } from './coded/index.js'
@@ -6,17 +9,17 @@ import { runScenario } from './language/interpreter.js'
 import { parseScenario, type ScenarioHead } from './language/scenario-file.js'
 
 export interface Scenario extends ScenarioHead {
-  /** Of its file, without what comes after the dot. */
+  /** The file name without its extension. */
   readonly name: string
   /** Path in the repository. */
   readonly file: string
-  /** Rejects with what went wrong. */
+  /** Rejects if the scenario fails. */
   readonly run: () => Promise<void>
 }
 
 const folder = 'test/faults/scenarios'
 
-/** In the order of their numbers. `root`: the folder of the repository. */
+/** Returns the scenarios in order of their numbers. `root` is the repository. */
 export function allScenarios(root: string): readonly Scenario[] {
   const written = readdirSync(join(root, folder))
     .filter((name) => name.endsWith('.scenario'))
@@ -40,8 +43,8 @@ export function allScenarios(root: string): readonly Scenario[] {
 }
 
 /**
- * Those with one of these numbers or file names, in their own order; no word means all. `unknown`:
- * words that name none, so that a slip of the pen does not pass for a run.
+ * Selects scenarios by number or file name, or all if `words` is empty. `unknown` lists the words that match none, so
+ * that a typo does not look like a passing run.
  */
 export function scenariosNamed(
   scenarios: readonly Scenario[],

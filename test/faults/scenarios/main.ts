@@ -1,7 +1,7 @@
 /**
- * `npm run scenario -- 18` runs the scenarios of that number, `-- 18-figure-8` that file, `npm run
- * scenario` all of them; `--json` prints one line for each and one in summary, `--first` stops at
- * the first that fails. Ends with 1 when one fails, with 2 when a word names none.
+ * `npm run scenario` runs all scenarios, `npm run scenario -- 18` those with that number, and `-- 18-figure-8` that
+ * file. `--json` prints one line per scenario and a summary. `--first` stops at the first failure. Exits with 1 if a
+ * scenario fails, and with 2 if an argument matches none.
  */
 import { allScenarios, scenariosNamed } from './catalogue.js'
 

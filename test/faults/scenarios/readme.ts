@@ -1,4 +1,4 @@
-/** test/faults/scenarios/README.md: every scenario by its number, with its source and its file. */
+/** Generates test/faults/scenarios/README.md, which lists every scenario with its source and file. */
 import type { Scenario } from './catalogue.js'
 
 export function scenariosPage(scenarios: readonly Scenario[]): string {

@@ -1,17 +1,17 @@
-/** Many seeds over all cores: hands them out, gathers what comes back, and stops in time. */
+/** Runs many seeds on worker threads until a deadline, and collects the results. */
 import { Worker } from 'node:worker_threads'
 import type { Done, Job } from './job.js'
 import { levels } from './level.js'
 
 export interface Campaign {
-  /** In the order in which they are to run; may be endless. */
+  /** The jobs in the order to run them. May be infinite. */
   readonly jobs: Iterator<Job>
   readonly threads: number
-  /** By the monotonic clock of `performance`; nothing new starts after it. */
+  /** The `performance.now()` after which no job starts. */
   readonly endsAtMs: number
-  /** It ends early after so many failures. */
+  /** The campaign ends early after this many failures. */
   readonly failuresMax: number
-  /** Real time for one seed, shrinking included: who needs more stands still. */
+  /** The real time allowed per seed, including shrinking. A seed that takes longer counts as hung. */
   readonly seedMsMax?: number
   readonly done: (done: Done) => void
 }
@@ -38,7 +38,7 @@ export async function runCampaign(campaign: Campaign): Promise<void> {
       for (let job = next(); job !== null; job = next()) {
         const done = await workOn(worker, job, seedMsMax)
         if (done === null) {
-          // What loops without end never sees a message: only the end of its thread stops it.
+          // An endless loop never handles a message, so the thread has to be terminated.
           await worker.terminate()
           worker = startWorker()
         }
@@ -52,12 +52,12 @@ export async function runCampaign(campaign: Campaign): Promise<void> {
 }
 
 function startWorker(): Worker {
-  // Most of what a seed allocates dies young, if the young generation leaves it the time.
+  // Most of a seed's allocations are short-lived, so a large young generation keeps them from being promoted.
   const resourceLimits = { maxYoungGenerationSizeMb: 192 }
   return new Worker(new URL('./worker.js', import.meta.url), { resourceLimits })
 }
 
-/** Null when the seed has not ended in time. */
+/** Resolves to null if the seed does not finish in time. */
 function workOn(worker: Worker, job: Job, msMax: number): Promise<Done | null> {
   return new Promise((resolve, reject) => {
     const failed = (error: Error): void => {

@@ -1,4 +1,4 @@
-/** Clients that write unique values and read them back, each one operation at a time. */
+/** Clients that write unique values and read them back. Each has one operation in flight at a time. */
 import type { Entry, NodeId, Output } from '../../../src/raft/index.js'
 import type { History } from './history.js'
 import type { SimulationOptions } from './options.js'
@@ -13,9 +13,9 @@ interface Operation {
   readonly key: number
   readonly value: number
   readonly node: NodeId
-  /** What was known of the register when the operation began. */
+  /** The register's latest known position in the history when the operation began. */
   readonly begunAt: number
-  /** Called once, when it has an outcome or was given up. */
+  /** Called once, when the operation completes or times out. */
   readonly end: (outcome: 'done' | 'refused' | 'unknown') => void
 }
 
@@ -29,7 +29,6 @@ export class Clients {
   private readonly history: History
   private readonly nodes: ReadonlyMap<NodeId, SimNode>
   private readonly open = new Map<number, Operation>()
-  /** Reads whose proof stands, by node: answered from its registers. */
   private lastId = 0
   private leaderHint: NodeId | null = null
 
@@ -72,7 +71,7 @@ export class Clients {
     }
   }
 
-  /** The node that was asked answers when it has applied the entry with this very value. */
+  /** Acknowledges a write when the node that received it applies its entry. */
   applied(node: SimNode, entry: Entry): void {
     if (entry.kind !== 'command') return
     const operation = this.open.get(decodeWrite(entry.payload).value)
@@ -87,7 +86,7 @@ export class Clients {
     }
   }
 
-  /** One write through this node; calls back later with what became of it. Returns its value. */
+  /** Starts one write through this node and returns its value. `end` is called with the outcome. */
   write(node: NodeId, end: Operation['end']): number {
     this.begin('write', node, end)
     return this.lastId

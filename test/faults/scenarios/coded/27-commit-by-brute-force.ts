@@ -1,4 +1,4 @@
-/** Random progress of followers: the commit index is what counting every subset would give. */
+/** Checks, for random follower progress, that the commit index equals the one found by trying every majority. */
 import assert from 'node:assert/strict'
 import { logIndex, term, type Message } from '../../../../src/raft/index.js'
 import { World, entryOf, freshHardState } from '../world/world.js'
@@ -6,7 +6,7 @@ import type { CodedScenario } from './scenario.js'
 
 const runs = 100
 
-/** A linear congruential generator: each run is named by its number, and comes out the same. */
+/** A linear congruential generator, so that each seed reproduces its run. */
 function drawing(seed: number): (below: number) => number {
   let state = Math.imul(seed + 1, 2_654_435_761) >>> 0
   return (below) => {
@@ -55,7 +55,7 @@ function oneRun(seed: number): void {
   }
 }
 
-/** The greatest index that all members of some majority hold; nothing below the own term's first. */
+/** Returns the highest index that some majority holds, or 0 if that is before the first entry of the leader's term. */
 function committedBySubsets(held: readonly number[], termStart: number): number {
   let greatest = 0
   for (let subset = 0; subset < 2 ** held.length; subset += 1) {

@@ -1,4 +1,4 @@
-/** A node is an id, a cluster and a disk: with another disk it is another node. */
+/** A node is identified by its id, cluster and disk. With another disk it is another node. */
 import assert from 'node:assert/strict'
 import { CountersignError } from '../../../../src/base/errors.js'
 import {
@@ -14,7 +14,7 @@ const rules: IdentityRules = {
   removed: ['node-9'],
 }
 
-/** What the other end says of itself, and the name in its certificate. */
+/** Returns the peer's id if its hello and certificate are accepted, and the error code otherwise. */
 function judged(
   nodeId: string,
   changes: { incarnation?: string; clusterId?: string } = {},

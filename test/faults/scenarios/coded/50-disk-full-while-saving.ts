@@ -1,4 +1,4 @@
-/** The snapshot maker on a disk that has no room: the core must not hear of a snapshot. */
+/** Runs the snapshot maker on a full disk. No snapshot may be reported to the core. */
 import assert from 'node:assert/strict'
 import { turns } from '../../../../src/base/turns.js'
 import { CountersignError } from '../../../../src/base/errors.js'
@@ -21,7 +21,7 @@ interface Told {
   readonly failed: unknown[]
 }
 
-/** Applies one entry and waits until the maker is at rest. */
+/** Applies one entry and waits until the snapshot maker is idle. */
 async function save(full: boolean): Promise<Told> {
   const told: Told = { saved: [], failed: [] }
   const snapshots = await new MemorySnapshotDisk(clusterId).open()

@@ -1,4 +1,4 @@
-/** A crash at every operation of the state store: index and data are old together or new together. */
+/** Crashes at every operation of the state store, and checks that the applied index and the data change together. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,7 +10,7 @@ import type { CodedScenario } from './scenario.js'
 const changing = new Set<PropertyKey>(['batch', 'put', 'del'])
 const entries = 5
 
-/** After `allowed` changes of the database the process is gone: nothing more reaches the disk. */
+/** Returns a disk that fails every write after the first `allowed`, as if the process had crashed. */
 function crashingDisk(allowed: number): Disk {
   let done = 0
   return {
@@ -33,7 +33,9 @@ function crashingDisk(allowed: number): Disk {
   }
 }
 
-/** Applies entries 1 to 5 until the crash; each writes its index under one key. */
+/**
+ * Applies entries 1 to 5, each of which writes its index under the same key. Returns false if the disk crashed first.
+ */
 async function applyUntilCrash(file: string, allowed: number): Promise<boolean> {
   const store = await openLevelStateStore(file, crashingDisk(allowed))
   try {

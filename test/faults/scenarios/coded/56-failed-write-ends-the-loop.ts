@@ -1,4 +1,4 @@
-/** The loop around the core when the disk refuses a write: nothing goes on, nothing is vouched for. */
+/** Checks that the Raft loop stops after a failed disk write and acknowledges nothing more. */
 import assert from 'node:assert/strict'
 import { systemClock } from '../../../../src/node/clock.js'
 import { RaftLoop } from '../../../../src/node/engine/raft-loop.js'
@@ -11,7 +11,7 @@ import type { CodedScenario } from './scenario.js'
 const others = ['2', '3']
 const mebibyte = 1 << 20
 
-/** Node 1 of three with its loop; the two others are what the scenario says. */
+/** Node 1 of three, with its real loop. The scenario plays the other two. */
 class Loop {
   readonly sent: Message[] = []
   readonly failures: unknown[] = []
@@ -68,7 +68,7 @@ class Loop {
     })
   }
 
-  /** And all that follows from it. */
+  /** Pushes the events and lets the loop process everything that follows from them. */
   async hear(...events: readonly Event[]): Promise<void> {
     for (const event of events) this.drive.push(event)
     for (let turn = 0; turn < 8; turn += 1) await new Promise((next) => setImmediate(next))
@@ -85,7 +85,7 @@ class Loop {
     assert.equal(this.core.status().commitIndex, 1, 'the no-op is committed')
   }
 
-  /** The session is that of the append which it answers. */
+  /** Acknowledges the latest append to `from`, in that append's session. */
   async matched(from: string, index: number): Promise<void> {
     const asked = this.sent.findLast(({ kind, to }) => kind === 'append' && to === from)
     assert.ok(asked?.kind === 'append')

@@ -1,4 +1,4 @@
-/** A log with a hole, a rotten entry or a commit index beyond its end is never silently shortened. */
+/** A log with a hole, a corrupt entry or a commit index beyond its end is never silently truncated. */
 import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -36,7 +36,7 @@ async function founded(directory: string): Promise<void> {
   await snapshots.close()
 }
 
-/** Changes the log store behind its back. */
+/** Damages the log by writing directly to LevelDB. */
 async function hurt(directory: string, harm: Harm): Promise<void> {
   const db = await systemDisk.openLevel(join(directory, 'raft'), { createIfMissing: false })
   const rotten = async (index: number): Promise<void> => {

@@ -1,4 +1,4 @@
-/** A proposal whose answer was lost is sent again: before and after a snapshot was installed. */
+/** Retries a proposal whose response was lost, before and after a snapshot is installed. */
 import assert from 'node:assert/strict'
 import { StateMachineHarness } from '../../../support/state-machine/harness.js'
 import { machineBySnapshot } from './machine-by-snapshot.js'
@@ -24,7 +24,7 @@ export const appliedOnce: CodedScenario = {
       assert.deepEqual(harness.apply(approval).result, { ...first, repeated: true })
       assert.deepEqual(harness.machine.status().changesByState, changes)
 
-      // What was refused has no row of its own but the session: it is remembered there alone.
+      // A refused command has no row of its own, so only the session table remembers it.
       const refused = harness.decisionCommand('approve', 'bob', changeId, { revision: 9 })
       const refusal = harness.apply(refused).result
       assert.equal(refusal?.kind, 'refused')

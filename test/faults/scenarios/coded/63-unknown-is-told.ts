@@ -1,4 +1,4 @@
-/** What the caller of a command is told when its leader steps down. */
+/** Checks the outcome that the caller of a command gets when the leader steps down. */
 import assert from 'node:assert/strict'
 import { outcomeOfRejection } from '../../../../src/client/client.js'
 import { logIndex, term } from '../../../../src/raft/index.js'

@@ -1,4 +1,4 @@
-/** What a member's build does not know is not let into the log. */
+/** A command that some member's build does not support never enters the log. */
 import assert from 'node:assert/strict'
 import { featureLevelMax, type Command } from '../../../../src/state-machine/index.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
@@ -27,16 +27,16 @@ export const featureLevel: CodedScenario = {
       const raise = { by: 'alice', set: { '/sys/cluster/featureLevel': featureLevelMax } }
       const proposal = harness.proposeCommand(raise)
       assert.equal(answerTo(proposal, featureLevelMax, featureLevelMax - 1), 'LEVEL_UNSUPPORTED')
-      // Node 2 is down, and this leader has never heard it: its program may be an old one.
+      // Node 2 is down and has never contacted this leader, so it may run an old build.
       assert.equal(answerTo(proposal, featureLevelMax, null), 'LEVEL_UNSUPPORTED')
       assert.equal(answerTo(proposal, featureLevelMax, featureLevelMax), 'append')
-      // Proposed while all were there; when it is approved, node 2 is down.
+      // The change is proposed while all nodes are up, and approved while node 2 is down.
       const { changeId } = harness.propose(raise)
       const approval = harness.decisionCommand('approve', 'bob', changeId)
       assert.equal(answerTo(approval, featureLevelMax, null), 'LEVEL_UNSUPPORTED')
       assert.equal(answerTo(approval, featureLevelMax, featureLevelMax), 'append')
 
-      // A command of that level, while the committed one is lower: a node that joins.
+      // Adding a node needs a higher feature level than the committed one.
       const join = { '/sys/nodes/node-4': json(nodeAt('node-4', 7104)) }
       const early = harness.propose({ by: 'alice', set: join }).result
       assert.equal(early?.kind === 'refused' ? early.refusal.code : '', 'FEATURE_LEVEL')

@@ -1,4 +1,4 @@
-/** Approvals are counted live, at the log position where the change would act. */
+/** Approvals are counted at the log position where the change would take effect, never from a cache. */
 import assert from 'node:assert/strict'
 import { StateMachineHarness } from '../../../support/state-machine/harness.js'
 import type { CodedScenario } from './scenario.js'

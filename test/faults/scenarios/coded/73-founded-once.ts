@@ -1,4 +1,6 @@
-/** A data directory is made once, by a person: neither a second founding nor a start makes it anew. */
+/**
+ * Only an operator creates a data directory, and only once. Neither a second initialisation nor a start recreates it.
+ */
 import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,7 +13,7 @@ import type { CodedScenario } from './scenario.js'
 const identity = { clusterId: 'c1'.repeat(32), nodeId: 'node-1', incarnation: '1c'.repeat(16) }
 const reserveBytes = 4096
 
-/** For whom it has voted in which term, as a start reads it. */
+/** Returns the vote and term that a start reads from the directory. */
 async function voteIn(directory: string): Promise<string> {
   const { recovered, ...stores } = await openStores({ directory, identity, reserveBytes })
   await stores.logStore.close()

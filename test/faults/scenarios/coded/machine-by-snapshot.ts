@@ -1,9 +1,9 @@
-/** A state machine that knows what a snapshot holds and nothing else. */
+/** Builds a state machine from only what a snapshot would hold. */
 import { createMachine, type Machine } from '../../../../src/state-machine/index.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
 import type { StateMachineHarness } from '../../../support/state-machine/harness.js'
 
-/** Replays the world's log into records, as the state store keeps them, and restores from these. */
+/** Replays the harness's log into state store records, and restores a new machine from them. */
 export function machineBySnapshot(harness: StateMachineHarness): Machine {
   const replay = createMachine(harness.genesis, harness.clusterId)
   const records = new Map<string, Uint8Array>()

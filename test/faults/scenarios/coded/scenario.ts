@@ -1,9 +1,9 @@
 import type { ScenarioHead } from '../language/scenario-file.js'
 
-/** A scenario whose subject the scenario language cannot express: it runs other folders than raft/. */
+/** A scenario that the scenario language cannot express, because it runs code outside raft/. */
 export interface CodedScenario extends ScenarioHead {
-  /** Of its file, without `.ts`. */
+  /** The file name without `.ts`. */
   readonly name: string
-  /** Rejects with what went wrong. */
+  /** Rejects if the scenario fails. */
   readonly run: () => Promise<void>
 }

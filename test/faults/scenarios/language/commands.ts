@@ -1,4 +1,4 @@
-/** What a scenario can do: nodes, disks, clients. Messages and time: see traffic.ts. */
+/** Scenario commands for nodes, disks and clients. Those for messages and time are in traffic.ts. */
 import { logIndex, type HardState } from '../../../../src/raft/index.js'
 import { bytes, entryOf, freshHardState, type World } from '../world/world.js'
 import { factOf } from './facts.js'
@@ -35,7 +35,7 @@ const limits: Command = (words) => {
   }
 }
 
-/** `disk 1 term 3 vote 2 commit 1 log 1/1 2/3`: what a node finds when it starts. */
+/** `disk 1 term 3 vote 2 commit 1 log 1/1 2/3`: sets the contents of a node's disk before it starts. */
 const disk: Command = (words) => {
   const nodes = words.nodes()
   const state: { -readonly [name in keyof HardState]: HardState[name] } = { ...freshHardState }
@@ -94,7 +94,7 @@ const apply: Command = (words) => {
   }
 }
 
-/** `crash 2 keeping 1`: the oldest write under way reached the disk, though nobody heard of it. */
+/** `crash 2 keeping 1`: the oldest pending write reaches the disk, but its completion is never reported. */
 const crash: Command = (words) => {
   const nodes = words.nodes()
   const synced = words.takes('keeping') ? words.number('a number of writes') : 0
@@ -117,7 +117,7 @@ const pause: Command = (words) => {
   }
 }
 
-/** `resume 1 ticks 10`: with the ticks that it missed, as far as they are handed in. */
+/** `resume 1 ticks 10`: resumes a paused node, and optionally delivers the ticks that it missed. */
 const resume: Command = (words) => {
   const id = words.node()
   const ticks = words.takes('ticks') ? words.number('ticks') : 0
@@ -127,7 +127,7 @@ const resume: Command = (words) => {
   }
 }
 
-/** `propose 1 p1`, `propose 1 p1 bytes 100`: the command is the name of the proposal. */
+/** `propose 1 p1`, `propose 1 p1 bytes 100`: the proposal's name is also its payload. */
 const propose: Command = (words) => {
   const node = words.node()
   const name = words.word('a name for the proposal')
@@ -138,7 +138,7 @@ const propose: Command = (words) => {
   }
 }
 
-/** `load 1 50 bytes 10`: so many proposals whose answers nobody waits for. */
+/** `load 1 50 bytes 10`: makes 50 proposals whose outcomes the scenario ignores. */
 const load: Command = (words) => {
   const node = words.node()
   const count = words.number('a number of proposals')
@@ -207,7 +207,7 @@ const distrust: Command = (words) => {
   }
 }
 
-/** `yields 2`: it fares badly, and lets others campaign first. */
+/** `yields 2`: node 2 is unhealthy and lets the others campaign first. */
 const yields: Command = (words) => {
   const nodes = words.nodes()
   return (world) => {
@@ -218,7 +218,7 @@ const yields: Command = (words) => {
   }
 }
 
-/** `timing 1..3 rest 50 doubt 30`: as a node sets it once it has measured. */
+/** `timing 1..3 rest 50 doubt 30`: sets the timing that a real node derives from its measurements. */
 const timing: Command = (words) => {
   const nodes = words.nodes()
   words.expect('rest')
@@ -233,7 +233,10 @@ const timing: Command = (words) => {
   }
 }
 
-/** `wanted 2 3`: a client turns to them for the leader. `present 1..3`: they have heard every voter. */
+/**
+ * `wanted 2 3`: a client asks these nodes for the leader. `present 1..3`: these nodes have had contact with every
+ * voter.
+ */
 const tells =
   (kind: 'leaderWanted' | 'votersPresent'): Command =>
   (words) => {
@@ -253,7 +256,7 @@ const expect: Command = (words) => {
   }
 }
 
-/** `expect fails 2 "a committed entry is never overwritten"`: node 2 stopped itself, saying so. */
+/** `expect fails 2 "a committed entry is never overwritten"`: node 2 has stopped itself with this message. */
 export const fails: Command = (words) => {
   const id = words.node()
   const sentence = words.quoted()
@@ -266,7 +269,7 @@ export const fails: Command = (words) => {
   }
 }
 
-/** `write 1 3`: three proposals, delivered; a shorthand to bring a cluster to a known length. */
+/** `write 1 3`: makes three proposals and delivers all messages, to bring the logs to a known length. */
 const write: Command = (words) => {
   const node = words.node()
   const count = words.numberOr(1)

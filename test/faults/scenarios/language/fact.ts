@@ -2,7 +2,7 @@ import type { World } from '../world/world.js'
 
 export interface Finding {
   readonly holds: boolean
-  /** What is so instead; read when it does not hold. */
+  /** The actual state, for the failure message. */
   readonly found: string
 }
 

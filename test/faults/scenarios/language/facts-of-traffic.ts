@@ -1,4 +1,4 @@
-/** Facts about messages on their way and about what clients were told. */
+/** Facts about messages in flight and about the outcomes of client requests. */
 import { logIndex, type Message } from '../../../../src/raft/index.js'
 import { passes } from '../world/wire.js'
 import type { World } from '../world/world.js'
@@ -6,7 +6,7 @@ import type { Fact } from './fact.js'
 import { filterOf } from './message-kinds.js'
 import { compares, type Words } from './words.js'
 
-/** `sent 1->2 append <= 3`: since the last `count`. */
+/** `sent 1->2 append <= 3`: counts the messages sent since the last `count` command. */
 function sent(words: Words): Fact {
   const filter = filterOf(words)
   const comparison = words.comparison()
@@ -18,8 +18,8 @@ function sent(words: Words): Fact {
 }
 
 /**
- * `said 1->2 append prev 3/1 entries 4/2 commit 3`: the last such message sent says so. Parts left
- * out may be anything; `entries none` means an empty append.
+ * `said 1->2 append prev 3/1 entries 4/2 commit 3`: the last matching message has these fields. Omitted fields are not
+ * checked. `entries none` means an empty append.
  */
 function said(words: Words): Fact {
   const filter = filterOf(words)
@@ -110,8 +110,8 @@ function read(words: Words): Fact {
 }
 
 /**
- * `proposal p1 none|appended 4/2|refused BUSY`: what the node said. `committed|lost|unknown`: what
- * the client can know, by whatever is committed at the (index, term) that it was given.
+ * `proposal p1 none|appended 4/2|refused BUSY` checks the node's response. `proposal p1 committed|lost|unknown` checks
+ * what is committed at the index and term in that response.
  */
 function proposal(words: Words): Fact {
   const name = words.word('a proposal')

@@ -1,7 +1,6 @@
 /**
- * Expectations are facts about the cluster as it stands, never dumps of a whole output: so a
- * scenario survives every change that keeps the facts. Facts about messages and requests: see
- * facts-of-traffic.ts.
+ * The facts that a scenario can expect about the cluster's current state. They are never dumps of a whole output, so a
+ * scenario survives any change that keeps them true. Facts about messages and requests are in facts-of-traffic.ts.
  */
 import type { Configuration, NodeId, RaftStatus, Role } from '../../../../src/raft/index.js'
 import type { Replica } from '../world/replica.js'
@@ -32,7 +31,7 @@ const statusNumbers: Readonly<Record<string, (status: RaftStatus) => number>> = 
   elections: (status) => status.counters.electionsStarted,
 }
 
-/** Of a dead node too. */
+/** These can be read from a crashed node too. */
 const diskNumbers: Readonly<Record<string, (disk: Replica['disk']) => number>> = {
   diskTerm: (disk) => disk.hardState.term,
   diskLast: (disk) => disk.log.lastIndex,
@@ -52,7 +51,9 @@ function numberFact(name: string, words: Words): Fact {
   })
 }
 
-/** `leader 2`, `leader none`, `leader any`, `leader 2 of 1..3` (which know it, too). */
+/**
+ * `leader 2`, `leader none`, `leader any`, or `leader 2 of 1..3`, which also checks that nodes 1 to 3 know the leader.
+ */
 const leader: FactReader = (words) => {
   const wanted = words.takes('none') ? [] : words.takes('any') ? null : words.nodes()
   const by = words.takes('of') ? words.nodes() : []
@@ -137,7 +138,7 @@ const state: FactReader = (words) => {
   }
 }
 
-/** `config 1 = voters 1 2 outgoing 1 3 learners 4 target 1 4`; parts left out are empty. */
+/** `config 1 = voters 1 2 outgoing 1 3 learners 4 target 1 4`: omitted parts must be empty. */
 const config: FactReader = (words) => {
   const nodes = words.nodes()
   words.expect('=')
@@ -164,7 +165,7 @@ const configCommitted: FactReader = (words) =>
     }
   })
 
-/** `peer 2 of 1 = replicate match 5 next 6`: what leader 1 knows of node 2. */
+/** `peer 2 of 1 = replicate match 5 next 6`: the progress that leader 1 tracks for node 2. */
 const peer: FactReader = (words) => {
   const id = words.node()
   words.expect('of')

@@ -1,4 +1,4 @@
-/** Runs a scenario against real cores, and says where it went wrong and how the cluster stood. */
+/** Runs a scenario against real cores. A failure reports the statement and the state of the cluster. */
 import { World } from '../world/world.js'
 import type { ScenarioText, Statement } from './scenario-file.js'
 
@@ -21,7 +21,7 @@ function runAll(world: World, statements: readonly Statement[]): void {
     }
     try {
       body(world)
-      // A node that stops itself is a failure unless this very line or the next expects it.
+      // A node that stops itself fails the scenario, unless this line or the next expects it.
       const following = statements[statements.indexOf(statement) + 1]
       if (following?.expectsFailure !== true) mustRun(world)
     } catch (thrown) {

@@ -14,7 +14,7 @@ export const messageKinds = [
   'snapshotOffer',
 ] as const satisfies readonly MessageKind[]
 
-/** `1->2`, `*->2 append`: a link, and a kind of message when one is named. */
+/** Parses `1->2` or `*->2 append`: a link and an optional kind of message. */
 export function filterOf(words: Words): MessageFilter {
   const link = words.link()
   const kind = messageKinds.find((known) => known === words.peek()) ?? null

@@ -1,12 +1,12 @@
 /**
- * A scenario as text: a head of four lines, then one statement a line; `#` begins a comment, and
- * `repeat N` ... `end` repeats what stands between.
+ * Parses a scenario file: a header, then one statement per line. `#` starts a comment, and `repeat N` ... `end` repeats
+ * the lines between. The header has these lines, of which `seeds` is optional:
+ * - `scenario 18: an entry of an old term is not committed by counting`
+ * - `source: L#44, C#220`
+ * - `proves: ...`
+ * - `seeds: 1..50`
  *
- *     scenario 18: an entry of an old term is not committed by counting
- *     source: L#44, C#220
- *     proves: ...
- *
- * The whole file is read before anything runs: a mistake in the last line is told at once.
+ * The whole file is parsed before anything runs, so a mistake in the last line is reported at once.
  */
 import { commands, fails, type Action } from './commands.js'
 import { traffic } from './traffic.js'
@@ -15,7 +15,7 @@ import { ParseError, Words, type Place } from './words.js'
 export interface ScenarioHead {
   readonly number: number
   readonly title: string
-  /** Where the case comes from: projects and issues, see test/faults/scenarios/README.md. */
+  /** The project and issue that the case comes from. See test/faults/scenarios/README.md. */
   readonly source: string
   readonly proves: string
 }
@@ -23,14 +23,14 @@ export interface ScenarioHead {
 export interface Statement {
   readonly place: Place
   readonly text: string
-  /** Acknowledges that a node has stopped itself; everything else takes that for a failure. */
+  /** True for `expect fails`. Before any other statement, a node that has stopped itself is a failure. */
   readonly expectsFailure: boolean
   readonly body: Action | { readonly times: number; readonly statements: readonly Statement[] }
 }
 
 export interface ScenarioText extends ScenarioHead {
   readonly file: string
-  /** `seeds: 1..50`: it runs once with each; the timeouts of the nodes are drawn from it. */
+  /** `seeds: 1..50`: the scenario runs once per seed, which determines the nodes' timeouts. */
   readonly seeds: readonly number[]
   readonly statements: readonly Statement[]
 }
@@ -73,7 +73,7 @@ function headLine(file: string, lines: Line[], form: RegExp, shown: string): Reg
   return match
 }
 
-/** Empty when the line is left out: then every draw takes the middle. */
+/** Returns no seeds if the line is omitted. Every timeout is then the middle of its range. */
 function seedsOf(lines: Line[]): number[] {
   const match = /^seeds: (\d+)\.\.(\d+)$/.exec(lines[0]?.text ?? '')
   if (match === null) return []
@@ -82,7 +82,7 @@ function seedsOf(lines: Line[]): number[] {
   return Array.from({ length: Number(match[2]) - first + 1 }, (_, position) => first + position)
 }
 
-/** Statements up to the `end` that closes `opened`, or to the end of the file when it is null. */
+/** Parses statements up to the `end` that closes `opened`, or to the end of the file if `opened` is null. */
 function block(lines: Line[], opened: Place | null): Statement[] {
   const statements: Statement[] = []
   for (let line = lines.shift(); line !== undefined; line = lines.shift()) {

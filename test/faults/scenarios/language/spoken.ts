@@ -1,4 +1,4 @@
-/** `say 2->1 vote term 3 last 4/2`: a message that the scenario itself puts into a node's mouth. */
+/** `say 2->1 vote term 3 last 4/2`: builds a message that the scenario sends on a node's behalf. */
 import {
   configurationOf,
   logIndex,
@@ -11,7 +11,7 @@ import { entryOf } from '../world/world.js'
 import { messageKinds } from './message-kinds.js'
 import type { Position, Words } from './words.js'
 
-/** Everything that a line can say about a message; each kind takes what is its own. */
+/** All message fields that a line can set. Each kind of message uses only some. */
 interface Said {
   term: number
   last: Position
@@ -36,7 +36,7 @@ export function spokenMessage(words: Words): (wire: Wire) => Message {
   const kind = words.oneOf('a kind of message', messageKinds)
   const said = partsOf(words)
   return (wire) => {
-    // A leader speaks in its own session, a follower answers in that of the leader.
+    // Both requests and replies carry the leader's session.
     const answers = kind === 'appendReply' || kind === 'heartbeatReply'
     const session = said.session ?? (answers ? wire.sessionOf(to, from) : wire.sessionOf(from, to))
     return messageOf({ kind, from, to, term: term(said.term) }, said, session)

@@ -1,4 +1,4 @@
-/** What a scenario does to time and to messages on their way. */
+/** Scenario commands for time and for messages in flight. */
 import { passes } from '../world/wire.js'
 import { electionTicksMax, electionTicksMin } from '../world/world.js'
 import type { Command } from './commands.js'
@@ -6,7 +6,7 @@ import { factOf, roles } from './facts.js'
 import { filterOf } from './message-kinds.js'
 import { spokenMessage } from './spoken.js'
 
-/** A role or a fact that does not come about within so many ticks never will. */
+/** `tick ... until` gives up after this many ticks. */
 const patienceTicks = 5_000
 
 /** `tick 2 150`, `tick 2 until candidate`: time passes on these nodes alone. */
@@ -29,7 +29,7 @@ const tick: Command = (words) => {
   }
 }
 
-/** `run 500`, `run 500 until leader 2`: all clocks go and all messages arrive. */
+/** `run 500`, `run 500 until leader 2`: time passes on all nodes, and all messages are delivered. */
 const run: Command = (words) => {
   const ticks = words.number('a number of ticks')
   const fact = words.takes('until') ? factOf(words) : null
@@ -44,7 +44,9 @@ const run: Command = (words) => {
   }
 }
 
-/** Its timer runs out when the others have heard no leader for the least election timeout. */
+/**
+ * `elect 2`: advances the nodes that know a leader by the minimum election timeout, then lets node 2 time out and win.
+ */
 const elect: Command = (words) => {
   const id = words.node()
   return (world) => {
@@ -96,7 +98,7 @@ const heal: Command = (words) => {
   return (world) => world.wire.heal(link)
 }
 
-/** `partition 1 2 | 3 4 5`: instead of whatever was cut before. */
+/** `partition 1 2 | 3 4 5`: replaces all earlier cuts. */
 const partition: Command = (words) => {
   const sides = [words.nodes()]
   while (words.takes('|')) sides.push(words.nodes())
@@ -111,7 +113,7 @@ const partition: Command = (words) => {
   }
 }
 
-/** `keep 1->2 append as old`: a copy of the last one sent, to be replayed later. */
+/** `keep 1->2 append as old`: saves the last matching message for a later `replay`. */
 const keep: Command = (words) => {
   const filter = filterOf(words)
   words.expect('as')
@@ -140,7 +142,7 @@ const say: Command = (words) => {
   }
 }
 
-/** `redial 2->1 refused`: the stream to node 1 broke, and its port answers no dial. */
+/** `redial 2->1 refused`: the stream to node 1 broke, and reconnecting was refused. */
 const redial: Command = (words) => {
   const { from, to } = words.direction()
   words.expect('refused')

@@ -1,4 +1,4 @@
-/** One line of a scenario as words, read from left to right, with errors that name file and line. */
+/** Reads one line of a scenario word by word. Errors name the file and line. */
 import {
   logIndex,
   term,
@@ -25,7 +25,7 @@ export interface Position {
   readonly term: Term
 }
 
-/** A null end stands for any node. */
+/** A null end matches any node. */
 export interface Link {
   readonly from: NodeId | null
   readonly to: NodeId | null
@@ -59,7 +59,7 @@ export class Words {
     return this.words[this.next] ?? null
   }
 
-  /** Takes the next word when it is this one. */
+  /** Consumes the next word if it is `word`. */
   takes(word: string): boolean {
     if (this.peek() !== word) return false
     this.next += 1
@@ -96,7 +96,7 @@ export class Words {
     return Number(word)
   }
 
-  /** The next word when it is a number, else the given one. */
+  /** Consumes the next word if it is a number, and otherwise returns the default. */
   numberOr(otherwise: number): number {
     return /^\d+$/.test(this.peek() ?? '') ? this.number('a number') : otherwise
   }
@@ -115,7 +115,7 @@ export class Words {
     return word
   }
 
-  /** `1 3`, `1..3`, or none at all. */
+  /** Parses `1 3`, `1..3`, or nothing. */
   nodesOrNone(): NodeId[] {
     const nodes: NodeId[] = []
     for (;;) {
@@ -134,7 +134,7 @@ export class Words {
     return nodes.length > 0 ? nodes : this.fail(`expected nodes${this.found()}`)
   }
 
-  /** `1->2`, `*->2`, `1->*`. */
+  /** Parses `1->2`, `*->2` or `1->*`. */
   link(): Link {
     const word = this.word('a link')
     const match = /^([1-9*])->([1-9*])$/.exec(word)
@@ -148,14 +148,14 @@ export class Words {
     return (this.peek() ?? '').includes('->')
   }
 
-  /** A link that names both ends. */
+  /** Parses a link without wildcards. */
   direction(): { readonly from: NodeId; readonly to: NodeId } {
     const { from, to } = this.link()
     if (from === null || to === null) this.fail('expected a link between two named nodes')
     return { from, to }
   }
 
-  /** `index/term`. */
+  /** Parses `index/term`. */
   position(): Position {
     const word = this.word('a position index/term')
     const match = /^(\d+)\/(\d+)$/.exec(word)
@@ -163,7 +163,7 @@ export class Words {
     return { index: logIndex(Number(match[1])), term: term(Number(match[2])) }
   }
 
-  /** `1/1 2..4/2` as single positions, or none at all. */
+  /** Expands `1/1 2..4/2` into single positions. The list may be empty. */
   positions(): Position[] {
     const positions: Position[] = []
     for (;;) {

@@ -1,7 +1,6 @@
 /**
- * The disk of one node: writes in order, each atomic, none before its turn. A crash loses what was
- * not synced. After every write the order of the stream is checked: an entry of term t on the disk
- * means that the disk's term is at least t.
+ * The disk of one node. Writes are atomic and complete in order, and a crash loses those not yet synced. After every
+ * write it checks that no stored entry has a higher term than the stored current term.
  */
 import {
   logIndex,
@@ -22,12 +21,12 @@ export class Disk {
   hardState: HardState = { term: term(0), votedFor: null, commit: logIndex(0) }
   log = new StoredLog()
   held = false
-  /** Handed over and not yet synced, oldest first. */
+  /** Writes that are not synced yet, oldest first. */
   queue: PersistEffect[] = []
-  /** The latest one, own or installed; and every one that a peer may still be fetching. */
+  /** The latest snapshot, taken or installed. `snapshots` also keeps older ones, which a peer may still be fetching. */
   private latest: StoredSnapshot
   private readonly snapshots = new Map<number, StoredSnapshot>()
-  /** Fetched from a peer and not installed yet; a crash loses it. */
+  /** A snapshot fetched from a peer but not installed yet. A crash loses it. */
   staged: StoredSnapshot | null = null
 
   constructor(founding: SnapshotMeta) {
@@ -47,7 +46,7 @@ export class Disk {
     this.snapshots.set(snapshot.meta.index, snapshot)
   }
 
-  /** Syncs the oldest write and returns it; null when none waits. */
+  /** Syncs the oldest pending write and returns it, or null if there is none. */
   writeNext(): PersistEffect | null {
     const effect = this.queue.shift()
     if (effect === undefined) return null
@@ -72,7 +71,7 @@ export class Disk {
     return effect
   }
 
-  /** `synced` writes of those under way reached the disk without anybody having heard of it. */
+  /** The first `synced` pending writes reach the disk, but their completion is never reported. */
   crash(synced: number): void {
     for (let written = 0; written < synced; written += 1) {
       if (this.writeNext() === null) throw new Error('so many writes were not under way')

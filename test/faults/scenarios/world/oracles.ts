@@ -1,7 +1,7 @@
 /**
- * Safety across nodes, seen by an observer who sees everything (Raft paper, figure 3): election
- * safety, one vote a term in a node's whole life, log matching, leader completeness, state machine
- * safety, committed means durable on a majority, and no read that misses what was committed.
+ * Checks safety across all nodes (Raft paper, figure 3): election safety, one vote per term even across restarts, log
+ * matching, leader completeness and state machine safety. It also checks that committed entries are durable on a
+ * majority, and that no read misses a committed entry.
  */
 import {
   logIndex,
@@ -25,16 +25,16 @@ export class OracleViolation extends Error {
 
 interface Committed {
   readonly entry: Entry
-  /** Term of the node that was seen to commit it first. */
+  /** The term of the first node that was seen to commit the entry. */
   readonly inTerm: number
 }
 
-/** What the oracle must know of one node at the moment when it looks at it. */
+/** What the oracle needs to know about a node after a step. */
 export interface Observed {
   readonly id: NodeId
   readonly before: RaftFacts
   readonly after: RaftFacts
-  /** All that the node has in memory. */
+  /** The node's in-memory log. */
   readonly log: StoredLog
   readonly configuration: Configuration
 }
@@ -42,13 +42,13 @@ export interface Observed {
 export class Oracles {
   private readonly leaders = new Map<number, NodeId>()
   private readonly votes = new Map<string, NodeId>()
-  /** `index/term` to what stands there and the term before it. */
+  /** Maps `index/term` to the entry's value and the term of its predecessor. */
   private readonly known = new Map<string, { readonly value: string; readonly before: number }>()
-  /** By index, from 1; a hole where a scenario begins with a committed past. */
+  /** Committed entries by index. It has a gap where a scenario starts with entries already committed. */
   private readonly committed = new Map<number, Committed>()
   private committedMax: LogIndex = logIndex(0)
   private readonly disks: () => ReadonlyMap<NodeId, StoredLog>
-  /** Nodes without a core: what they hold is the scenario's word. */
+  /** Nodes that the scenario plays. They have no core, and are assumed to hold every entry. */
   private readonly played: ReadonlySet<NodeId>
 
   constructor(disks: () => ReadonlyMap<NodeId, StoredLog>, played: ReadonlySet<NodeId>) {
@@ -56,7 +56,7 @@ export class Oracles {
     this.played = played
   }
 
-  /** The greatest index that any node knew to be committed so far. */
+  /** The highest commit index of any node so far. */
   get commitMax(): LogIndex {
     return this.committedMax
   }
@@ -72,7 +72,7 @@ export class Oracles {
     if (message.kind === 'vote') this.voted(message.from, message.term, message.from)
   }
 
-  /** Log matching: one index and term is one entry with one predecessor, on whatever node. */
+  /** Log matching: on every node, the same index and term mean the same entry and predecessor. */
   appended(node: NodeId, entry: Entry, termBefore: number): void {
     const place = `${entry.index}/${entry.term}`
     const value = valueOf(entry)
@@ -83,7 +83,7 @@ export class Oracles {
     }
   }
 
-  /** What a scenario starts with is committed already. */
+  /** Records an entry that is already committed when the scenario starts. */
   founded(entry: Entry): void {
     this.committed.set(entry.index, { entry, inTerm: entry.term })
     this.committedMax = logIndex(Math.max(this.committedMax, entry.index))
@@ -108,7 +108,7 @@ export class Oracles {
     })
   }
 
-  /** `since`: what was committed anywhere when the read came in. */
+  /** `since` is the highest commit index of any node when the read arrived. */
   answered(node: NodeId, read: string, index: LogIndex, since: LogIndex): void {
     if (index >= since) return
     throw new OracleViolation('linearizability: a read misses what was committed before it', {
@@ -140,7 +140,7 @@ export class Oracles {
     this.leaders.set(after.term, id)
     if (before.role === 'leader' && before.term === after.term) return
     for (const { entry, inTerm } of this.committed.values()) {
-      // A leader elected late, in a term that is over, need not know what a later one committed.
+      // A leader elected late, in an outdated term, need not have what a later term committed.
       if (inTerm >= after.term || entry.index <= log.anchor.index) continue
       if (log.termAt(entry.index) !== entry.term) {
         throw new OracleViolation(

@@ -1,4 +1,4 @@
-/** One node: the real core, and by hand what a process does around it. */
+/** One node: the real core, and a manually driven stand-in for the process around it. */
 import {
   InvariantChecker,
   Raft,
@@ -22,15 +22,15 @@ import type { Oracles } from './oracles.js'
 import { applyTo, machineFrom, machineOf, type StateMachine } from './state-machine.js'
 import { StoredLog } from './stored-log.js'
 
-/** What a node tells the world around it. */
+/** A node's interface to the rest of the cluster. */
 export interface Surroundings {
   readonly oracles: Oracles
   readonly post: (messages: readonly Message[]) => void
-  /** The content of a peer's snapshot, when that peer is alive and has it. */
+  /** Returns the contents of a peer's snapshot, or null if the peer is down or does not have it. */
   readonly snapshotOf: (peer: NodeId, index: LogIndex) => readonly string[] | null
 }
 
-/** Options that a scenario sets, all but what the disk holds. */
+/** The core's options, except those that come from the disk. */
 export type ReplicaOptions = Omit<
   RaftOptions,
   'id' | 'snapshot' | 'anchor' | 'hardState' | 'entries' | 'applied' | 'trace'
@@ -49,9 +49,9 @@ export class Replica {
   readonly proposals = new Map<number, ProposalOutcome>()
   readonly reads = new Map<number, ReadOutcome>()
   readonly changes = new Map<number, MembershipOutcome>()
-  /** Commit index of the whole cluster when a read came in. */
+  /** For each read, the highest commit index in the cluster when it arrived. */
   private readonly readSince = new Map<number, LogIndex>()
-  /** The sentence of the broken invariant that stopped this node. */
+  /** The message of the invariant violation that stopped this node. */
   failure: string | null = null
   paused = false
   applyHeld = false
@@ -88,7 +88,7 @@ export class Replica {
     return this.machine.commands
   }
 
-  /** A state machine starts from the snapshot: what it applied since was not synced. */
+  /** The state machine restarts from the snapshot, because later state was never synced. */
   start(): void {
     this.machine = machineOf(this.disk)
     const { hardState, log, snapshot } = this.disk
@@ -117,7 +117,7 @@ export class Replica {
     this.stop()
   }
 
-  /** The disk refuses the write: nothing of it is acknowledged, and the process ends. */
+  /** Fails the pending write. Nothing in it is acknowledged, and the process exits. */
   failWrite(): void {
     this.disk.crash(0)
     this.stop()
@@ -139,7 +139,7 @@ export class Replica {
     this.drain()
   }
 
-  /** Syncs up to `count` writes, and reports their completion in this order (1: the oldest). */
+  /** Syncs up to `count` writes, and reports their completion in the order `reported` (1 is the oldest). */
   write(count: number, reported: readonly number[]): void {
     const effects = Array.from({ length: count }, () => this.disk.writeNext())
     for (const position of reported) {
@@ -164,7 +164,7 @@ export class Replica {
     this.drain()
   }
 
-  /** The fetch under way comes to its end; nothing happens when the peer has it no more. */
+  /** Completes the running fetch. Nothing is installed if the peer lacks the snapshot by now. */
   completeFetch(): void {
     const { fetching } = this
     if (fetching === null) throw new Error(`node ${this.id} fetches no snapshot`)
@@ -180,7 +180,7 @@ export class Replica {
     this.fetching = null
   }
 
-  /** Saves what the state machine holds. */
+  /** Saves a snapshot of the state machine, which must have applied exactly `index`. */
   saveSnapshot(index: LogIndex): void {
     const { machine } = this
     if (machine.applied !== index) {
@@ -199,7 +199,7 @@ export class Replica {
     return this.life
   }
 
-  /** A broken invariant of the core is a fail-stop of this node; the scenario must expect it. */
+  /** An invariant violation in the core stops this node. The scenario must expect that. */
   private guarded(work: () => void): void {
     try {
       work()

@@ -1,4 +1,4 @@
-/** A log as the persist effects of a core describe it: what stands on its disk, or in its memory. */
+/** A log built from the persist effects of a core. It models both the disk and the in-memory log. */
 import {
   logIndex,
   origin,
@@ -30,7 +30,7 @@ export class StoredLog {
     return this.entries[index - this.anchor.index - 1] ?? null
   }
 
-  /** Null where nothing is known: beyond the end, or below the anchor. */
+  /** Returns null beyond the end of the log and before the anchor. */
   termAt(index: number): Term | null {
     if (index === this.anchor.index) return this.anchor.term
     return this.entryAt(index)?.term ?? null

@@ -1,10 +1,12 @@
-/** Messages on their way. Nothing arrives by itself; a scenario delivers, loses, holds and repeats. */
+/**
+ * Messages in flight. None arrives until the scenario delivers it, and the scenario can also drop, hold or repeat it.
+ */
 import type { Message, NodeId } from '../../../../src/raft/index.js'
 import type { Link } from '../language/words.js'
 
 export type MessageKind = Message['kind']
 
-/** Null means any. */
+/** A null field matches anything. */
 export interface MessageFilter {
   readonly link: Link
   readonly kind: MessageKind | null
@@ -20,11 +22,11 @@ export function passes(filter: MessageFilter, message: Message): boolean {
 }
 
 export class Wire {
-  /** Sent and neither delivered nor lost, in order. */
+  /** Messages in flight, in the order sent. */
   waiting: Message[] = []
   /** Everything sent since the count was last reset. */
   sent: Message[] = []
-  /** Copies that a scenario put aside. */
+  /** Messages saved by the `keep` command. */
   readonly kept = new Map<string, Message>()
   private readonly latestSession = new Map<string, number>()
   private cuts: Link[] = []
@@ -42,7 +44,7 @@ export class Wire {
     }
   }
 
-  /** The replication session that `leader` uses towards `follower`; 1 when it has sent nothing. */
+  /** Returns the replication session of `leader` with `follower`, or 1 if it has sent nothing. */
   sessionOf(leader: NodeId, follower: NodeId): number {
     return this.latestSession.get(`${leader}->${follower}`) ?? 1
   }
@@ -51,7 +53,7 @@ export class Wire {
     this.cuts.push(link)
   }
 
-  /** Repairs these links; all of them when null. */
+  /** Repairs the link, or all links if it is null. */
   heal(link: Link | null): void {
     this.cuts =
       link === null ? [] : this.cuts.filter((cut) => cut.from !== link.from || cut.to !== link.to)
@@ -79,7 +81,7 @@ export class Wire {
     return before - this.waiting.length
   }
 
-  /** The next message that may arrive; what is cut off is lost on the way. */
+  /** Removes and returns the next message that may arrive. Messages on cut links are dropped. */
   takeNext(mayArrive: (message: Message) => boolean): Message | null {
     this.waiting = this.waiting.filter((message) => !this.isCut(message))
     const position = this.waiting.findIndex(mayArrive)

@@ -1,6 +1,6 @@
 /**
- * The cluster of one scenario: real cores, and a network, disks and state machines that do what the
- * scenario says and nothing by themselves. Oracles look at every step.
+ * The cluster of one scenario: real cores, with a network, disks and state machines that the scenario controls. Oracles
+ * check every step.
  */
 import {
   initialSnapshot,
@@ -38,7 +38,7 @@ export function entryOf({ index, term: entryTerm }: Position): Entry {
 export class World {
   readonly wire = new Wire()
   readonly oracles: Oracles
-  /** Handles of the scenario (`p1`, `r2`, `c3`) to the node asked and the number of the request. */
+  /** Maps the scenario's request names (`p1`, `r2`, `c3`) to the node and request id. */
   readonly requests = new Map<string, { readonly node: NodeId; readonly id: number }>()
   readonly limits: { -readonly [name in keyof RaftLimits]: RaftLimits[name] } = {
     appendBytesMax: 1 << 20,
@@ -59,7 +59,7 @@ export class World {
   private readonly seed: number | null
   private lastRequest = 0
 
-  /** With a seed each node draws its timeouts from its own generator, else all take the middle. */
+  /** With a seed, each node draws timeouts from its own generator. Without one, all use the middle of the range. */
   constructor(seed: number | null) {
     this.seed = seed
     const disks = (): ReadonlyMap<NodeId, StoredLog> =>
@@ -111,7 +111,7 @@ export class World {
     return [...this.replicas.values()].filter(({ alive }) => alive)
   }
 
-  /** Has the cluster started? */
+  /** True once the cluster has started. */
   get runs(): boolean {
     return this.replicas.size > 0
   }
@@ -126,7 +126,7 @@ export class World {
     replica.step(event)
   }
 
-  /** Names a new request of a scenario. */
+  /** Registers a named request and returns its id. */
   request(name: string, node: NodeId): number {
     if (this.requests.has(name)) throw new Error(`${name} was asked already`)
     this.lastRequest += 1
@@ -156,14 +156,14 @@ export class World {
     }
   }
 
-  /** A new stream from `from` to `to`: a new replication session. */
+  /** Opens a new stream from `from` to `to`, which starts a new replication session. */
   reconnect(from: NodeId, to: NodeId): void {
     this.step(from, { kind: 'peerConnected', peer: to })
   }
 
   // ---- time and messages ----------------------------------------------------------------------
 
-  /** Hands every message that may arrive to its node until none is left. */
+  /** Delivers messages, including those sent in response, until none can arrive. */
   deliver(): void {
     for (let delivered = 0; ; delivered += 1) {
       if (delivered > messagesMax) throw new Error('the cluster does not come to rest')
@@ -173,7 +173,7 @@ export class World {
     }
   }
 
-  /** Only what waits now and fits the filter, and not what comes of it. */
+  /** Delivers only the matching messages that are in flight now, not the responses. Returns their number. */
   deliverOnly(filter: MessageFilter): number {
     const chosen = new Set(this.wire.waiting.filter((message) => passes(filter, message)))
     for (;;) {
@@ -183,13 +183,13 @@ export class World {
     }
   }
 
-  /** To a node without a core: the scenario answers for it. To a dead one: lost. */
+  /** Drops the message if the receiver is down, or is played by the scenario. */
   hand(message: Message): void {
     const replica = this.replicas.get(message.to)
     if (replica?.alive === true) replica.step({ kind: 'receive', message })
   }
 
-  /** One tick passes for each of these nodes. */
+  /** Advances the clocks of these nodes, unless they are down or paused. */
   tick(replicas: readonly Replica[], ticks = 1): void {
     for (const replica of replicas) {
       if (replica.alive && !replica.paused) replica.step({ kind: 'tick', ticks })
@@ -248,7 +248,7 @@ export class World {
   }
 }
 
-/** A linear congruential generator (Numerical Recipes): plenty for drawing timeouts. */
+/** A linear congruential generator (Numerical Recipes), which is good enough for timeouts. */
 function generator(seed: number): () => number {
   let state = seed >>> 0
   return () => {

@@ -1,6 +1,7 @@
 /**
- * No simulated node lies or runs on an older disk, so no node may say that another does. Damage and forks that end a
- * node are violations already (server.ts). This covers the alarms with which a node goes on.
+ * No simulated node is malicious or runs on a rolled-back disk, so no node may report that another does. Damage and
+ * forks that stop a node are already violations (server.ts). This oracle covers the alarms after which a node keeps
+ * running.
  */
 import { pino, type Logger } from 'pino'
 import type { Applied } from '../../../../src/state-machine/index.js'
@@ -8,7 +9,7 @@ import { OracleViolation } from '../oracles.js'
 
 export const noFalseAlarm = 'an honest run raises no alarm'
 
-/** Entries of honest leaders are never noise, whatever the clients send. */
+/** Checks that no entry is applied as noise. An honest leader never appends noise, whatever clients send. */
 export function checkNotForged(name: string, index: number, { events }: Applied): void {
   for (const event of events) {
     if (event.kind !== 'noise') continue
@@ -20,7 +21,10 @@ export function checkNotForged(name: string, index: number, { events }: Applied)
 const forks = /DIVERGED|SET_BACK|HISTORY_CONTRADICTED|NODE_COPIED|SAFETY_VIOLATION/
 const damage = /DAMAGED/
 
-/** The log of all nodes. `isDamaged`: a fault has struck a disk in this run. */
+/**
+ * Returns the logger of all nodes, which reports false alarms. `isDamaged` tells whether a fault has damaged a disk in
+ * this run.
+ */
 export function alarmedLog(isDamaged: () => boolean, violated: (thrown: unknown) => void): Logger {
   const write = (line: string): void => {
     if (forks.test(line) || (damage.test(line) && !isDamaged())) {

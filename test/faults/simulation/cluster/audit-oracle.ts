@@ -1,6 +1,6 @@
 /**
- * The audit log as the simulation itself makes it out of the leaves of committed entries: what is
- * certified is that tree, and no node cosigns less than it has cosigned, or another root at one size.
+ * Builds its own audit log tree from the leaves of committed entries. Checks that every certified or cosigned root
+ * belongs to that tree, and that no node cosigns a smaller size than before, or two roots for one size.
  */
 import {
   appendLeaf,
@@ -17,7 +17,7 @@ import { OracleViolation } from '../oracles.js'
 
 export class AuditOracle {
   certified = 0
-  /** By size. */
+  /** The tree at each size. */
   private readonly trees: Frontier[] = [emptyFrontier]
   private index = 0
   private readonly cosigned = new Map<NodeId, { readonly size: number; readonly root: string }>()
@@ -26,7 +26,7 @@ export class AuditOracle {
     if (this.index === 0 && this.trees.length === 1) this.grow(leaves())
   }
 
-  /** Each node tells of each entry: the first one counts, the others have the same state digest. */
+  /** Every node reports every entry. Only the first report is used, since the others have the same state digest. */
   applied(index: number, { leaves, events }: Applied): void {
     if (index !== this.index + 1) return
     this.index = index
@@ -38,7 +38,7 @@ export class AuditOracle {
     }
   }
 
-  /** A cosignature leaves a node. */
+  /** Checks a cosignature that a node sends. */
   signed(node: NodeId, { size, root: bytes }: SignedRoot): void {
     const root = toHex(bytes)
     this.check('a node cosigns the tree that was made', size, root)

@@ -1,4 +1,4 @@
-/** What goes wrong with whole clusters, and when. Each class has its own clock and its own count. */
+/** Injects faults into a simulated cluster. Each class of fault has its own timer and count. */
 import type { NodeId } from '../../../../src/raft/index.js'
 import { majorityOf } from '../../../../src/raft/majority.js'
 import type { SeededRandom } from '../../../support/random.js'
@@ -38,9 +38,9 @@ export class ClusterFaults {
   private readonly links: Links
   private readonly servers: readonly Server[]
   private readonly damages: DamageAtlas
-  /** Only these have a clock that stays wrong by days: a minority of the founders. */
+  /** The only servers whose clocks may stay wrong by days: a minority of the initial members. */
   private readonly wrongClocks: readonly Server[]
-  /** Their clocks are wrong for a moment. */
+  /** Servers whose clocks are temporarily shifted. */
   private readonly shifted = new Set<Server>()
 
   constructor(
@@ -69,7 +69,7 @@ export class ClusterFaults {
       const all = random.chance(0.5)
       const count = all ? this.servers.length : random.int(1, this.servers.length)
       for (const server of random.sample(this.servers, count)) {
-        // A machine that starts asks what time it is.
+        // A machine synchronizes its clock when it boots.
         if (this.shifted.has(server)) server.clock.set(0)
         server.cutPower()
         server.startLater(random.between(1, 2_000))
@@ -117,7 +117,7 @@ export class ClusterFaults {
       this.damages.replaceDisk()
     })
     this.every('lost machine', options.lossEveryMs, () => {
-      // Without a majority nobody could be replaced.
+      // Machines that are down count as lost, because replacing a member needs a live majority.
       const server = this.damages.pick(this.servers.filter(({ isAlive }) => !isAlive))
       if (server === null) return
       if (random.chance(0.5)) {
@@ -132,7 +132,7 @@ export class ClusterFaults {
     })
   }
 
-  /** Ends every fault. The frozen stay dead; the others are whole and connected. */
+  /** Ends all faults. The `frozen` servers stay down, and all others are started and connected. */
   heal(frozen: ReadonlySet<NodeId>): void {
     this.isOver = true
     this.links.isFaulty = false
@@ -184,7 +184,7 @@ export class ClusterFaults {
     } else if (this.random.chance(0.5)) {
       leader.stall(this.random.between(500, 5_000))
     } else {
-      // It may still reach some: what it writes in this term lies on a few logs only.
+      // The leader may still reach some nodes, so its entries of this term land on only a few logs.
       const others = this.servers.filter((server) => server !== leader)
       for (const other of this.random.sample(others, this.random.int(1, others.length))) {
         this.cut(leader, other)
@@ -193,7 +193,7 @@ export class ClusterFaults {
     }
   }
 
-  /** As one hypervisor or one time server does to all who ask it. */
+  /** Shifts several clocks together, as a faulty hypervisor or time server would. */
   private shiftClocks(): void {
     const { random, servers } = this
     const count = random.pick([1, majorityOf(servers.length), servers.length])

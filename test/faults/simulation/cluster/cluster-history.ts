@@ -1,13 +1,13 @@
 /**
- * What clients were told of the paths, judged at once by the order of the log: a read has the place
- * of the write that it saw. What was finished before an operation began must have an earlier place
- * or the same. It is also recorded in the form that the linearizability checker takes, and so are
- * proposals and decisions, as moves of the state of their change.
+ * Records what clients observe, and checks it immediately against the log order. A read has the log index of the write
+ * that it saw, and an operation's index must not be lower than that of any operation which finished before it began.
+ * The history is also kept for the linearizability checker, with proposals and decisions as state transitions of their
+ * change.
  */
 import { changePrefix, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
 import { OracleViolation } from '../oracles.js'
 
-/** Place and value of one activated write of a path. */
+/** The value and log index of an activated write to a path. */
 export interface Write {
   readonly path: string
   readonly value: number
@@ -19,28 +19,28 @@ export interface OpenWrite {
   readonly path: string
   readonly value: number
   readonly startMs: number
-  /** Set when the client hears that its change is active. */
+  /** Set when the client learns that its change is active. */
   endMs: number | null
 }
 
-/** A message about a change, from before it is sent first. */
+/** A message about a change, recorded before it is first sent. */
 export interface OpenStep {
   readonly client: string
   readonly changeId: string
   readonly messageDigest: string
   readonly startMs: number
-  /** Set when the client hears that it was accepted. */
+  /** Set when the client learns that the message was accepted. */
   endMs: number | null
 }
 
-/** What a message did to its change, by the log. Null: there was no such change before. */
+/** The state transition that a message caused, according to the log. `from` is null for a new change. */
 export interface Move {
   readonly from: string | null
   readonly to: string
 }
 
 export class ClusterHistory {
-  /** Of each path: the furthest place that somebody was told of. */
+  /** For each path, the highest log index that any client has observed. */
   private readonly known = new Map<string, number>()
   private readonly reads: Operation[] = []
   private readonly writes: OpenWrite[] = []
@@ -49,7 +49,7 @@ export class ClusterHistory {
   readsAnswered = 0
   writesAcknowledged = 0
 
-  /** Taken when an operation begins; its place must not be before this. */
+  /** Returns the lowest log index that an operation which begins now may observe. */
   begin(path: string): number {
     return this.known.get(path) ?? 0
   }
@@ -122,9 +122,9 @@ export class ClusterHistory {
   }
 
   /**
-   * The history with every unknown resolved by what the log says: which values were activated, and
-   * what became of a change by a message. A message that was refused may have been in the log before,
-   * so that a refusal alone does not say that it had no effect.
+   * Returns the history, with unknown outcomes resolved from the log: which values were activated, and what each
+   * message did to its change. A refusal does not prove that a message had no effect, because an earlier attempt may be
+   * in the log.
    */
   operations(
     activated: ReadonlySet<number>,
@@ -158,7 +158,7 @@ function moveOperation(
   { client, changeId, messageDigest, startMs, endMs }: OpenStep,
   { from, to }: Move,
 ): Operation {
-  // Two messages of one client may be under way at once.
+  // One client may have two messages in flight, so each gets its own client name.
   const common = {
     client: `${client} ${messageDigest.slice(0, 8)}`,
     start: startMs,

@@ -1,4 +1,4 @@
-/** What every machine of the simulation shares. */
+/** What all simulated servers share. */
 import type { Logger } from 'pino'
 import type { Verify } from '../../../../src/signing/index.js'
 import type { EventDigest } from '../digest.js'
@@ -25,8 +25,8 @@ export interface ClusterWorld {
   readonly verify: Verify
   readonly log: Logger
   readonly rare: RarePaths
-  /** What happened to machines, by name, for the report. */
+  /** Counts an event by name, for the report. */
   readonly count: (what: string) => void
-  /** Something broke that must not: the run ends. */
+  /** Reports a violation, which ends the run. */
   readonly violated: (thrown: unknown) => void
 }

@@ -1,6 +1,6 @@
 /**
- * Where disks and machines may be lost: never on so many nodes at once that those left are no majority. So every
- * committed entry stays on a sound disk somewhere, and whatever rots can be repaired.
+ * Chooses which disks and machines may be lost, so that a healthy majority always remains. Every committed entry thus
+ * survives on some disk, and all corruption can be repaired.
  */
 import type { Configuration } from '../../../../src/raft/index.js'
 import { isServable } from '../core-of-the-healed.js'
@@ -12,9 +12,9 @@ export class DamageAtlas {
   private readonly servers: readonly Server[]
   private readonly oracles: Oracles
   private readonly random: SeededRandom
-  /** Starts a machine with a new disk under the id of this one. */
+  /** Starts a machine with a new disk under the given server's id. */
   private readonly replace: (server: Server) => void
-  /** What an operator has asked for and may come to be in force. */
+  /** Returns the configurations that an operator has requested and that may still take effect. */
   private readonly wanted: () => readonly Configuration[]
 
   constructor(
@@ -36,7 +36,7 @@ export class DamageAtlas {
     this.wanted = wanted
   }
 
-  /** Ids whose machine never comes back, or whose disk is replaced or waits for its repair. */
+  /** Returns the ids whose machine is gone for good, or whose disk was replaced or awaits repair. */
   lost(): ReadonlySet<string> {
     const lost = this.servers.filter(
       ({ damage, isImpostor, isFrozen }) => damage.isThere || isImpostor || isFrozen,
@@ -44,7 +44,10 @@ export class DamageAtlas {
     return new Set(lost.map(({ id }) => id))
   }
 
-  /** `down`: they count as lost too. One that may be lost now, with its disk; null when there is none. */
+  /**
+   * Picks a random server, and returns it if the cluster can afford to lose it with its disk, or else null. Servers in
+   * `down` count as already lost.
+   */
   pick(down: readonly Server[] = []): Server | null {
     const lost = new Set([...this.lost(), ...down.map(({ id }) => id)])
     const server = this.random.pick(this.servers)

@@ -1,6 +1,6 @@
 /**
- * One person who writes messages field by field. The client library is not used: it refuses much of what a
- * dishonest person would send, and its salts are not drawn from the seed.
+ * A user who builds messages field by field. It avoids the client library, which refuses much of what a dishonest user
+ * would send and does not draw its salts from the seed.
  */
 import type { ChangeState } from '../../../../../src/approval/index.js'
 import { CountersignError } from '../../../../../src/base/errors.js'
@@ -26,13 +26,13 @@ import type { Workplace } from '../people-at-work.js'
 const lifeMs = 20 * 24 * 60 * 60 * 1000
 const triesMax = 6
 
-/** What a new change writes, by path. */
+/** The values that a new change writes, by path. */
 export type Values = Readonly<Record<string, Json>>
 
 export interface Draft {
   readonly word: PayloadWord
   readonly fields: JsonObject
-  /** Texts that go as detached parts, by the field that has their digest. */
+  /** Texts to send as detached parts, keyed by the field that holds their digest. */
   readonly parts?: Readonly<Record<string, string>>
 }
 
@@ -42,7 +42,7 @@ export class Actor {
   readonly id: string
   readonly random: SeededRandom
   private readonly place: Workplace
-  /** One count for all changes: it only has to rise. */
+  /** One counter serves all changes, since `seq` only has to increase. */
   private seq = 0
 
   constructor(id: string, place: Workplace, random: SeededRandom) {
@@ -56,7 +56,7 @@ export class Actor {
     return part() + part() + part() + part()
   }
 
-  /** Null: no node answered. */
+  /** Returns null if no node answered. */
   async read<T>(ask: (reads: ConfigReads) => T): Promise<T | null> {
     const { requests } = this.place
     for (let tries = 0; tries < triesMax; tries += 1) {
@@ -76,7 +76,7 @@ export class Actor {
     return found?.map(({ changeId }) => changeId) ?? []
   }
 
-  /** A new change on the current state. `fields` go on top. */
+  /** Drafts a new change based on the current state. `fields` override the defaults. */
   async proposal(values: Values, fields: JsonObject = {}): Promise<Draft> {
     const paths = Object.keys(values).sort()
     const revisions = await this.read((reads) => paths.map((path) => reads.get(path)?.modRevision))
@@ -107,7 +107,7 @@ export class Actor {
     return { word: 'stage', fields: { ...about, action } }
   }
 
-  /** Always with this person's own key, whoever `fields` say that it is from. */
+  /** Always signs with this user's own key, even if `fields` name another sender. */
   signed({ word, fields, parts = {} }: Draft): SignedMessage {
     const { clusterId, schedule, people } = this.place
     const signer = people.signers.get(this.id)
@@ -129,12 +129,12 @@ export class Actor {
     }
   }
 
-  /** Null: no outcome is known, or the key's budget is used up. */
+  /** Returns null if the outcome is unknown or the key is rate limited. */
   async send(draft: Draft): Promise<CommandResult | null> {
     const { history, schedule } = this.place
     const message = this.signed(draft)
     const { changeId } = draft.fields
-    // It may move a change that the clients watch, so their history has to know it.
+    // The message may affect a change that the clients observe, so their history must include it.
     const step =
       typeof changeId === 'string' && history.hasChange(changeId)
         ? history.beginStep({

@@ -1,7 +1,7 @@
 /**
- * Alice, bob and carol against the dishonest two. Among the faults they make changes that one person may veto, roll
- * back, pause, activate or ratify. In the healed cluster they remove both, and that has to work at the first attempt,
- * although the two get to try everything before and after each step.
+ * The honest users: alice, bob and carol. During the faults they make changes that a single user may veto, roll back,
+ * pause, activate or ratify. Once the cluster has healed they remove both dishonest users. That must succeed at the
+ * first attempt, although those two try every attack between the steps.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { JsonObject } from '../../../../../src/signing/index.js'
@@ -16,7 +16,7 @@ import type { Gang } from './gang.js'
 
 export const removable = 'the others can always remove a dishonest member and agent'
 
-/** A way to remove somebody: a document, and what is changed in it. */
+/** One way to remove a user: the path of a document and the fields to change in it. */
 type Edit = readonly [path: string, fields: JsonObject]
 
 const stages = [
@@ -52,7 +52,7 @@ export class Defenders {
     const { author, random } = this
     for (let count = 1; !this.isOver; count += 1) {
       await this.place.requests.sleep(random.between(500, 4_000))
-      // What was not finished would count against the author's limit when it comes to the removal.
+      // Unfinished changes count against the author's limit, and could block the removal later.
       if ((await author.changesOf(author.id, ['OPEN', 'APPROVED'])).length > 8) continue
       const { fields, parts = {} } = random.pick(kindsOfChange)
       const draft = await author.proposal({ [`/lab/k${count}`]: 'approved' }, fields)
@@ -64,7 +64,7 @@ export class Defenders {
     }
   }
 
-  /** The member first: until then she may veto the removal of anybody else. */
+  /** Removes the member first, because until then she can veto any other removal. */
   async removeBoth(): Promise<void> {
     await this.gang.pushOwnChanges()
     for (const id of [member, agent] as const) {
@@ -87,7 +87,7 @@ export class Defenders {
     await gang.assault(changeId)
     for (const reviewer of this.reviewers) {
       const change = await this.answered(() => reviewer.view(changeId))
-      // Nobody approves what the two have made of it.
+      // Reviewers do not approve a revision by one of the dishonest users.
       if (change.author === author.id) {
         await this.insist(reviewer, reviewer.decision('approve', change))
       }
@@ -98,7 +98,7 @@ export class Defenders {
     throw new OracleViolation(removable, { ...facts, state, revision, why: closed?.reason })
   }
 
-  /** Each is enough alone; some seeds take several in one change. */
+  /** Each edit is sufficient alone. Some seeds combine several in one change. */
   private editsThatRemove(id: DishonestId): readonly Edit[] {
     const { random } = this
     const edits: Edit[] = [
@@ -121,18 +121,18 @@ export class Defenders {
       this.author.read((reads) => paths.map((path) => reads.get(path)?.content)),
     )
     const values = contents.map((content) => (content?.kind === 'value' ? content.value : null))
-    // Through JSON, so that only the data is compared.
+    // A round trip through JSON ensures that only the data is compared.
     const byPath = Object.fromEntries(paths.map((path, at) => [path, values[at]]))
     return JSON.parse(JSON.stringify(byPath)) as Values
   }
 
-  /** The same bytes, until their outcome is known. */
+  /** Resends the same bytes until the outcome is known. */
   private insist(actor: Actor, draft: Draft): Promise<CommandResult> {
     const message = actor.signed(draft)
     return this.answered(() => actor.deliver(message))
   }
 
-  /** The run's own deadline ends the wait. */
+  /** Retries until there is an answer. Only the deadline of the run ends the wait. */
   private async answered<T>(ask: () => Promise<T | null>): Promise<T> {
     for (;;) {
       const answer = await ask()

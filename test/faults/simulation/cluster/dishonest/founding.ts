@@ -1,6 +1,6 @@
 /**
- * The founding of a run with a dishonest member and a dishonest agent. Mallory is an operator like the others, and
- * each operator alone may veto and roll back: the most that a policy gives to one person.
+ * The genesis of a run with a dishonest member and a dishonest agent. Mallory is an ordinary operator, and any operator
+ * alone may veto and roll back, which is the most power that a policy can give one person.
  */
 import type { Person, PersonKey, Rule } from '../../../../../src/approval/index.js'
 import type { GenesisPlan } from '../../../../../src/provisioning/genesis.js'
@@ -19,7 +19,7 @@ export function isDishonest(person: string): boolean {
   return person === member || person === agent
 }
 
-/** Small, so that filling them takes few messages. One person can fill the whole cluster's. */
+/** The limits are small, so that few messages reach them. One person can use up the cluster-wide limit. */
 export const changeLimits = { openChanges: 60, openChangesPerPerson: 60, revisionsPerChange: 4 }
 
 const one = [{ count: 1, group: 'operators' }]
@@ -40,7 +40,7 @@ const rules: readonly Rule[] = [
   },
 ]
 
-/** `founding.keys` has their keys already. `sponsor`: of the agent. */
+/** `founding.keys` must already contain both users' keys. `sponsor` is the agent's sponsor. */
 export function withDishonest(founding: GenesisPlan, sponsor: string): GenesisPlan {
   const people: readonly Person[] = [
     { id: member, kind: 'human', displayName: 'Mallory', status: 'active' },

@@ -1,4 +1,6 @@
-/** The dishonest member and the dishonest agent at work: at random among the faults, and in concert against a change. */
+/**
+ * Runs the dishonest member and the dishonest agent: at random during the faults, and together against a given change.
+ */
 import type { SeededRandom } from '../../../../support/random.js'
 import type { Workplace } from '../people-at-work.js'
 import { Actor } from './actor.js'
@@ -6,12 +8,12 @@ import { agent, member } from './founding.js'
 import { fillQuota, floods, tricksOfTheirOwn, tricksOnChanges } from './tricks.js'
 import type { Hand, Trick } from './tricks.js'
 
-/** Among the faults each keeps below so many open changes, so that the clients' own work goes on. */
+/** During the faults each keeps at most this many changes open, so that the honest clients can still work. */
 const ownOpenMax = 6
 
 export class Gang {
   isOver = false
-  /** The cluster's answers: by code, or `accepted` with the kind of message. */
+  /** Counts the cluster's responses, by refusal code or by `accepted` and the kind of message. */
   readonly answers = new Map<string, number>()
   private readonly place: Workplace
   private readonly random: SeededRandom
@@ -36,7 +38,7 @@ export class Gang {
     )
   }
 
-  /** Each tries every change of their own, and then approves what the other has open. */
+  /** Each tries all attacks that use a change of their own, and then approves the other's open changes. */
   async pushOwnChanges(): Promise<void> {
     for (const hand of this.hands) {
       for (const trick of this.random.shuffled(Object.values(tricksOfTheirOwn))) await trick(hand)
@@ -53,7 +55,7 @@ export class Gang {
     await Promise.all(this.hands.map(fillQuota))
   }
 
-  /** Both try every trick on this change, in any order. */
+  /** Both try every attack on this change, in random order. */
   async assault(changeId: string): Promise<void> {
     await Promise.all(
       this.hands.map(async (hand) => {
