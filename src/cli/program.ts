@@ -1,7 +1,6 @@
 /**
- * The command line as a whole: its commands, the options that all of them share, and how a run ends. Commander parses
- * it, because `util.parseArgs` would leave subcommands, help and suggestions for typos to us. Commander prints and
- * exits on its own unless it is configured not to, which only this file does.
+ * Builds and runs the command line. It uses Commander, because `util.parseArgs` has no subcommands, help or typo
+ * suggestions. This file configures Commander not to print errors or exit on its own.
  */
 import { Command, CommanderError } from 'commander'
 import { CountersignError } from '../base/errors.js'
@@ -21,7 +20,7 @@ import { version } from '../base/version.js'
 import { workDone } from '../base/work-done.js'
 import type { CliEnvironment } from './environment.js'
 
-/** What is known of the command, for the report of its failure. */
+/** What is known about the running command, for reporting its failure. */
 interface Running {
   command: string
   canReadLocally: boolean
@@ -32,7 +31,7 @@ export async function runCommandLine(
   argv: readonly string[],
   environment: CliEnvironment,
 ): Promise<number> {
-  // Until the options are parsed (or when they cannot be), a plain look decides about the form.
+  // Scan for --json directly, because parsing may fail before the options are known.
   const json = argv.includes('--json')
   const running: Running = { command: wordsOf(argv), canReadLocally: false }
   const sessions: Session[] = []
@@ -59,7 +58,7 @@ function createProgram(
   sessions: Session[],
 ): Command {
   const program = new Command('countersign')
-  // Before commander's own listener: `gate "$IMAGE"` must not end with 0 because the variable holds --version.
+  // Runs before Commander's own listener: `gate "$IMAGE"` must not exit with 0 because the variable holds --version.
   program.on('option:version', () => {
     if (running.command !== 'countersign') throw usage('--version cannot be used with a command.')
   })
@@ -122,7 +121,7 @@ function createProgram(
       return session
     })
     command.addHelpText('after', exampleText(examples))
-    // Among other arguments, -h may have come from a variable, and the help ends with 0.
+    // Among other arguments, -h may have come from a variable, and help exits with 0.
     if (row.isVerdict === true && argv.length - argv.indexOf(command.name()) > 2) {
       command.addHelpText('beforeAll', () => {
         throw usage('This command takes -h and --help only without other arguments.')
@@ -142,12 +141,12 @@ function asFailure(thrown: unknown, command: string): CountersignError {
     .replace(/^error: /, '')
     .replace(/\n/g, ' ')
     .replace(/\.$/, '')
-  // `countersign key` and `countersign` alone: commander's help has no sentence of its own.
+  // Commander's message is `(outputHelp)` if the subcommand is missing, as in `countersign key`.
   if (message !== '(outputHelp)') return usage(`${capital(message)}.`, seeHelp)
   return usage('A command is missing.', command === 'countersign' ? firstSteps : seeHelp)
 }
 
-/** The command that a failed parse meant: the leading words without options. */
+/** Guesses the command's name from `argv`, for errors that occur before it is parsed. */
 function wordsOf(argv: readonly string[]): string {
   const words: string[] = []
   let rows: CommandRows | undefined = Object.fromEntries(
@@ -161,7 +160,7 @@ function wordsOf(argv: readonly string[]): string {
   return words.length === 0 ? 'countersign' : words.join(' ')
 }
 
-/** `help propose` as `propose --help`: the command's file is loaded on that way. */
+/** Rewrites `help propose` to `propose --help`, which loads the command's file. */
 function helpAsOption(argv: readonly string[]): string[] {
   return argv[0] === 'help' && argv.length > 1 ? [...argv.slice(1), '--help'] : [...argv]
 }

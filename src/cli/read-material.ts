@@ -1,4 +1,4 @@
-/** The cluster's folder, and where it may be when the command is run in the wrong directory. */
+/** Reads the cluster folder. If it is missing, the error suggests one in a parent directory. */
 import { existsSync, readdirSync } from 'node:fs'
 import { access, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
@@ -58,7 +58,10 @@ export async function readSigner(
   return readKey(environment, source, nextWithoutKey(environment, person, source.file))
 }
 
-/** The key was made elsewhere and not yet put in place, the name is misspelt, or there is no key. */
+/**
+ * Returns advice for a missing key file: the key may be in the wrong folder, the name misspelt, or the key not created
+ * yet.
+ */
 function nextWithoutKey(environment: CliEnvironment, person: string, file: string): string {
   const made = `${person}${keyEnding}`
   if (existsSync(path.resolve(environment.workingDirectory, made))) {
@@ -69,7 +72,10 @@ function nextWithoutKey(environment: CliEnvironment, person: string, file: strin
   return known === '' ? make : `There are keys for ${escapeLine(known)}. ${make}`
 }
 
-/** Nobody is named, and the folder does not tell: the one key that lies beside it was not put in place yet. */
+/**
+ * Returns advice for when no signer is named or can be inferred. A single key in the working directory probably just
+ * needs moving.
+ */
 export function nextWithoutPerson(environment: CliEnvironment, directory: string): string {
   const name = 'Add `--as <person>`, or set COUNTERSIGN_AS.'
   const folder = path.join(directory, 'people')
@@ -96,14 +102,14 @@ export function peopleWithKeys(folder: string): readonly string[] {
   return files.flatMap((name) => (name.endsWith(keyEnding) ? name.slice(0, -keyEnding.length) : []))
 }
 
-/** To tell which kind of key a file holds. Empty where it cannot be one; opening it then says why. */
+/** Reads a file to detect its kind of key. Returns '' if it cannot be a key file; opening it then reports why. */
 export async function peekKeyFile(file: string): Promise<string> {
   const found = await stat(file).catch(() => undefined)
   if (found?.isFile() !== true || found.size > keyFileBytesMax) return ''
   return readFile(file).then(textIn, () => '')
 }
 
-/** Opens any key file; `next` says what to do when there is none. */
+/** Opens any key file. `next` is the advice if the file does not exist. */
 export async function readKey(
   environment: CliEnvironment,
   source: KeySource,
@@ -118,7 +124,7 @@ export async function readKey(
   return readKeyFile(source.file, encrypted ? await passphraseOf(environment, source) : {})
 }
 
-/** The passphrase, and what earlier builds may have sealed the key with in its place. */
+/** Returns the passphrase, plus the variants that earlier versions may have encrypted the key with. */
 async function passphraseOf(environment: CliEnvironment, source: KeySource): Promise<Passphrase> {
   if (source.passphraseFile !== undefined) return passphraseIn(source.passphraseFile)
   if (!environment.stdinIsTerminal) {
@@ -131,12 +137,12 @@ async function passphraseOf(environment: CliEnvironment, source: KeySource): Pro
   return { passphrase: answer, otherwise: [withMark(answer)] }
 }
 
-/** The first line of the file. */
+/** Returns the first line of the file. */
 export async function readPassphrase(file: string): Promise<string> {
   return firstLine(await readTextFile(file))
 }
 
-/** Earlier builds took the bytes of the file as UTF-8, with a byte order mark as the first character. */
+/** Earlier versions read the file as UTF-8 and kept a byte order mark as the first character. */
 async function passphraseIn(file: string): Promise<Passphrase> {
   const bytes = await readBytes(file)
   const decoded = decodeText(bytes)

@@ -1,4 +1,4 @@
-/** What one command line has at hand: options, output, the cluster's material, a client, a key. */
+/** The context of one command: its options, output, cluster folder, client and key. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Command } from 'commander'
@@ -21,49 +21,49 @@ import type { Author } from '../client/changes/index.js'
 export interface Session {
   readonly environment: CliEnvironment
   readonly output: Output
-  /** Where the cluster's material is, or is to be. */
+  /** The cluster folder. It may not exist yet. */
   readonly directory: string
-  /** ` --dir <dir>` as it was typed, for commands that are suggested; empty when they find the place themselves. */
+  /** ` --dir <dir>` to append to suggested commands. Empty if the user did not give `--dir`. */
   readonly dirAgain: string
   readonly options: SharedOptions
-  /** Genesis, cluster id and addresses; read once. */
+  /** Reads genesis, the cluster id and the addresses. The result is cached. */
   readonly cluster: () => Promise<ClusterDirectory>
-  /** The same; undefined where no cluster's material is. */
+  /** Like `cluster`, but resolves to undefined if there is no cluster folder. */
   readonly clusterIfThere: () => Promise<ClusterDirectory | undefined>
   readonly client: (how?: ClientNeeds) => Promise<CountersignClient>
-  /** Who acts: `--as`, else $COUNTERSIGN_AS. Undefined when nobody is named. */
+  /** The acting person: `--as`, or else $COUNTERSIGN_AS. */
   readonly person: () => string | undefined
-  /** The person and the key that sign; refuses readably when there is none. */
+  /** Opens the signer's key. Throws an error with advice if there is none. */
   readonly signer: () => Promise<{ readonly person: string; readonly signer: AsyncSigner }>
-  /** The same person and key as every signed message names them. */
+  /** The signer's identity, as every signed message states it. */
   readonly author: () => Promise<Author>
   /**
-   * Proves who reads, for a program that must not run on less when its key is revoked. Nothing when nobody is
-   * named, or has no key here.
+   * Read credentials for a program that must fail, not read anonymously, if its key is revoked. Empty if no person is
+   * named or they have no key here.
    */
   readonly readAs: () => Promise<{ readonly readAs?: ReadAs<AsyncSigner> }>
-  /** For one node of several that are asked at once: a silent one must not hold the others' answers up. */
+  /** Timeout per node when several are asked at once, so that a silent one does not delay the others' answers. */
   readonly eachNodeMs: number
-  /** `--timeout` was typed. */
+  /** True if `--timeout` was given explicitly. */
   readonly isTimeoutGiven: boolean
-  /** Waits for a yes at the terminal; `--yes` is one. Without a terminal `--yes` is needed. */
+  /** Asks for confirmation at the terminal, unless `--yes` is given. Without a terminal, `--yes` is required. */
   readonly confirm: (question: string) => Promise<void>
-  /** A path as typed, relative to the working directory. */
+  /** Resolves a path against the working directory. */
   readonly resolve: (file: string) => string
   readonly close: () => void
 }
 
-/** Unless `--timeout` says how long. */
+/** The default of `eachNodeMs`, unless `--timeout` is given. */
 const silentNodeMs = 2_000
 
 export interface ClientNeeds {
-  /** It trusts no node, and returns only what it can verify against genesis.json. */
+  /** Trust no node: return only what can be verified against genesis.json. */
   readonly proven: boolean
-  /** It accepts the local state of any node or edge. */
+  /** Accept the local state of any node or edge. */
   readonly local?: boolean
   /** A revoked key is an error. Without this, the read goes on anonymously, with a warning. */
   readonly asItself?: boolean
-  /** It reads what everybody may read, so no key is opened for it. */
+  /** Read only public data, without opening a key. */
   readonly asNobody?: boolean
 }
 
@@ -104,7 +104,7 @@ export function createSession(
     client: (needs = { proven: false }) => (client ??= connect(needs)),
     person: () => options.as ?? nonEmpty(environment.variables['COUNTERSIGN_AS']),
     async signer() {
-      // Without a cluster there is nothing to sign for: say that first.
+      // Read the cluster folder first, so that its absence is reported before a missing key.
       const folder = await session.cluster()
       const { person, signer } = await (await ownKey()).signatory()
       const { signerFor } = await import('../client/changes/drill.js')
@@ -146,7 +146,7 @@ export function createSession(
   }
   return session
 
-  // Documents and signatures are loaded here, not at the top: help and completion need neither.
+  // Imported lazily, because help and completion need neither documents nor signatures.
   async function readCluster(): Promise<ClusterDirectory> {
     const { readMaterial } = await import('./read-material.js')
     return readMaterial(environment, directory)
@@ -174,7 +174,7 @@ export function createSession(
     output.warn(escapeLine(problem))
   }
 
-  /** Said once, however many answers there are. */
+  /** Warns only once, however many reads are affected. */
   function notCounted(why: string): void {
     if (isWarned) return
     isWarned = true

@@ -1,4 +1,4 @@
-/** The options that every command understands, before or after its name. */
+/** The options that every command accepts, before or after its name. */
 import { Option, type Command } from 'commander'
 import type { Label, Reader, Stage } from '../approval/index.js'
 import { listIn, normalizeSigns } from '../base/text.js'
@@ -56,12 +56,12 @@ export function addSharedOptions(program: Command): void {
     .addOption(new Option('--json', 'print one line of JSON instead of text'))
 }
 
-/** For options that may be given several times. */
+/** Collects the values of a repeatable option. */
 export function gather(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value]
 }
 
-/** How the author words a change that a command composes. */
+/** The title and reason of a change that a command composes. */
 export interface TextOptions {
   readonly title?: string
   readonly reason?: string
@@ -73,7 +73,7 @@ export function addTextOptions(command: Command): Command {
     .option('--reason <text>', 'why the change is needed; stored with it')
 }
 
-/** `--unit` and `--label`: see the configuration as this reader has it while a change goes out in stages. */
+/** `--unit` and `--label`: read the configuration that this unit gets during a staged rollout. */
 export interface ReaderOptions {
   readonly unit?: string
   readonly label?: readonly string[]
@@ -94,10 +94,9 @@ export function readerOf({ unit, label = [] }: ReaderOptions): { readonly reader
   return { reader: { unit, ...(labels.length > 0 && { labels }) } }
 }
 
-/** Stages and readers as people write them: `10%:5m`, `region=eu,tier=web:10m`, `--label region=eu`. */
 const shareForm = /^(\d{1,3}) ?%$/
 
-/** The readers, `:`, and how long the stage lasts. The nodes check the numbers. */
+/** Parses a stage such as `10%:5m` or `region=eu,tier=web:10m`. The nodes validate the numbers. */
 export function parseStage(given: string): Stage {
   const text = normalizeSigns(given)
   const colon = text.lastIndexOf(':')
@@ -111,7 +110,7 @@ export function parseStage(given: string): Stage {
   return { labels: listIn(readers).map(parseLabel), bake }
 }
 
-/** Without the blanks around name and value: no unit has a label with them. */
+/** Parses `name=value`. Both parts are trimmed, because no unit has a label with surrounding spaces. */
 export function parseLabel(text: string): Label {
   const [name = '', ...value] = normalizeSigns(text).split('=')
   if (name.trim() !== '' && value.length > 0) {
@@ -127,7 +126,7 @@ function malformed(text: string): ReturnType<typeof usage> {
   )
 }
 
-/** A whole number of at least 1, as an option's value. */
+/** Parses an option's value as a positive integer. */
 export function countOption(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw usage(`"${text}" is not a whole number of at least 1.`)
   return Number(text)

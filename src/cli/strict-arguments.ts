@@ -1,12 +1,12 @@
 /**
- * No word of a command line is dropped in silence. Commander keeps the last of a repeated option, lets a parent
- * command take options that its subcommand never reads, and takes a shared option out of the place of a value.
+ * Ensures that no argument is silently ignored. By default Commander keeps only the last of a repeated option, accepts
+ * a parent's options that the subcommand never reads, and parses a global option where a value was expected.
  */
 import type { Command, Option } from 'commander'
 import { usage } from '../base/failures.js'
 import { gather } from './shared-options.js'
 
-/** Call it once the command has its options. The same value twice loses nothing, so that is allowed. */
+/** Call this after the command's options are defined. Repeating the same value is allowed. */
 export function refuseRepeatedOptions(command: Command): void {
   for (const option of command.options) {
     if (option.isBoolean() || option.negate || isRepeatable(option)) continue
@@ -22,7 +22,7 @@ function isRepeatable(option: Option): boolean {
   return option.variadic || option.parseArg === gather
 }
 
-/** `deployments revoke --limit 5`: the option belongs to `deployments`, which does not run. */
+/** Refuses `deployments revoke --limit 5`: the option belongs to `deployments`, which does not run. */
 export function refuseOptionsOfParent(parent: Command): void {
   const given = parent.options.find(
     (option) => parent.getOptionValueSource(option.attributeName()) === 'cli',
@@ -30,7 +30,7 @@ export function refuseOptionsOfParent(parent: Command): void {
   if (given !== undefined) throw usage(`Unknown option '--${given.name()}'.`)
 }
 
-/** In `--reason --yes --for x`, the program would take `--yes`, and the reason would be "--for". */
+/** Refuses `--reason --yes --for x`, where Commander would consume `--yes` and use "--for" as the reason. */
 export function refuseOptionAsValue(
   command: Command,
   program: Command,

@@ -1,10 +1,10 @@
-/** Text for a terminal: colours, and what is shown of names and values so that nothing hides in them. */
+/** Terminal text: colours, and escaping so that names and values cannot hide characters. */
 import path from 'node:path'
 import type { CliEnvironment, TextSink } from './environment.js'
 
 export { escapeJson, escapeLine, escapeLines, escapeSentence } from '../client/review/index.js'
 
-/** Colours for people at a terminal; nothing when output is piped or NO_COLOR is set. */
+/** Text colours. They do nothing if the output is piped or NO_COLOR is set. */
 export interface Style {
   readonly bold: (text: string) => string
   readonly dim: (text: string) => string
@@ -50,12 +50,12 @@ function same(text: string): string {
   return text
 }
 
-/** One word of a command line that is suggested. */
+/** Quotes text for use as one word in a suggested shell command. */
 export function shellWord(text: string): string {
   return /^[\w./@:+-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
 }
 
-/** A file as a person would type it here: relative where it is below the working directory. */
+/** Returns a relative path if the file is under the working directory. */
 export function shortPath({ workingDirectory }: CliEnvironment, file: string): string {
   const relative = path.relative(workingDirectory, file)
   const isBelow = relative !== '' && !relative.startsWith('..') && !path.isAbsolute(relative)

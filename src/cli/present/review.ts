@@ -1,4 +1,4 @@
-/** The sheet that a person reads before signing: everything that the signature will cover. */
+/** Renders the review shown before signing: everything that the signature will cover. */
 import { clockPath, kindOfPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
 import {
   isOpenState,
@@ -52,7 +52,7 @@ export function reviewLines(
   ]
 }
 
-/** What the signature covers beside the title, the reason and the values. */
+/** Renders the signed fields other than the title, the reason and the values. */
 export function termLines(reviewed: Reviewed): string[] {
   const { body } = reviewed
   const requesters = requestersText(body)
@@ -71,7 +71,7 @@ export function termLines(reviewed: Reviewed): string[] {
   ]
 }
 
-/** Who signs, and where. `clusterName`: undefined where only the id of the cluster is known. */
+/** Shows who signs for which cluster. `clusterName` is undefined if only the cluster id is known. */
 export function signatoryLines(
   signatory: ShownSignatory,
   clusterName: string | undefined,
@@ -110,14 +110,14 @@ function authorText(body: ProposeBody): string {
   return parts.join(', ')
 }
 
-/** Authors choose the ids of their changes, so two can begin alike: an id that a change refers to is shown whole. */
+/** Shows the target's full id: authors choose change ids, so two can share a prefix. */
 function targetLines({ body: { target }, targetTitle }: Reviewed): string[] {
   if (target === undefined) return []
   const title = targetTitle === undefined ? '' : ` "${escapeLine(targetTitle)}"`
   return fact('rolls back', `change ${target.changeId}${title}`)
 }
 
-/** The nodes have verified the proof before anybody can be asked to approve. */
+/** The origin is shown as verified because the nodes check its proof when the change is proposed. */
 function originLines({ origin }: ProposeBody): string[] {
   if (origin === undefined) return []
   const { from, changeId, stood } = origin
@@ -151,7 +151,7 @@ function conditionLines(body: ProposeBody): string[] {
   return lines
 }
 
-/** Its document has milliseconds. */
+/** Shows the times of a freeze readably, because its document has them in milliseconds. */
 function freezeLines({ ops, rollback }: ProposeBody): string[] {
   return [...ops, ...(rollback?.ops ?? [])].flatMap((op, at) => {
     const value = kindOfPath(op.path) === 'freeze' && 'value' in op ? op.value : null
@@ -180,10 +180,10 @@ function rationaleLines({ body, rationale }: Reviewed): string[] {
   return [...fact('reason', first), ...rest.map((line) => `${' '.repeat(14)}${line}`)]
 }
 
-/** A fact without a name goes on with the one before. */
+/** A fact with an empty name continues the previous one. */
 type Fact = readonly [name: string, value: string]
 
-/** The code that goes live with a change: what is signed of it, and how risky it looks. */
+/** Lists the signed fields of a code deployment, and its risk. */
 function deploymentFacts(deploy: ProposeBody['deploy'], risk: Deployment['risk']): readonly Fact[] {
   if (deploy === undefined) return []
   const { repository, from, to, artifact } = deploy
@@ -211,7 +211,6 @@ function reasonText({ meaning, valueMilli, logOddsMilli }: Reason): string {
   return `${logOddsMilli > 0 ? 'higher' : 'lower'}: ${meaning} = ${value}`
 }
 
-/** What people are asked before they sign: which change, and the worst that is known of it. */
 export type DecisionWord = keyof typeof questions
 
 export interface Questioned {

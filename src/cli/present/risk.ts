@@ -1,4 +1,4 @@
-/** A risk report for people: how risky, why, what to do about it, and what a rollback would restore. */
+/** Renders a risk report: the tier, the findings with advice, and what a rollback would restore. */
 import { openReport } from '../../client/index.js'
 import { isOpenState, shownReport } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -26,7 +26,7 @@ export function riskLines(change: ChangeView, style: Style): string[] {
   ]
 }
 
-/** The same for machines; null when there is no report. */
+/** Returns the risk report for `--json`, or null if there is none. */
 export function riskJson(change: ChangeView): Json {
   const view = shownReport(change)
   if (view === undefined) return null
@@ -35,20 +35,20 @@ export function riskJson(change: ChangeView): Json {
   return { person, tier, counts, report }
 }
 
-/** Of a report that nobody has signed yet. */
+/** Renders the unsigned report of a preview. */
 export function previewLines(json: Json, style: Style): string[] {
   const report = readReport(json)
   if (report === null) return []
   return [`Risk: ${tierText(report.tier, style)}`, ...reportLines(report, style)]
 }
 
-/** The most severe finding about the change as it is now. */
+/** Returns the most severe finding in the change's current report. */
 export function worstFinding(change: ChangeView): Finding | undefined {
   const view = shownReport(change)
   return view === undefined ? undefined : worstIn(openReport(view).report)
 }
 
-/** The most severe finding of a report, which lists it first. */
+/** Returns the most severe finding, which a report lists first. */
 export function worstIn(json: Json | undefined): Finding | undefined {
   return readReport(json)?.findings[0]
 }
@@ -78,7 +78,7 @@ function findingLines({ ruleId, severity, path, message, advice }: Finding, styl
   ]
 }
 
-/** A person tells keys and changes apart by eight digits; the difference has the whole path. */
+/** Shortens hashes to eight digits, enough to tell them apart. The diff shows the full path. */
 export function shortHashes(text: string): string {
   return text.replace(/\b([0-9a-f]{8})[0-9a-f]{56}\b/g, '$1...')
 }

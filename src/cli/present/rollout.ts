@@ -16,7 +16,7 @@ interface Options {
   readonly nowMs: number
 }
 
-/** Goes after the name of the change. */
+/** Returns a predicate such as "has reached all units", to follow the name of the change. */
 export function rolloutText(
   rollout: RolloutSummary & { readonly until?: number },
   options: Options,
@@ -36,7 +36,9 @@ export function comingText(rollout: EntryRollout, has: number): string {
     : `revision ${modRevision} is being rolled out: ${change}`
 }
 
-/** A line for each stage, and what blocks the next one. A plan that has not started is shown with the content. */
+/**
+ * Renders each stage and what blocks the next one. A rollout that has not started is shown by `reviewLines` instead.
+ */
 export function rolloutLines(
   { rollout, explanation }: Pick<ChangeView, 'rollout' | 'explanation'>,
   options: Options,
@@ -45,7 +47,7 @@ export function rolloutLines(
   const { state, plan, moves, stage, paused, asked } = rollout
   const { style } = options
   const isOver = state === 'everywhere' || state === 'ended'
-  // The first hold is the pause itself, and of that the view tells more.
+  // While paused, the first obstacle is the pause itself, which gets its own line.
   const holds = isOver ? [] : explanation.blocked.slice(paused === undefined ? 0 : 1)
   return [
     `Staged rollout: ${nextText(rollout, options)}`,
@@ -112,11 +114,11 @@ function names(people: readonly string[]): string {
 interface Shown {
   readonly style: Style
   readonly nowMs: number
-  /** It goes out in stages. */
+  /** True if the change has a staged rollout. */
   readonly isStaged: boolean
 }
 
-/** The rollback that is approved with a change: what it does, who may use it, and until when. */
+/** Renders the rollback that is approved with a change: what it does, who may use it, and until when. */
 export function rollbackLines(
   rollback: RollbackView | undefined,
   { style, nowMs, isStaged }: Shown,
@@ -124,12 +126,12 @@ export function rollbackLines(
   if (rollback === undefined) return []
   const { state, steps, stays, until, forMs, asked, first, expectedMs } = rollback
   if (state === 'none') {
-    // A cluster below feature level 5 has nothing to say about it.
+    // Below feature level 5 there are no pre-approved rollbacks, so print nothing.
     return rollback.why === 'level' ? [] : [`${byAnotherChange}${whyNoRollback(rollback.why)}`]
   }
   const before = firstLines(first)
   if (state === 'closed') {
-    // Most changes have none, and nobody asks for it.
+    // Most changes never had a rollback window, which is not worth a line.
     if (forMs === 0) return before
     return [`${byAnotherChange} ${escapeLine(plainWords(rollback.why))}`, ...before]
   }
@@ -157,7 +159,7 @@ export function rollbackLines(
   ]
 }
 
-/** Who has to request the rollback. */
+/** Lists who must request the rollback. */
 export function whoLines({ by, people }: Pick<RollbackView, 'by' | 'people'>): string[] {
   const rules = by.map(({ policy, rule, lines }) => {
     const each = lines.map(({ count, group }) => `${count} from ${escapeLine(group)}`)

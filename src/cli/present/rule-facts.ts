@@ -1,9 +1,12 @@
-/** A rule of a policy in words: everything in it that has an effect. */
+/** A named line in the description of a policy rule. */
 import type { Group, Line, Rule } from '../../approval/index.js'
 
 export type RuleFact = readonly [name: string, text: string]
 
-/** Rules hold only ids, globs and durations, so nothing here needs escaping. */
+/**
+ * Describes every field of a rule that has an effect. Rules hold only ids, globs and durations, so nothing needs
+ * escaping.
+ */
 export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFact[] {
   const { propose, need, risk, veto, windows = [], bake, ratify, origins = [] } = rule
   const agents = propose?.agents === 'sponsored' ? ', and agents that they sponsor' : ''

@@ -32,7 +32,7 @@ export function stateText(state: ChangeState, style: Style): string {
   }
 }
 
-/** Why a change is blocked or closed, who can help, and what happens next. */
+/** Explains why a change is blocked or closed, who can help, and what happens next. */
 export function explanationLines(
   change: ChangeView,
   options: Options & { readonly closedText?: string },
@@ -92,7 +92,7 @@ function approverLine({ changeId, explanation }: ChangeView, { details }: Refusa
   const missing = explanation.seats.filter(({ filledBy }) => filledBy === undefined)
   if (missing.some(({ candidates }) => candidates.length > 0))
     return `  Ask them to run: ${command}`
-  // The rules have their approvals and the cluster's minimum has not: any further approver helps.
+  // If the rules are met but the cluster's minimum is not, any additional approver helps.
   const others = missing.length === 0 ? textsIn(details?.['candidates']) : []
   return others.length > 0
     ? `  Ask one of ${others.map(escapeLine).join(', ')} to run: ${command}`
@@ -103,7 +103,7 @@ function textsIn(list: unknown): string[] {
   return Array.isArray(list) ? list.filter((item) => typeof item === 'string') : []
 }
 
-/** These end with time. Where people can end one early, its message says how. */
+/** Obstacles that end with time. If people can end one early, its message says how. */
 const timedCodes: ReadonlySet<Refusal['code']> = new Set([
   'NOT_APPROVED',
   'OUTSIDE_WINDOW',
@@ -112,7 +112,7 @@ const timedCodes: ReadonlySet<Refusal['code']> = new Set([
   'EXPIRED',
 ] as const)
 
-/** When an obstacle ends, or what to do about it. */
+/** Says when an obstacle ends, or what to do about it. */
 function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options): string[] {
   const { code, details } = obstacle
   if (timedCodes.has(code)) {
@@ -142,7 +142,10 @@ function endWords({ code, message }: Refusal): string {
   return message.startsWith('No window') ? 'The next window opens' : 'The wait ends'
 }
 
-/** An open change gets a new deadline when it is approved. That one allows for windows, but not for freezes or bakes. */
+/**
+ * Warns if the change expires before the obstacle ends. Approval sets a new deadline, which allows for windows but not
+ * for freezes or bake times.
+ */
 function expiresFirstLines(change: ChangeView, code: Refusal['code'], until: number): string[] {
   const { next } = change.explanation
   if (next?.what !== 'expires' || next.at > until) return []
@@ -177,7 +180,7 @@ const nextWords = {
   advances: 'Moves to its next stage',
 } as const
 
-/** One line for each line of a rule: how many approvals it has, from whom, and who can give the rest. */
+/** Renders each approval requirement: how many it has, from whom, and who can give the rest. */
 function approvalLines(
   { seats, floor }: Pick<Explanation, 'seats' | 'floor'>,
   style: Style,
@@ -216,7 +219,7 @@ interface Options {
   readonly nowMs: number
 }
 
-/** Goes after the name of the change. */
+/** Returns a predicate such as "must be ratified by ...", to follow the name of the change. */
 export function ratificationText(
   { state, until }: ReviewSummary,
   { style, nowMs }: Options,
@@ -234,7 +237,7 @@ export function ratificationText(
   }
 }
 
-/** An emergency that took effect: whether it is ratified, who can ratify it, and by when. */
+/** Shows whether an active emergency is ratified, who can ratify it, and by when. */
 export function ratificationLines({ changeId, review }: ChangeView, options: Options): string[] {
   if (review === undefined) return []
   const { state, why, floor } = review

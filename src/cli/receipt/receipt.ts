@@ -38,7 +38,8 @@ export function define(command: Command, open: OpenSession): void {
         local: local === true,
         lineage: lineage === true,
       })
-      // A node may lie: what is handed on has been checked here. Genesis names no external witnesses.
+      // Verify the receipt before handing it on, because a node may be malicious. Genesis names no external witnesses,
+      // so `certified` is the most that can be checked.
       const least = level === 'promised' ? level : 'certified'
       const name = out ?? `The receipt of ${shortId(changeId)}`
       const checked = checkNamedFile({ name, bytes }, trust, least)
@@ -50,7 +51,8 @@ export function define(command: Command, open: OpenSession): void {
       const receipt = new TextDecoder().decode(bytes)
       output.result({ ...checked.result, receipt, file: out ?? null }, () => {
         if (out !== undefined) return [`receipt of ${shortId(changeId)}: ${escapeLine(out)}`]
-        // Into a file it goes as it is, and on a terminal only so that nothing hides in it.
+        // Redirected output must be the exact receipt. On a terminal, escape it so that control characters cannot hide
+        // text.
         const lines = receipt.trimEnd().split('\n')
         return environment.stdout.isTerminal ? lines.map(escapeLine) : lines
       })

@@ -1,6 +1,6 @@
 /**
- * The verifier of receipts as a program of its own: `npm run build` makes one file of this one and of all
- * that it imports, which runs on Node alone (scripts/build/bundle.js).
+ * The standalone receipt verifier. `npm run build` bundles it with its imports into one file that needs only Node
+ * (scripts/build/bundle.js).
  */
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'

@@ -40,8 +40,8 @@ export async function sealOps(
 }
 
 /**
- * A secret never comes from the command line. `from`: a file, `-` for stdin, undefined: asked for at the terminal,
- * else read from stdin.
+ * Reads a secret, which is never taken from the command line. `from` is a file or `-` for stdin. Without it, prompts at
+ * a terminal and reads stdin elsewhere.
  */
 async function readSecret(
   { environment, resolve }: Session,
@@ -70,17 +70,18 @@ async function readSecret(
   return secretIn(new Uint8Array(Buffer.concat(parts)))
 }
 
-/** A text as it was typed, whatever saved it; anything else, such as a key in binary, byte for byte. */
+/** Normalizes text to UTF-8 without its last line break. Binary data, such as a key, is kept byte for byte. */
 export function secretIn(bytes: Uint8Array): Uint8Array {
   const decoded = decodeText(bytes)
   if (decoded.kind === 'refused') return bytes
-  // Random bytes may begin like UTF-16 (no UTF-8 does); what was typed has a usual letter, digit or line end too.
+  // Random bytes can begin like a UTF-16 byte order mark. Real text also contains a printable ASCII character or a
+  // newline.
   const isLikeUtf16 = (bytes[0] ?? 0) >= 0xfe
   if (isLikeUtf16 && !/[\n\x20-\x7e]/.test(decoded.text)) return bytes
   return new TextEncoder().encode(withoutLastBreak(decoded.text))
 }
 
-/** `--identity`, else $COUNTERSIGN_IDENTITY. */
+/** Reads the identity file: `--identity`, or else $COUNTERSIGN_IDENTITY. */
 export async function readIdentities(
   { environment, resolve }: Session,
   option: string | undefined,

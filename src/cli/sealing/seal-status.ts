@@ -1,11 +1,11 @@
-/** Whether the services of a sealed value still have the recipients that it was sealed for. */
+/** Says whether a value is sealed for the current recipients of its services. */
 import { markOf, readSealedFor } from '../../approval/index.js'
 
 export interface SealStatus {
   /** `unknown`: the reference names a key outside of the cluster. */
   readonly state: 'current' | 'seal-again' | 'unknown'
   readonly services: readonly string[]
-  /** Services that have another recipient now, or none. */
+  /** Services whose recipient has changed or was removed. */
   readonly changed: readonly string[]
 }
 

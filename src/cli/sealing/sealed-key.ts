@@ -48,7 +48,7 @@ Identities and sealed values use the format of age (age-encryption.org), so the
 age program can open them too. To use an old and a new identity together, put
 both into one file.`
 
-/** An identity that is written over is lost, and with it what is sealed for it. */
+/** Never overwrites: losing an identity also loses everything that is sealed for it. */
 async function writeNew(file: string, text: string): Promise<void> {
   try {
     await writeFile(file, text, { mode: 0o600, flag: 'wx' })

@@ -26,7 +26,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       const secret = textOf(await openSealed(path, content, identities))
       session.output.result({ path, value: secret, revision }, () => [])
-      // As it is: a terminal needs a line break, a file must not get one.
+      // Add a line break only at a terminal. A file must get the exact secret.
       const end = session.environment.stdout.isTerminal ? '\n' : ''
       if (!session.output.json) session.environment.stdout.write(secret + end)
     })

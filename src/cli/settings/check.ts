@@ -17,7 +17,7 @@ interface Options {
   readonly system?: string
 }
 
-/** A finding and its place in the file; a key that is set twice has two lines. */
+/** A finding and its lines in the file. A key that is set twice has two lines. */
 interface Place extends Finding {
   readonly lines: readonly number[]
 }
@@ -105,7 +105,7 @@ function excusedFindings(
   })
 }
 
-/** How many settings a known-good file has too: of the others nothing is known but what holds anywhere. */
+/** Counts the settings that also appear in a known-good file. The others get only the general rules. */
 function comparedCount(file: ConfigurationFile, known: KnownGood): number {
   const names = new Set(known.files.flat().map(({ name }) => name))
   return file.settings.filter(({ name }) => names.has(name)).length
@@ -138,7 +138,7 @@ function placesOf(file: ConfigurationFile, findings: readonly Finding[]): readon
   }))
   const places = findings.map((finding) => {
     const named = file.settings.filter(({ name }) => name === finding.path)
-    // Several documents have the same names, and mostly one of them is meant.
+    // A key can occur several times in one file. Prefer the occurrences whose value the message names.
     const meant = named.filter(({ text }) => text !== '' && finding.message.startsWith(`${text} `))
     return { ...finding, lines: (meant.length > 0 ? meant : named).map(({ line }) => line) }
   })

@@ -10,7 +10,7 @@ export interface Quota {
   readonly room: number
 }
 
-/** `withdrawing`: open changes of the author that the import withdraws first. */
+/** `withdrawing` counts the author's open changes that the import withdraws first. */
 export async function readQuota(
   session: Session,
   client: CountersignClient,
@@ -23,7 +23,7 @@ export async function readQuota(
   return { most, room: Math.max(0, most - open.length + withdrawing) }
 }
 
-/** Said before anything is signed. */
+/** Warns, before anything is signed, if the quota is too small for the import. */
 export function quotaLines({ most, room }: Quota, changes: number): readonly string[] {
   if (changes <= room) return []
   return [

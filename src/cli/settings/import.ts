@@ -132,7 +132,7 @@ import again.
 If the files have changed since an earlier import, its outdated changes are withdrawn, unless they have approvals.
 Sealed values are never changed, not even with --prune.`
 
-/** Somebody else wrote, decided or proposed between the look and the signature. */
+/** Errors that mean a concurrent write, decision or proposal between the comparison and the signature. */
 const movedCodes: ReadonlySet<ErrorCode> = new Set([
   'STALE_BASE',
   'ASSERT_FAILED',
@@ -142,7 +142,7 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
 ])
 const roundsMax = 5
 
-/** It grows from round to round. */
+/** The work done so far, accumulated across retries. */
 interface Done {
   readonly changes: Proposed[]
   readonly withdrawn: EarlierChange[]
@@ -204,7 +204,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   const [first] = prepared
   if (first !== undefined) {
     const { name } = await session.cluster()
-    // One line speaks for all of them.
+    // One signatory line is shown for all changes, so they must all be for the drill.
     if (isOfDrill(first.message.body))
       for (const { message } of prepared) refuseProductionChange(message.body)
     output.note(...sheet(output.remarkStyle), '', ...signatoryLines(first.message.body, name), '')
@@ -230,7 +230,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
 
 const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })
 
-/** Another run read an earlier state of the files, and proposed it since this one looked: the later one counts. */
+/** Withdraws outdated changes that a concurrent run proposed from older files. The later proposal wins. */
 async function withdrawOlderRuns(
   session: Session,
   client: CountersignClient,
@@ -260,9 +260,9 @@ function doneLines({ changes, withdrawn }: Done): readonly string[] {
 interface Ready {
   readonly plan: ImportPlan
   readonly prepared: readonly Prepared[]
-  /** What these write. */
+  /** The differences that the prepared changes write. */
   readonly differences: readonly DiffView[]
-  /** How many changes the whole import takes. Those that the quota has no room for are not prepared. */
+  /** The number of changes in the whole import. Those beyond the quota are not prepared. */
   readonly needed: number
   readonly quota: Quota
   /** Paths whose secrets would be stored in plain text. */
@@ -292,7 +292,7 @@ async function prepare(
   const differences = batches.slice(0, most).flat()
   const reports = prepared.map(({ risk }) => risk)
   const secrets = pathsWithSecrets(differences, reports)
-  // The nodes know more forms of secrets than this program.
+  // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
   const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
   if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
   return prepare(session, client, { wish, options, done: { changes: [], withdrawn: [] } }, secrets)

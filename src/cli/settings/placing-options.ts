@@ -1,4 +1,3 @@
-/** The options that `import` and `drift` share. */
 import { Option, type Command } from 'commander'
 import { isPath } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'

@@ -1,4 +1,4 @@
-/** Differences as changes that the nodes have checked, ready to be signed and sent. */
+/** Turns the differences of an import into changes that the nodes have previewed, ready to sign. */
 import { limits, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Composed, CountersignClient, ProposedOp } from '../../client/index.js'
@@ -15,27 +15,27 @@ import { nextIdOf, type ImportOrigin } from '../../client/import/index.js'
 export interface Prepared extends Questioned {
   readonly message: Composed<ProposeBody>
   readonly paths: number
-  /** What people should know of it before it is sent. */
+  /** Notes to show before the change is signed. */
   readonly remarks: readonly string[]
-  /** The report of the nodes; null when there is none. */
+  /** The nodes' risk report, or null if there is none. */
   readonly risk: Json
 }
 
 interface Wanted {
   readonly title: string
-  /** Only the first so many are prepared. */
+  /** The maximum number of changes to prepare. */
   readonly most: number
   readonly reason?: string
   readonly model?: string
   readonly requestedBy?: readonly string[]
   readonly origin: ImportOrigin
-  /** Older changes are withdrawn first: until then there may be more open ones than the author may have. */
+  /** True if older changes will be withdrawn first. A preview may then exceed the quota. */
   readonly freesQuota: boolean
 }
 
 /**
- * The changes are written on what they were compared with: what moves in between makes them stale, and no
- * path is asked for a second time.
+ * Returns a client that answers `get` from the entries that the files were compared with. A concurrent write then makes
+ * the change stale, and no path is read twice.
  */
 export function onBaseOf(
   entries: readonly EntryView[],
@@ -109,7 +109,7 @@ export async function prepareChanges(
   return prepared
 }
 
-/** The differences of each change. */
+/** Splits the differences into one batch per change. */
 export function splitDifferences(
   differences: readonly DiffView[],
   perChange: number,
@@ -131,15 +131,15 @@ function opOf({ path, after }: DiffView): ProposedOp {
     : { action: 'delete', path }
 }
 
-/** Of the signed body; the rest is for title, author and conditions. */
+/** The budget for ops in the signed body. The rest is reserved for title, author and conditions. */
 const opsBytesMax = limits.bodyBytesMax - 4 * 1024
-/** Besides path (twice: in `ops` and in `base`) and value. */
+/** Overhead per op, besides its value and its path (which appears in both `ops` and `base`). */
 const opBytes = 128
 const detachedBytesMax = limits.commandBytesMax - limits.bodyBytesMax - 64 * 1024
-/** Larger values travel beside the body, and at least from here on they are counted there. */
+/** Larger values are sent detached from the body, and count against `detachedBytesMax`. */
 const inlineBytesMax = 8 * 1024
 
-/** Many ops as several changes, each within what one may hold. */
+/** Splits ops into batches that each fit into one change. */
 export function batchesOf(
   ops: readonly ProposedOp[],
   opsMax: number,

@@ -1,18 +1,18 @@
 /**
- * Asks a cluster again and again for its state. Each node is asked separately, so that one that hangs holds
- * nothing up; what all of them know comes from whichever answers.
+ * Polls a cluster for `top`. Each node is polled separately, so a hung node blocks nothing. Cluster-wide data comes
+ * from any node that answers.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, StatusView } from '../../client/index.js'
 import type { ChangeSummary, ChangeView, IncidentSummary } from '../../state-machine/index.js'
 
-/** A screen holds no more. */
+/** More would not fit on a screen. */
 const changesMax = 40
 const incidentsMax = 10
-/** Who could fill a seat changes without the change: so old is the answer at most. */
+/** The maximum age of a cached explanation. Who can approve may change while the change itself does not. */
 const explainedForMs = 10_000
-/** A node that takes longer is shown as one that does not answer. */
+/** A node that takes longer is shown as not answering. */
 const answerMsMax = 2_000
 
 interface Explained {
@@ -37,7 +37,7 @@ export class ClusterWatch {
     readonly client: CountersignClient
     readonly nameOf: (address: string) => string
     readonly everyMs: number
-    /** Ends it. */
+    /** Stops the polling. */
     readonly signal: AbortSignal
   }) {
     this.#client = options.client
@@ -46,7 +46,7 @@ export class ClusterWatch {
     this.#signal = options.signal
   }
 
-  /** Resolves when everybody has answered once, or will not. */
+  /** Resolves when every node has answered once or failed. */
   async start(): Promise<void> {
     const parts = [
       ...this.#client.addresses.map((address) => () => this.#askNode(address)),
@@ -56,7 +56,7 @@ export class ClusterWatch {
     for (const ask of parts) void this.#repeat(ask)
   }
 
-  /** Null: no node answers, or none lets us in. */
+  /** The error if every node is unreachable or refuses the client, else null. */
   get failure(): CountersignError | null {
     const answers = [...this.#heard.values()]
     const failures = answers.filter((answer) => answer instanceof CountersignError)
@@ -94,7 +94,7 @@ export class ClusterWatch {
         await ask()
       }
     } catch {
-      // The pause was cut short: nobody looks any more.
+      // The signal aborted the pause, which ends the polling.
     }
   }
 
@@ -137,19 +137,19 @@ export class ClusterWatch {
   }
 }
 
-/** What `top` shows of a cluster at one moment, for people and for scripts. */
+/** One node as `top` shows it. */
 export interface HeardNode {
-  /** As the material of the cluster has it; its address where that does not know it. */
+  /** The node's id, or its address if the id is not known. */
   readonly name: string
   readonly address: string
-  /** Null: it does not answer, and `problem` says why. */
+  /** Null if the node does not answer. `problem` then says why. */
   readonly status: StatusView | null
   readonly problem: string | null
 }
 
 export interface WaitingChange {
   readonly summary: ChangeSummary
-  /** Null until it was read. */
+  /** What blocks the change. Null until it has been read. */
   readonly missing: string | null
 }
 
@@ -158,11 +158,11 @@ export interface Picture {
   readonly perSecond: Counts | null
   readonly changes: readonly WaitingChange[]
   readonly incidents: readonly IncidentSummary[]
-  /** Why changes and incidents are not of now. */
+  /** The error code if changes and incidents could not be refreshed. */
   readonly problem: string | null
 }
 
-/** Of the node that has applied most. */
+/** Returns the status of the node with the highest applied index. */
 export function newestStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | undefined {
   const known = nodes.flatMap(({ status }) => status ?? [])
   return known.reduce<StatusView | undefined>(
@@ -172,13 +172,13 @@ export function newestStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | un
   )
 }
 
-/** Two nodes may say that they lead: then the later term does. */
+/** If several nodes claim to be leader, the highest term wins. */
 export function leaderStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | undefined {
   const leaders = nodes.flatMap(({ status }) => (status?.role === 'leader' ? status : []))
   return leaders.sort((a, b) => b.term - a.term)[0]
 }
 
-/** What keeps a change from taking effect: missing approvals first. */
+/** Summarizes what blocks a change, with missing approvals first. */
 function missingText({ state, explanation }: ChangeView): string {
   const empty = new Map<string, number>()
   for (const { group, filledBy } of explanation.seats) {
@@ -236,9 +236,9 @@ export function pictureJson(picture: Picture): object {
 }
 
 interface Counts {
-  /** Committed entries of the log, Ticks too. */
+  /** Committed log entries, including Ticks. */
   readonly entries: number
-  /** Changes that were ever proposed. */
+  /** All changes ever proposed. */
   readonly changes: number
 }
 
@@ -246,16 +246,16 @@ interface Sample extends Counts {
   readonly atMs: number
 }
 
-/** Over so long: a rate of one second would jump. */
+/** The averaging window. A rate over one second would be too jumpy. */
 const windowMs = 10_000
 
-/** How much happens in a second, from counts that only rise. */
+/** Computes per-second rates from monotonic counters. */
 export class Rates {
   #samples: Sample[] = []
 
   add(atMs: number, { entries, changes }: Counts): void {
     const latest = this.#samples.at(-1)
-    // Another node that is a little behind answered: that is no new beginning.
+    // A lower count comes from a lagging node, not from a reset.
     if (latest !== undefined && entries < latest.entries) return
     this.#samples.push({ atMs, entries, changes })
     const from = this.#samples.findLastIndex((sample) => sample.atMs <= atMs - windowMs)

@@ -1,4 +1,4 @@
-/** The lines of the screen: nodes always, then as much of the rest as there is room for. */
+/** Draws the `top` screen: always the nodes, then as much of the rest as fits. */
 import { shortId } from '../../base/short-id.js'
 import { cut, table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -30,12 +30,12 @@ export function drawTop(picture: Picture, view: View, paper: Paper): string[] {
   return [...shown, cut(style.dim(keysText(view)), columns)]
 }
 
-/** All of it, for a printer or a pipe. */
+/** Returns all lines without a height limit, for `--once` or a pipe. */
 export function printedLines(picture: Picture, view: View, paper: Omit<Paper, 'rows'>): string[] {
   return clusterLines(picture, view, { ...paper, rows: Infinity })
 }
 
-/** In the order of the screen. */
+/** Returns the changes that match the filter, in screen order. */
 export function shownChanges({ changes }: Picture, { filter }: View): readonly WaitingChange[] {
   return changes.filter(({ summary: { changeId, title, author, paths } }) =>
     [changeId, title, author, ...paths].some((text) => has(text, filter)),
@@ -110,7 +110,7 @@ function nodeLines(picture: Picture, { filter, sort }: View, style: Style): stri
   const nodes = picture.nodes
     .filter(({ name, address }) => has(name, filter) || has(address, filter))
     .sort(orders(lagOf)[sort])
-  // A filter for changes leaves the nodes as they are.
+  // A filter that matches no node is meant for changes, so show all nodes.
   const rows = (nodes.length === 0 ? picture.nodes : nodes).map((node) => {
     const { name, status, problem } = node
     const link = links.get(name)
@@ -206,11 +206,11 @@ function incidentLines({ incidents }: Picture, { style, nowMs }: Paper): string[
 interface Section {
   readonly title: string
   readonly lines: readonly string[]
-  /** The first line names the columns. */
+  /** True if the first line is a table heading. */
   readonly isHeaded?: true
 }
 
-/** Each gets its title and two lines first; what is left goes to them in their order. */
+/** Fits the sections into `rows`. Each gets its title and two lines, and the remaining rows go to them in order. */
 function fitted(sections: readonly Section[], rows: number, style: Style): string[] {
   const filled = sections.filter(({ lines }) => lines.length > 0)
   const least = filled.map(({ lines, isHeaded }) => Math.min(lines.length, isHeaded ? 3 : 2))

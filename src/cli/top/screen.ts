@@ -9,23 +9,23 @@ import type { Key } from './view.js'
 
 export interface Screen {
   size(): { readonly rows: number; readonly columns: number }
-  /** One text a row. Only rows that differ from what stands there are written. */
+  /** Draws one string per row. Only rows that have changed are written. */
   draw(lines: readonly string[]): void
   close(): void
 }
 
 export interface ScreenEvents {
   readonly pressed: (key: Key) => void
-  /** All has to be drawn again. */
+  /** Called when everything must be redrawn. */
   readonly cleared: () => void
-  /** Ctrl-C. */
+  /** Called on Ctrl-C. */
   readonly interrupted: () => void
 }
 
-/** Screen of its own, no cursor, no wrapping of lines. */
+/** Switches to the alternate screen, hides the cursor and disables line wrapping. */
 const enter = '\u001b[?1049h\u001b[?25l\u001b[?7l'
 const leave = '\u001b[?7h\u001b[?25h\u001b[?1049l'
-/** Terminals that know it show what is between the two at once. */
+/** Synchronized output: terminals that support it show everything between these codes at once. */
 const beginUpdate = '\u001b[?2026h'
 const endUpdate = '\u001b[?2026l'
 
@@ -59,7 +59,7 @@ export function openScreen(
   const keyed = (text: string | undefined, key: { name?: string; ctrl?: boolean }): void => {
     const { name = '', ctrl = false } = key
     if (ctrl && name === 'c') interrupted()
-    // To the whole group, as the terminal does: the shell waits for the process that it started.
+    // Signal the whole process group, as the terminal would, because the shell waits for the process that it started.
     else if (ctrl && name === 'z') process.kill(0, 'SIGTSTP')
     else if (!ctrl) pressed({ name, text: text !== undefined && /^\P{C}$/u.test(text) ? text : '' })
   }

@@ -74,7 +74,7 @@ async function print(
   watch: ClusterWatch,
   { everyMs, signal, isOnce }: Running & { readonly isOnce: boolean },
 ): Promise<void> {
-  // A rate takes two looks.
+  // Take a first sample, because a rate needs two.
   watch.picture()
   for (;;) {
     await pause(everyMs, undefined, { signal }).catch(() => undefined)

@@ -1,18 +1,18 @@
-/** What a person has chosen to see, and what a key makes of it. */
+/** The view state of `top`, and how key presses change it. */
 
 export const sorts = ['name', 'lag', 'role'] as const
 export type Sort = (typeof sorts)[number]
 
 export interface View {
   readonly sort: Sort
-  /** Only nodes and changes that have this text somewhere. */
+  /** Show only nodes and changes that contain this text. */
   readonly filter: string
   readonly isTyping: boolean
-  /** Id of a change; null: the first. */
+  /** The selected change's id, or null for the first change. */
   readonly selected: string | null
-  /** Lines of the change that is open; null: the cluster. */
+  /** The lines of the opened change, or null for the cluster overview. */
   readonly page: readonly string[] | null
-  /** Lines of the page that are above the screen. */
+  /** The number of page lines scrolled off the top. */
   readonly scrolled: number
 }
 
@@ -26,9 +26,9 @@ export const firstView: View = {
 }
 
 export interface Key {
-  /** As `node:readline` names it. */
+  /** The key's name in `node:readline`. */
   readonly name: string
-  /** What it would write; empty when it is none of those. */
+  /** The character that the key types. Empty for a non-printing key. */
   readonly text: string
 }
 
@@ -37,7 +37,7 @@ export interface Pressed {
   readonly wish?: 'quit' | 'open'
 }
 
-/** `ids`: the changes on the screen. `pageRows`: lines of a page that fit. */
+/** Applies a key press. `ids` are the changes on the screen, and `pageRows` is the height of a page. */
 export function press(
   view: View,
   { name, text }: Key,

@@ -43,7 +43,7 @@ export function define(command: Command, open: OpenSession): void {
         if (raw === undefined || environment.stdout.isTerminal) {
           return options.raw === true ? [contentLine(content)] : contentLines(content)
         }
-        // A program reads it, so it has to stay JSON.
+        // Piped output is read by a program, so it must stay valid JSON.
         return options.raw === true
           ? [revealingJson(canonicalText(raw))]
           : valueLines(raw, revealingJson)
@@ -62,7 +62,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/** A typo, or a folder: listing the parent shows which. */
+/** Rethrows, suggesting to list the parent of an unknown path. That shows whether it is a typo or a folder. */
 function throwWithNeighbours(path: string, thrown: unknown): never {
   const error = CountersignError.from(thrown)
   if (error.code !== 'UNKNOWN_PATH') throw error

@@ -38,6 +38,6 @@ function whoText({ author, approvers, modRevision }: HistoryView): string {
   const people = approvers.map(escapeLine).join(', ')
   if (author !== '') return `by ${escapeLine(author)}, approved by ${people}`
   if (modRevision === beginningOf(modRevision)) return 'rolled back by the restore of the cluster'
-  // Nobody signs the rollback of an emergency that was not ratified.
+  // The rollback of an unratified emergency has no signer.
   return people === '' ? 'rolled back automatically: it was not ratified in time' : `by ${people}`
 }

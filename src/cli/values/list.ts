@@ -44,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
       }
       const hidden = value.length - entries.length
       if (entries.length === 0) {
-        // Closed paths are left out silently, so an empty list does not prove that there are no values.
+        // Restricted paths are omitted silently, so an empty list does not prove that there are no values.
         output.note(`No values under ${escapeLine(prefix)} that you may read.`)
       }
       if (hidden > 0) output.note(`(${hidden} more under /sys/: add --sys to list them)`)

@@ -38,7 +38,7 @@ export function define(command: Command, open: OpenSession): void {
       const isLocal = options.local === true
       const client = await connect({ proven: options.proven === true, local: isLocal })
       const { consumer } = options
-      // A service that names no process is one unit.
+      // Without --unit, the whole service counts as one rollout unit.
       const reader = readerOf({ ...(consumer !== undefined && { unit: consumer }), ...options })
       let isBroken = false
       const stop = new AbortController()
@@ -76,13 +76,13 @@ export function define(command: Command, open: OpenSession): void {
         })
         for await (const event of events) show(event)
       } catch (thrown) {
-        // Ctrl-C is how a person ends a watch: no failure.
+        // Ctrl-C is the normal way to end a watch, not a failure.
         if (!stop.signal.aborted) throw thrown
       } finally {
         done()
       }
 
-      /** Only for a warning: it needs no leader, and a failure must not stop the watch. */
+      /** Used only for a warning, so it needs no leader and ignores errors. */
       async function hasValuesUnder(folder: string): Promise<boolean> {
         try {
           const { value } = await client.list(folder, {
@@ -137,7 +137,7 @@ export function define(command: Command, open: OpenSession): void {
             if (event.error.code === 'UNPROVEN') {
               output.warn(`${escapeLine(event.error.message)} Trying another node. (UNPROVEN)`)
             } else if (!isBroken) {
-              // Once for an outage, however often it is tried again.
+              // Warn once per outage, not once per retry.
               output.warn(`No node serves the watch. Retrying. (${event.error.code})`)
               isBroken = true
             }
