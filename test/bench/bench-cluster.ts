@@ -1,4 +1,4 @@
-/** A throw-away cluster of real node processes for measuring, and the people who act on it. */
+/** A temporary cluster of real node processes for benchmarks, and the people who sign its changes. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -9,13 +9,13 @@ import { connect, type CountersignClient } from '../../src/client/index.js'
 import { toBase64, type Signer } from '../../src/signing/index.js'
 import { generateSigner } from '../../src/signing/key-file.js'
 
-/** Seven processes that start at once on two cores take their time. */
+/** Seven processes that start at once on two cores are slow to get ready. */
 const readyWithinMs = 120_000
 
 const people = ['alice', 'bob', 'carol'] as const
 export type BenchPerson = (typeof people)[number]
 
-/** Who signs, and for which cluster: all that a message needs. */
+/** The cluster id and the keys that are needed to sign a message. */
 export interface BenchPeople {
   readonly clusterId: string
   readonly signers: Readonly<Record<BenchPerson, Signer>>
@@ -28,10 +28,10 @@ export interface BenchCluster extends BenchPeople {
   remove(): Promise<void>
 }
 
-/** Clusters that this process has started. */
+/** The number of clusters that this process has started. */
 let started = 0
 
-/** Like the example genesis, but one person may hold as many changes open as clients are measured. */
+/** Returns a genesis like the example one, except that a person may have an open change for each measured client. */
 function genesisText(signers: Readonly<Record<BenchPerson, Signer>>): string {
   const need = [{ count: 2, group: 'operators' }]
   const propose = { groups: ['operators'] }
@@ -49,7 +49,7 @@ function genesisText(signers: Readonly<Record<BenchPerson, Signer>>): string {
       coolOff: '0s',
       limits: { openChanges: 10_000, openChangesPerPerson: 1000, revisionsPerChange: 16 },
     },
-    // The strict profile of the file knows no aliases.
+    // The strict YAML profile of a genesis file forbids aliases.
     { aliasDuplicateObjects: false },
   )
 }
@@ -60,7 +60,10 @@ export const generateSigners = (): BenchPeople['signers'] => ({
   carol: generateSigner(),
 })
 
-/** Options of `init`: an address for each node, made from the process id and a count, so that two clusters do not meet. */
+/**
+ * Returns the `--node` options of `init`. The addresses derive from the process id and a counter, so that two clusters
+ * do not collide.
+ */
 export function loopbackNodes(size: number): readonly string[] {
   const net = `127.${100 + ((process.pid >> 8) & 63)}.${process.pid & 255}`
   const first = started * 10
@@ -71,7 +74,7 @@ export function loopbackNodes(size: number): readonly string[] {
   ])
 }
 
-/** `featureLevel`: the highest one, unless another is to be measured. */
+/** `featureLevel` defaults to the highest level. */
 export async function startBenchCluster(size = 3, featureLevel?: number): Promise<BenchCluster> {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-bench-'))
   const directory = path.join(folder, 'cluster')
@@ -89,7 +92,7 @@ export async function startBenchCluster(size = 3, featureLevel?: number): Promis
     directory,
     environment: {
       COUNTERSIGN_LOG_LEVEL: 'warn',
-      // One person sends all that is measured.
+      // One person sends all the load, so the limits per person are lifted.
       COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),
       COUNTERSIGN_LIMITS_PERSON_MESSAGES_PER_SECOND: '1000000',
       COUNTERSIGN_LIMITS_PERSON_READS_PER_SECOND: '1000000',

@@ -1,4 +1,4 @@
-/** What all benchmarks share at the terminal: their options, and a line that shows progress. */
+/** The options of all benchmarks, and their progress line. */
 import { parseArgs } from 'node:util'
 
 const options = {
@@ -27,7 +27,7 @@ export function readFlags(): BenchFlags {
   return parseArgs({ options }).values
 }
 
-/** Replaces the line before; an empty one clears it. */
+/** Replaces the previous progress line. An empty string clears it. */
 export function progress(line: string): void {
   if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
 }

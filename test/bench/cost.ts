@@ -1,4 +1,4 @@
-/** What a run cost the machine: processor seconds and resident memory of processes, from /proc. */
+/** Reads the processor time and resident memory of processes from /proc. */
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'

@@ -1,15 +1,15 @@
-/** How long nobody can commit when the leader is gone: from the signal to the next commit. */
+/** Measures failover: the time from the signal that stops the leader to the next commit. */
 import type { CountersignClient } from '../../src/client/index.js'
 import type { BenchCluster } from './bench-cluster.js'
 import { freshPath, proposal, withdrawal } from './messages.js'
 
 export type Loss =
-  /** SIGKILL: its ports refuse at once, which starts the survivors' pre-vote. */
+  /** SIGKILL. The leader's ports refuse connections at once, which starts the survivors' pre-vote. */
   | 'killed'
-  /** SIGSTOP: like a frozen or unplugged host it refuses nothing, so the election timeout decides. */
+  /** SIGSTOP. Like a frozen or unplugged host, the leader refuses nothing, so the election timeout applies. */
   | 'frozen'
 
-/** Milliseconds of each trial. Between trials the lost node comes back and catches up. */
+/** Returns the milliseconds of each trial. Between trials the lost node comes back and catches up. */
 export async function failoverTimes(
   cluster: BenchCluster,
   client: CountersignClient,
@@ -34,7 +34,7 @@ async function oneTrial(
 ): Promise<number> {
   const next = proposal(cluster, { path: freshPath(), modRevision: 0, value: 1 })
   const before = proposal(cluster, { path: freshPath(), modRevision: 0, value: 1 })
-  // Warms the connection to the leader, as a client in use has it.
+  // Opens the connection to the leader, which an active client would already have.
   await client.propose(before.message)
   await client.withdraw(withdrawal(cluster, before))
   const leaderId = await cluster.running.leader()

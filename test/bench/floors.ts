@@ -1,4 +1,4 @@
-/** What the machine alone can do: the two operations that every command must pay for. */
+/** Measures the machine's limits for the two operations that every command needs. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -11,7 +11,7 @@ const runMs = 1500
 /** About the size of a signed proposal in the log. */
 const payloadBytes = 700
 
-/** Ed25519 verifications a second on one core, over messages of the size of a proposal. */
+/** Returns the Ed25519 verifications per second on one core, for messages the size of a proposal. */
 export function verificationsPerSecond(): number {
   const signer = generateSigner()
   const publicKey = rawPublicKey(signer.publicKeySpki)
@@ -32,7 +32,7 @@ export function verificationsPerSecond(): number {
   return (count * 1000) / (performance.now() - begin)
 }
 
-/** Durable log writes a second, one entry each: a synced LevelDB batch and the guard record. */
+/** Returns the durable log writes per second. Each writes one entry: a synced LevelDB batch and the guard record. */
 export async function durableWritesPerSecond(): Promise<number> {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-disk-'))
   try {

@@ -1,4 +1,4 @@
-/** `npm run bench -- --load`: rates and latencies by the number of clients, beside what the machine can do. */
+/** `npm run bench -- --load`: measures rates and latencies by the number of clients, and the machine's limits. */
 import { startBenchCluster, type BenchCluster } from './bench-cluster.js'
 import type { CountersignClient } from '../../src/client/index.js'
 import { cores, residentMiB } from './cost.js'

@@ -1,4 +1,4 @@
-/** Closed-loop load: so many clients, each sends its next command when the last one is answered. */
+/** Closed-loop load: each client sends its next command when the previous one is answered. */
 import type { CountersignClient, SignedMessage } from '../../src/client/index.js'
 import type { BenchCluster, BenchPeople } from './bench-cluster.js'
 import { cores, cpuSeconds, percentile } from './cost.js'
@@ -6,19 +6,19 @@ import { approval, freshPath, proposal, rulesDigestOf, withdrawal } from './mess
 
 export interface LoadFigures {
   readonly perSecond: number
-  /** Of proposals, or of whole changes. */
+  /** The latency of a proposal, or of a whole change. */
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Processor milliseconds that one operation took in all: the client and the three nodes. */
+  /** Processor milliseconds per operation, summed over the client and the three nodes. */
   readonly cpuMsEach: number
-  /** What this machine could do at most if every core did nothing else: cores / CPU time of one. */
+  /** The highest rate that this machine could reach: cores divided by the processor time per operation. */
   readonly boundPerSecond: number
 }
 
-/** What a run has done so far. */
+/** The counts of a run so far. */
 interface Tally {
   operations: number
-  /** Milliseconds of those whose latency is asked for. */
+  /** Milliseconds of each timed operation. */
   readonly latencies: number[]
 }
 
@@ -47,8 +47,8 @@ async function measured(
 }
 
 /**
- * Commands a second: each client proposes and withdraws in turn, so that what is open stays
- * bounded by the number of clients. All messages are signed before the clock starts.
+ * Measures commands per second. Each client alternately proposes and withdraws, so there is at most one open change per
+ * client. All messages are signed before the clock starts.
  */
 export async function commandLoad(
   cluster: BenchCluster,
@@ -80,7 +80,7 @@ export async function commandLoad(
   return figures
 }
 
-/** Whole changes: a proposal, two approvals, and a watcher that has seen the new value. */
+/** Measures whole changes: a proposal, two approvals, and the arrival of the new value at a watcher. */
 export async function changeLoad(
   cluster: BenchCluster,
   client: CountersignClient,
@@ -126,7 +126,7 @@ export async function changeLoad(
   return figures
 }
 
-/** Their digest, which each approval names. */
+/** Returns the digest of the rules in force, which each approval must name. */
 export async function rulesInForce(
   cluster: BenchPeople,
   client: CountersignClient,
@@ -164,7 +164,7 @@ function withResolvers(): { readonly promise: Promise<void>; readonly resolve: (
   return { promise, resolve }
 }
 
-/** Milliseconds. */
+/** Returns the duration of the call in milliseconds. */
 export async function timed(call: () => Promise<unknown>): Promise<number> {
   const begin = performance.now()
   await call()

@@ -1,12 +1,12 @@
 /**
- * `npm run bench`: the table of goals, or the benchmark that an option names (docs/performance.md).
+ * `npm run bench`: prints the table of goals, or runs the benchmark that an option names (docs/performance.md).
  * Absolute times say little on a shared machine: compare the figures of one run with each other.
  */
 import { readFlags, type BenchFlags } from './command-line.js'
 
 type Benchmark = (flags: BenchFlags) => Promise<number>
 
-/** Loaded when chosen: what the others import would count as memory of the measuring process. */
+/** Imports only the chosen benchmark, because the others would add to the memory of the measuring process. */
 async function chosen(flags: BenchFlags): Promise<Benchmark> {
   if (flags.load) return (await import('./load-report.js')).runLoad
   if (flags.peer !== undefined) return (await import('./peer/report.js')).runComparison

@@ -1,4 +1,4 @@
-/** Signed messages made before the clock starts, so that the figures are the cluster's. */
+/** Builds signed messages ahead of a measurement, so that signing is not part of the figures. */
 import { randomBytes } from 'node:crypto'
 import { rulesDigest, type EffectiveRule } from '../../src/approval/index.js'
 import { composePropose, sign, type SignedMessage } from '../../src/client/index.js'
@@ -70,7 +70,7 @@ export function approval(
   })
 }
 
-/** The bench's own policy binds every change in the same way, so its digest is computed once. */
+/** The bench's policy gives every change the same rules, so callers compute this digest once. */
 export const rulesDigestOf = (rules: readonly EffectiveRule[]): string => rulesDigest(rules)
 
 export const freshPath = (): string => `/prod/bench/${randomBytes(8).toString('hex')}`

@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- --admission`: how long a pod waits for the webhook, one by one and with 100 at once. It is asked
- * directly over TLS, and through a real kube-apiserver. The same API server without the webhook shows what it adds.
+ * `npm run bench -- --admission`: measures how long a pod waits for the webhook, one at a time and 100 at once.
+ * Requests go directly over TLS, and through a real kube-apiserver. The same API server without the webhook is the
+ * baseline.
  */
 import https from 'node:https'
 import { registerWebhook, runWebhook } from '../../../cluster/harness/admission-webhook.js'
@@ -13,7 +14,10 @@ import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 const full = { approvals: 1000, direct: 5000, throughApi: 2000 }
 const quick = { approvals: 100, direct: 2000, throughApi: 300 }
 const approvalsOfChange = 100
-/** Digests are padded with the digit `a`, so 0xa0 would be the image 0. From here on all have four digits. */
+/**
+ * Digests are padded with the digit `a`, so image 0xa0 would collide with image 0. Starting here, all numbers have four
+ * digits.
+ */
 const firstImage = 0x1000
 const atOnce = 100
 
@@ -66,7 +70,7 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
   }
 }
 
-/** Returns the revision of the last change. */
+/** Approves `count` images and a policy. Returns the revision of the last change. */
 async function approve(stage: ProcessCluster, count: number): Promise<number> {
   for (let first = 0; first < count; first += approvalsOfChange) {
     progress(`${first} of ${count} approvals`)
@@ -78,7 +82,7 @@ async function approve(stage: ProcessCluster, count: number): Promise<number> {
   return (await stage.client.getChange(changeId)).value.activation?.index ?? Infinity
 }
 
-/** Three containers and about 3 KiB. */
+/** Returns a pod with three containers, about 3 KiB in size. */
 function usualPod(image: string): object {
   const env = Array.from({ length: 20 }, (_, n) => ({ name: `SETTING_${n}`, value: 'a value' }))
   return pod(image, {
@@ -87,7 +91,9 @@ function usualPod(image: string): object {
   })
 }
 
-/** In rounds that are sent at one moment. A tenth more comes first, to open connections and warm the code up. */
+/**
+ * Sends requests in rounds of simultaneous ones. A warm-up of a tenth as many opens connections and warms up the code.
+ */
 async function measure(
   webhookPid: number,
   what: string,

@@ -1,8 +1,7 @@
 /**
- * `npm run bench -- --agent`: from the commit of a change to a watch that takes only what is proven, and to the file of
- * a service and the end of its reload command: `countersign agent` beside `etcdctl watch`, which runs a command for
- * each change. confd and consul-template do the
- * same as that with a template, and are in neither Debian nor conda-forge.
+ * `npm run bench -- --agent`: measures the time from the commit of a change to a verifying watch, and to the end of a
+ * service's reload command. It compares `countersign agent` with `etcdctl watch`, which runs a command for each change.
+ * confd and consul-template do the same with a template, but are in neither Debian nor conda-forge.
  */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,11 +19,11 @@ import { etcdVersion, startEtcd } from '../peer/etcd-process.js'
 
 const key = '/prod/bench/value'
 
-/** Milliseconds for each change. */
+/** The latency of each change, in milliseconds. */
 export interface AgentTimes {
   readonly watch: readonly number[]
   readonly agent: readonly number[]
-  /** Empty without etcd. */
+  /** Empty if etcd was not measured. */
   readonly etcdctl: readonly number[]
 }
 
@@ -100,7 +99,7 @@ async function ofCountersign(
   }
 }
 
-/** Milliseconds from the answer to each write until a client that believes no node hands it out. */
+/** Returns the milliseconds from each write's response until a verifying client delivers the value. */
 async function ofProvenWatch(
   { running: { file } }: BenchCluster,
   changes: number,
@@ -157,7 +156,7 @@ async function ofEtcdctl(folder: string, changes: number): Promise<readonly numb
   }
 }
 
-/** Milliseconds from the answer to each write until its value stands in `told`. */
+/** Returns the milliseconds from each write's response until its value is in `outputFile`. */
 async function follow(
   follower: ChildProcess,
   options: {
@@ -170,7 +169,7 @@ async function follow(
   const value = async () =>
     Number.parseInt((await readFile(told, 'utf8').catch(() => '')).replace('"', ''))
   try {
-    // It follows once it has brought one of these.
+    // Writes negative values until one arrives, which shows that the watcher is running.
     for (let n = -1; !((await value()) < 0); n -= 1) {
       await write(n)
       await delay(200)

@@ -1,7 +1,6 @@
 /**
- * What it takes to prove something out of a large audit log, and to check the whole of it. The log begins
- * with the leaves of a real history; what follows them are leaves of the same kinds and sizes, enough to
- * make the tree as large as is asked for. The tree is certified by the keys of three nodes.
+ * Measures making and checking receipts in a large audit log, and checking the whole log. The log begins with the
+ * leaves of a real history, which are repeated up to the requested size. The keys of three nodes certify the tree.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -25,14 +24,14 @@ import { diskMiB } from '../disk-use.js'
 
 export interface LargeLogFigures {
   readonly leaves: number
-  /** Mean of a leaf as it stands in the log. */
+  /** Mean size of a leaf. */
   readonly leafBytes: number
-  /** On the disk for each leaf, tiles and entries together. */
+  /** Disk use per leaf, tiles and entries together. */
   readonly diskBytesEach: number
   readonly receiptMs: Spread
   readonly verifyMs: Spread
   readonly receiptBytes: number
-  /** Of the inclusion proof alone: hashes, checkpoint and cosignatures. */
+  /** Size of the inclusion proof alone: hashes, checkpoint and cosignatures. */
   readonly proofBytes: number
   readonly fsckPerSecond: number
   readonly replayedLeaves: number
@@ -83,7 +82,7 @@ export async function largeLog(options: {
   }
 }
 
-/** Changes that were proposed, approved by two people and activated, until there are enough leaves. */
+/** Proposes, approves and activates changes until there are enough leaves. */
 function history(leaves: number): AuditHarness {
   const harness = new AuditHarness()
   for (let at = 0; harness.leaves.length < leaves; at += 1) {

@@ -1,4 +1,4 @@
-/** `npm run bench -- --audit`: what the audit log costs, and what its proofs do. */
+/** `npm run bench -- --audit`: measures the cost of the audit log and of its proofs. */
 import { cores, median } from '../cost.js'
 import { largeLog, type LargeLogFigures, type Spread } from './large-log.js'
 import { auditCost, type AuditCost } from './throughput.js'
@@ -6,7 +6,7 @@ import { auditCost, type AuditCost } from './throughput.js'
 const full = { rounds: 5, commands: 6000, clients: 64, leaves: 1_000_000, replayed: 20_000 }
 const quick = { rounds: 2, commands: 1000, clients: 64, leaves: 20_000, replayed: 2000 }
 
-/** Resolves to the exit status: 2 for a wrong use, else 0. */
+/** Resolves to the exit status: 2 for a usage error, else 0. */
 export async function runAudit(flags: {
   readonly quick?: boolean
   readonly json?: boolean

@@ -1,6 +1,6 @@
 /**
- * What the audit log costs: two clusters that differ in it alone take turns, so that whatever else the
- * machine does in the meantime falls on both.
+ * Measures the cost of the audit log. A cluster with it and one without take turns, so that other load on the machine
+ * affects both.
  */
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { median } from '../cost.js'
@@ -11,12 +11,12 @@ const unauditedLevel = 2
 
 export interface AuditCost {
   readonly rounds: number
-  /** Commands a second, medians of the rounds. */
+  /** Commands per second, as the median of the rounds. */
   readonly audited: number
   readonly unaudited: number
-  /** Of each round: rate with the audit log by rate without it. */
+  /** Per round, the rate with the audit log divided by the rate without it. */
   readonly rateRatios: readonly number[]
-  /** Of each round: processor time of a command with the audit log by that without it. */
+  /** Per round, a command's processor time with the audit log divided by that without it. */
   readonly cpuRatios: readonly number[]
 }
 
@@ -37,7 +37,7 @@ export async function auditCost(options: {
       const found: { with: LoadFigures; without: LoadFigures }[] = []
       for (let round = 0; round < rounds; round += 1) {
         progress(`round ${round + 1} of ${rounds}`)
-        // Who begins changes, so that a machine that gets slower or faster favours neither.
+        // The order alternates, so that a machine that gets slower or faster favours neither cluster.
         const order = round % 2 === 0 ? [audited, unaudited] : [unaudited, audited]
         const figures = new Map<BenchCluster, LoadFigures>()
         for (const cluster of order) figures.set(cluster, await turn(cluster))

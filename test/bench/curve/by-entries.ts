@@ -1,7 +1,6 @@
 /**
- * Cost of a command by the number of entries that were applied before it. One node process is the
- * whole cluster: its raft, log, state machine and stores do for each entry what they do on each node
- * of a larger one.
+ * Measures the cost of a command by the number of entries applied before it. The cluster has one node, whose Raft, log,
+ * state machine and stores do the same work per entry as in a larger cluster.
  */
 import path from 'node:path'
 import { startBenchCluster } from '../bench-cluster.js'
@@ -12,7 +11,7 @@ import { commit, measuredWindow } from './window.js'
 export interface EntriesPoint {
   readonly entries: number
   readonly cpuMsEach: number
-  /** Of all commands since the point before, with the snapshots that a window of some may miss. */
+  /** The mean over all commands since the previous point. It includes snapshots, which a short window may miss. */
   readonly cpuMsEachOnTheWay: number
   readonly perSecond: number
   readonly memoryMiB: number
@@ -24,7 +23,7 @@ export interface EntriesPoint {
 export async function curveByEntries(options: {
   /** Numbers of entries, ascending. */
   readonly points: readonly number[]
-  /** Commands that are measured at a point, after it. */
+  /** Returns how many commands to measure after reaching a point. */
   readonly windowAt: (point: number) => number
   readonly progress: (line: string) => void
 }): Promise<readonly EntriesPoint[]> {
@@ -35,7 +34,7 @@ export async function curveByEntries(options: {
   const data = path.join(path.dirname(node.config), 'data')
   const found: EntriesPoint[] = []
   let written = 0
-  /** Where the way to the next point begins. */
+  /** The counters at the previous point. */
   let left = { written, cpuSeconds: cpuSeconds(node.pid ?? 0) }
   try {
     for (const entries of options.points) {

@@ -1,4 +1,4 @@
-/** Cost of a command by the number of nodes, all of them processes on this machine. */
+/** Measures the cost of a command by the number of nodes. All nodes are processes on this machine. */
 import { startBenchCluster } from '../bench-cluster.js'
 import { commit, measuredWindow } from './window.js'
 

@@ -1,4 +1,7 @@
-/** `npm run bench -- --curve`: what a command costs as log and cluster grow, beside the theory. */
+/**
+ * `npm run bench -- --curve`: measures the cost of a command as the log and the cluster grow, and compares it with the
+ * theory.
+ */
 import { progress } from '../command-line.js'
 import { cores } from '../cost.js'
 import { curveByEntries, type EntriesPoint } from './by-entries.js'
@@ -9,7 +12,7 @@ const quick = { entriesMax: 10_000, window: 1000, warmUp: 1000 }
 const marks = [1000, 10_000, 100_000, 1_000_000]
 const sizes = [3, 5, 7]
 
-/** Resolves to the exit status: 2 for a wrong use, else 0. */
+/** Resolves to the exit status: 2 for a usage error, else 0. */
 export async function runCurve(flags: {
   readonly quick?: boolean
   readonly json?: boolean

@@ -1,12 +1,12 @@
-/** So many commands through a cluster, and what each node's process spent on one of them. */
+/** Sends a number of commands through a cluster, and measures each node's processor time per command. */
 import type { CountersignClient, SignedMessage } from '../../../src/client/index.js'
 import type { BenchCluster } from '../bench-cluster.js'
 import { cpuSeconds } from '../cost.js'
 import { freshPath, proposal, withdrawal } from '../messages.js'
 
-/** As many as a stream takes; half as many changes are open at a time. */
+/** The most commands that a stream accepts at a time. */
 const inFlight = 256
-/** What is prepared ahead must not itself fill the memory of this process. */
+/** Commands are signed ahead in portions, so that they do not fill the memory of this process. */
 const portion = 5000
 
 /** Proposes and withdraws in turn over one stream, until `count` more entries are committed. */

@@ -1,7 +1,7 @@
 /**
- * A cluster in virtual time whose watching is all real: each node has its own intake of samples and its own
- * responder, and one state machine counts what they say. All replicas are the same, so the nodes share one;
- * each hears of an entry some milliseconds later. In the place of Raft stands a delay for every entry.
+ * A cluster in virtual time with the real incident detection. Each node has its own sample intake and responder.
+ * Replicas are identical, so the nodes share one state machine, and each sees an entry a few milliseconds late. Raft is
+ * replaced by a delay for every entry.
  */
 import type { Rule, Signal } from '../../../src/approval/index.js'
 import type { Applied, Command, MachineEvent } from '../../../src/state-machine/index.js'
@@ -22,7 +22,7 @@ import { SeededRandom } from '../../support/random.js'
 import type { Asked } from './measured.js'
 import { VirtualTime } from './virtual-time.js'
 
-/** What a source says now; null: it does not answer. */
+/** Returns the current value of a source, or null if the source does not answer. */
 export type Measure = (asked: Asked) => number | null
 
 export interface DrillOptions extends HarnessOptions {
@@ -31,20 +31,20 @@ export interface DrillOptions extends HarnessOptions {
   readonly measure: Measure
 }
 
-/** From one machine to another, and on a disk; a signature that is checked is in it. */
+/** Delays of a network hop and of a disk sync. They include checking a signature. */
 const hopMs = { min: 0.2, max: 3 }
 const syncMs = { min: 1, max: 15 }
 const answerMs = { min: 2, max: 40 }
 const skewMsMax = 50
-/** So many statements of a follower get lost on their way. */
+/** The share of a follower's statements that get lost. */
 const lostShare = 0.01
-/** As the leader does it while something bakes, and before a command that log time would lag behind. */
+/** The leader ticks this often while a change bakes, and before a command if log time lags. */
 const tickEveryMs = 10 * second
 const people = ['alice', 'bob', 'carol']
 
 export const detectorOf = (number: number): string => `detector-${number}`
 
-/** Two nodes may take a change back; where they cannot, they may freeze its paths. */
+/** Two nodes may roll a change back. Where they cannot, they may freeze its paths. */
 export const byDetectors: Required<Rule>['rollback'] = {
   plan: 'inverse',
   by: [
@@ -54,7 +54,7 @@ export const byDetectors: Required<Rule>['rollback'] = {
   freeze: '30m',
 }
 
-/** Tells what is applied, as a node does. */
+/** Reports each applied entry, as a node does. */
 class ObservedHarness extends StateMachineHarness {
   told: (applied: Applied, index: number) => void = () => undefined
 
@@ -68,7 +68,7 @@ class ObservedHarness extends StateMachineHarness {
 export class DrilledCluster {
   readonly time = new VirtualTime()
   readonly harness: ObservedHarness
-  /** When a change went back by its own approvals, by its id. */
+  /** The time of each rollback, by change id. */
   readonly takenBack = new Map<string, number>()
   /** Changes whose paths detectors have frozen. */
   readonly frozen = new Set<string>()
@@ -94,7 +94,7 @@ export class DrilledCluster {
     })
     this.#startMs = this.harness.now
     const listeners = numbers.map(() => new Set<AppliedListener>())
-    // The first one leads.
+    // The first node is the leader.
     const behindMs = numbers.map((number) => (number === 1 ? 0 : this.#draw(hopMs)))
     this.harness.told = ({ events }, index) => {
       for (const event of events) this.#note(event)
@@ -108,7 +108,7 @@ export class DrilledCluster {
     this.#keepTime()
   }
 
-  /** Documents that people have approved. */
+  /** Writes the documents in one approved change. */
   describe(documents: Readonly<Record<string, object>>): void {
     const set = Object.fromEntries(
       Object.entries(documents).map(([path, document]) => [path, json(document)]),
@@ -116,7 +116,10 @@ export class DrilledCluster {
     this.harness.carry({ by: 'alice', kind: 'policy', set }, ['bob', 'carol'])
   }
 
-  /** A change that takes effect now, unless a freeze holds it; its id says nothing about its order. */
+  /**
+   * Makes a change that takes effect now, unless a freeze blocks it. Its id is random, so it does not reveal the order
+   * of changes.
+   */
   change(path: string, value: number): string {
     const { harness } = this
     if (this.#wallMs() - harness.now >= tickEveryMs) this.#tick()
@@ -178,7 +181,9 @@ export class DrilledCluster {
     responder.start()
   }
 
-  /** To the leader, onto its disk while a follower writes too, and back. */
+  /**
+   * Applies a statement after the delays of Raft: the hop to the leader, a disk sync, and the round trip to a follower.
+   */
   #commit(number: number, statement: Statement): void {
     if (number > 1 && this.#random.chance(lostShare)) return
     const toLeaderMs = number === 1 ? 0 : this.#draw(hopMs)
@@ -215,7 +220,7 @@ export class DrilledCluster {
   }
 }
 
-/** A signal that each node asks its own Prometheus for. */
+/** Returns a signal that each node queries from its own Prometheus. */
 export function signalOf(name: string, fields: Partial<Signal> = {}): Signal {
   return {
     ...{ name, unit: '1/s', direction: 'up', critical: 'yes', interval: '5s' },

@@ -1,4 +1,4 @@
-/** What came of many incidents: how fast, and how often the right change went back. */
+/** Summarizes many incidents: how fast and how often the right change was rolled back. */
 import { drillKinds, intervalMs, planIncident, type DrillKind } from './incidents.js'
 import { runIncident, type Outcome } from './run-incident.js'
 
@@ -6,13 +6,13 @@ export interface DrillFigures {
   readonly incidents: number
   /** Incidents that a change caused. */
   readonly guilty: number
-  /** Guilty changes that went back. */
+  /** Guilty changes that were rolled back. */
   readonly right: number
-  /** Innocent changes that did. */
+  /** Innocent changes that were rolled back. */
   readonly wrong: number
-  /** Incidents in which nothing went back, but paths were frozen and people told. */
+  /** Incidents without a rollback, in which paths were frozen and people notified. */
   readonly frozen: number
-  /** From the first bad sample until the guilty change is back, in intervals between samples. */
+  /** Time from the first bad sample to the rollback of the guilty change, in sample intervals. */
   readonly median: number | null
   readonly p95: number | null
 }
@@ -50,6 +50,6 @@ export function figuresOf(outcomes: readonly Outcome[]): DrillFigures {
   }
 }
 
-/** The value that so large a share does not exceed. */
+/** Returns the value that the given share of the values does not exceed. */
 const quantile = (rising: readonly number[], share: number): number | null =>
   rising[Math.ceil(share * rising.length) - 1] ?? null

@@ -1,4 +1,4 @@
-/** Hours in which all is well, while one change after another goes live: nothing may be taken back. */
+/** Runs hours of healthy signals while one change after another goes live. No change should be rolled back. */
 import { policy, rule } from '../../support/state-machine/harness.js'
 import { byDetectors, DrilledCluster, signalOf } from './drilled-cluster.js'
 import { rules } from './incidents.js'
@@ -6,9 +6,9 @@ import { forms, measuredValue, type Form } from './measured.js'
 
 const services = 20
 const changesEach = 25
-/** So long each change is watched; then the next one of its service goes live. */
+/** How long each change is watched. Then the next change of its service goes live. */
 const bakeMs = 3 * 60_000
-/** So many of them one run has. */
+/** The number of bake windows in one run. */
 export const windowsInRun = services * changesEach
 
 export async function runHealthyWindows(seed: number): Promise<{ readonly takenBack: number }> {

@@ -1,11 +1,11 @@
 /**
- * Plans of incidents, the same one for the same seed: a few services that call each other, changes of several
- * at about the same time, and a trouble of one of ten kinds. What a service suffers reaches its callers.
+ * Plans incidents from a seed. A plan has a few services that call each other, several changes at about the same time,
+ * and one of ten kinds of trouble. The trouble of a service spreads to its callers.
  */
 import { SeededRandom } from '../../support/random.js'
 import type { Form } from './measured.js'
 
-/** A change did it in all but the last two. */
+/** A change is the cause in all kinds but the last two. */
 export const drillKinds = [
   'step',
   'slow leak',
@@ -22,7 +22,7 @@ export type DrillKind = (typeof drillKinds)[number]
 
 export interface PlannedService {
   readonly name: string
-  /** How much of the trouble of each callee it suffers. */
+  /** The services that it calls, each with the share of that service's trouble that spreads to it. */
   readonly calls: readonly { readonly service: string; readonly share: number }[]
 }
 
@@ -37,19 +37,19 @@ export interface Plan {
   readonly nodes: number
   readonly form: Form
   readonly rule: { readonly of: number; readonly samples: number }
-  /** The first one is what people use. */
+  /** The first service is the front end. */
   readonly services: readonly PlannedService[]
-  /** People have put services, and whose signal is whose, under `/sys/services/`. */
+  /** True if `/sys/services/` describes the services and their signals. */
   readonly areDescribed: boolean
-  /** By which signals changes of a service are watched: its own, that of the first service, or both. */
+  /** The signals that watch a service's changes: its own, the front end's, or both. */
   readonly watch: 'own' | 'front' | 'both'
-  /** In the order of time. */
+  /** Sorted by time. */
   readonly changes: readonly PlannedChange[]
-  /** Undefined: no change did it. */
+  /** The change that causes the incident, if any. */
   readonly guilty: PlannedChange | undefined
   readonly sick: string
   readonly beginsMs: number
-  /** How bad a service is at a time, in thresholds of its signal; null: nobody hears of it. */
+  /** Returns how bad a service is at a time, in multiples of its signal's threshold, or null if it sends no samples. */
   readonly trouble: (asked: {
     readonly service: string
     readonly node: number
@@ -59,11 +59,11 @@ export interface Plan {
 
 const second = 1000
 const minute = 60 * second
-/** Until then all is well, and nothing changes. */
+/** For this long at the start, all services are healthy and nothing changes. */
 export const calmMs = 5 * minute
 export const intervalMs = 5 * second
 
-/** When people call a signal bad: beyond its threshold in so many samples. */
+/** A signal is bad when it is beyond its threshold in `of` out of `samples` samples. */
 export const rules = [
   { of: 2, samples: 3 },
   { of: 3, samples: 5 },
@@ -77,7 +77,7 @@ export function planIncident(kind: DrillKind, seed: number): Plan {
   }
 }
 
-/** What no signal shows that watches the change can be noticed by nobody. */
+/** Checks that the trouble shows in a signal that watches the guilty change. Otherwise no detector could notice it. */
 function isSeen({ guilty, watch, services, sick, kind }: Plan): boolean {
   if (guilty === undefined || watch !== 'front') return true
   return kind !== 'silence' && shareOf(services, services[0]?.name ?? '', sick) > 0.6
@@ -144,7 +144,7 @@ function troubleOf(
   }
 }
 
-/** How much of the trouble of one service reaches another, by the way on which most of it does. */
+/** Returns the share of the faulty service's trouble that reaches `service`, along the strongest call path. */
 function shareOf(services: readonly PlannedService[], service: string, sick: string): number {
   if (service === sick) return 1
   const calls = services.find(({ name }) => name === service)?.calls ?? []

@@ -1,7 +1,7 @@
 /**
- * What sources say of a service in which nothing happens, in thresholds of its signal: noise, the load of the
- * day, now and then a spike far beyond the threshold. What the service really does is the same for all nodes;
- * each measures it with an error of its own, and sometimes its source does not answer.
+ * Generates the samples of a healthy service, in multiples of its signal's threshold: noise, a daily load cycle, and
+ * rare spikes far beyond the threshold. All nodes see the same true value, each with its own measuring error. Sometimes
+ * a node's source does not answer.
  */
 import { SeededRandom } from '../../support/random.js'
 
@@ -14,10 +14,10 @@ export interface Asked {
   readonly atMs: number
 }
 
-/** So long the service does the same. */
+/** The true value is constant for this long. */
 const slotMs = 5000
 const dayMs = 24 * 60 * 60 * 1000
-/** Shares of the slots. */
+/** The shares of slots with a spike, and without an answer. */
 const spikeShare = 1 / 500
 const unansweredShare = 0.01
 /** The source of a node is down for a minute, about twice a day. */
@@ -42,17 +42,17 @@ export function measuredValue(form: Form, seed: number, asked: Asked): number | 
   return usual + spike
 }
 
-/** Nearly normal: mean 0, deviation 1. */
+/** Returns nearly normal noise with mean 0 and deviation 1. */
 const noise = (random: SeededRandom): number =>
   (random.next() + random.next() + random.next() + random.next() - 2) * Math.sqrt(3)
 
-/** The same for the same numbers, in whatever order one asks. */
+/** Returns a generator that depends only on the numbers, so the order of queries does not matter. */
 const drawsOf = (...of: readonly number[]): SeededRandom =>
   new SeededRandom(of.reduce((mixed, one) => Math.imul(mixed ^ one, 0x9e3779b1), 7))
 
 const numbers = new Map<string, number>()
 
-/** FNV-1a. */
+/** Hashes a text with FNV-1a. */
 function numberOf(text: string): number {
   const known = numbers.get(text)
   if (known !== undefined) return known

@@ -1,4 +1,4 @@
-/** Lets a planned incident happen to a cluster, and tells which changes it took back, and when. */
+/** Runs a planned incident on a cluster, and reports which changes were rolled back and when. */
 import type { PolicyDocument, Rule } from '../../../src/approval/index.js'
 import { policy, rule } from '../../support/state-machine/harness.js'
 import { byDetectors, DrilledCluster, signalOf, type Measure } from './drilled-cluster.js'
@@ -13,16 +13,16 @@ export interface TakenBack {
 export interface Outcome {
   readonly plan: Plan
   readonly takenBack: readonly TakenBack[]
-  /** Detectors have frozen the paths of a change, and people were told. */
+  /** True if detectors froze the paths of a change, which notifies people. */
   readonly isFrozen: boolean
   /** When a node got the first sample beyond the threshold of a signal that watches the guilty change. */
   readonly firstBadMs: number | undefined
 }
 
 const lastsMs = 6 * 60_000
-/** After the guilty change went back: so long others may still be blamed for what it left behind. */
+/** The run continues this long after the right rollback, because other changes may still be blamed. */
 const aftermathMs = 2 * 60_000
-/** Rates look back: so long a signal is bad after its cause has gone. */
+/** Rates are computed over a window, so a signal stays bad this long after its cause is gone. */
 const fadesMs = 15_000
 
 export async function runIncident(plan: Plan): Promise<Outcome> {
@@ -67,7 +67,7 @@ export async function runIncident(plan: Plan): Promise<Outcome> {
 
 const suffix = '-errors'
 
-/** The signals by which changes of a service are watched. */
+/** Returns the signals that watch the changes of a service. */
 function watchedBy({ watch, services }: Plan, service: string): readonly string[] {
   const front = services[0]?.name ?? ''
   const names = { own: [service], front: [front], both: [service, front] }[watch]

@@ -1,9 +1,9 @@
-/** Time in which nothing is waited for: it jumps to what comes next, once all that went before has settled. */
+/** Virtual time, which jumps to the next timer once all pending promises have settled. */
 import type { Clock } from '../../../src/node/ports/index.js'
 
 interface Timer {
   readonly atMs: number
-  /** Of two that are due at once the first that was set is the first to ring. */
+  /** Timers that are due at the same time fire in the order in which they were set. */
   readonly order: number
   readonly callback: () => void
   isCancelled: boolean
@@ -11,7 +11,7 @@ interface Timer {
 
 export class VirtualTime {
   nowMs = 0
-  /** A binary heap: the next one is in front. */
+  /** A binary heap with the next timer first. */
   readonly #timers: Timer[] = []
   #set = 0
 
@@ -81,7 +81,7 @@ export class VirtualTime {
 const isBefore = (one: Timer, other: Timer): boolean =>
   one.atMs < other.atMs || (one.atMs === other.atMs && one.order < other.order)
 
-/** Node runs the next tick only when no promise has anything left to do. */
+/** Waits for pending promises: Node runs the next tick only when the microtask queue is empty. */
 const settled = (): Promise<void> =>
   new Promise((resolve) => {
     process.nextTick(resolve)

@@ -1,13 +1,13 @@
 /**
- * Many readers of one edge, in a process of their own: each holds a stream of events open. For each change it
- * tells its parent when the first, nearly all and all of them had it.
+ * A process with many readers of one edge, each holding an event stream open. For each change it reports to its parent
+ * when the first reader, 99% and all of them had received it.
  */
 import { once } from 'node:events'
 import net from 'node:net'
 import { percentile } from '../cost.js'
 import { nowMs, type CrowdHeard } from './crowd.js'
 
-/** A listening socket holds only so many that are not accepted yet. */
+/** The backlog of a listening socket is limited. */
 const openedAtOnce = 200
 
 const [host = '', port = '', path = '', count = ''] = process.argv.slice(2)

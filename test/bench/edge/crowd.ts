@@ -1,15 +1,15 @@
-/** Starts a process with many readers of one server, and hears from them. */
+/** Starts a process with many readers of one server, and receives its reports. */
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
-/** When readers had a change: {@link nowMs}. */
+/** The times at which readers received a change, by {@link nowMs}. */
 export interface CrowdHeard {
   readonly first: number
   readonly p99: number
   readonly last: number
 }
 
-/** By a clock that all processes of a machine share. */
+/** Reads a clock that all processes of a machine share. */
 export function nowMs(): number {
   return Number(process.hrtime.bigint()) / 1e6
 }
@@ -21,14 +21,14 @@ export class Crowd {
     this.#child = child
   }
 
-  /** `program`: crowd-process.ts, or another one that tells the same. Resolves when all follow. */
+  /** Resolves when all readers are connected. `program` is crowd-process.ts, or one that sends the same messages. */
   static async open(program: string, parameters: readonly string[]): Promise<Crowd> {
     const crowd = new Crowd(fork(program, parameters))
     await crowd.#next()
     return crowd
   }
 
-  /** Call it before the change is made. */
+  /** Resolves when all readers have the next change. Call it before making the change. */
   heard(): Promise<CrowdHeard> {
     return this.#next() as Promise<CrowdHeard>
   }

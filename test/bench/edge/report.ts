@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- --edge`: one edge with a large configuration and many readers. How long it takes to fill it
- * and to start it again without a cluster, how soon each reader has a change, and what a reader costs.
+ * `npm run bench -- --edge`: runs one edge with a large configuration and many readers. It measures the time to fill
+ * and to restart the edge, how soon each reader has a change, and the cost of a reader.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -17,14 +17,14 @@ import { changeWriter } from './writer.js'
 
 const full = { paths: 100_000, readers: 10_000, changes: 200 }
 const quick = { paths: 10_000, readers: 1_000, changes: 20 }
-/** Ops of one change; as many as are allowed. */
+/** The most operations that one change may have. */
 const pathsOfChange = 256
 
 const readersProgram = fileURLToPath(new URL('crowd-process.js', import.meta.url))
 
 type Edge = ServerProcess & { readonly url: string }
 
-/** Resolves to the exit status: 2 for a wrong use, else 0. */
+/** Resolves to the exit status: 2 for a usage error, else 0. */
 export async function runEdge(flags: {
   readonly quick?: boolean
   readonly json?: boolean

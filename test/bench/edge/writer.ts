@@ -1,10 +1,11 @@
-/** Whole changes as fast as a cluster takes them. */
 import type { CountersignClient } from '../../../src/client/index.js'
 import type { BenchCluster } from '../bench-cluster.js'
 import { rulesInForce } from '../load.js'
 import { approval, freshPath, proposal } from '../messages.js'
 
-/** Puts so many new paths, and resolves when they are committed. */
+/**
+ * Returns a function that puts `count` new paths in one change, and resolves when the change is approved and committed.
+ */
 export async function changeWriter(
   cluster: BenchCluster,
   client: CountersignClient,

@@ -1,11 +1,11 @@
-/** How often a healthy change is taken for a bad one while it goes out, and how soon a bad one is found. */
+/** Measures how often a healthy change is flagged during a staged rollout, and how soon a bad one is detected. */
 import { harmed, healthy, worseAfter } from '../../incidents/fleets.js'
 import type { Section } from './section.js'
 
-/** Of seeds that were never looked at while the method was made. */
+/** These seeds were not used while the method was developed. */
 const seeds = Array.from({ length: 200 }, (_, at) => 7000 + at)
 const fleet = { units: 20, having: 2 }
-/** Twenty minutes at five seconds; each interval is a look. */
+/** Twenty minutes of five-second intervals. Each interval is evaluated. */
 const stageRounds = 240
 
 export function evaluateCanary(): Section {

@@ -1,17 +1,19 @@
-/** ChangeRCA (FSE 2024): incidents of a web shop during several rollouts at once, one of which is guilty. */
+/**
+ * Reads ChangeRCA (FSE 2024): incidents of a web shop during several simultaneous rollouts, one of which is the cause.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Incident, Series, Suspect } from '../../../src/incidents/index.js'
 
 export interface Case {
   readonly name: string
-  /** The service whose change did it; each change has the name of its service. */
+  /** The service whose change caused the incident. Each change is named after its service. */
   readonly guilty: string
   readonly incident: Incident
 }
 
 interface Facts {
-  /** Seconds, as all times of the files. */
+  /** In seconds, like all times in these files. */
   readonly detect_timestamp: number
   readonly alert_service: { readonly gied: string }
   readonly changes: Readonly<
@@ -27,7 +29,7 @@ interface Facts {
   >
 }
 
-/** Columns of a pod's file that are used; the others are no symptom that a caller feels. */
+/** The columns of a pod's file that are used. The others are not symptoms that a caller sees. */
 const signals: Readonly<Record<string, string>> = { SuccessRate: 'success', Latency: 'latency' }
 
 export function readCases(folder: string): readonly Case[] {
@@ -55,7 +57,7 @@ function readIncident(folder: string): Incident {
         units,
       })),
   }))
-  // The file of a deleted pod goes on with what the pod in its place does.
+  // A deleted pod's file continues with the samples of its replacement, so it is cut at the deletion.
   const deletions = new Map(
     Object.values(facts.changes)
       .flat()
@@ -83,7 +85,7 @@ function readIncident(folder: string): Incident {
   }
 }
 
-/** A column for each `caller_callee`: the share of the calls that succeeded. */
+/** Reads a file with one column per `caller_callee`, which holds the share of successful calls. */
 function readEdges(file: string): readonly Series[] {
   const [[, ...edges] = [], ...rows] = readRows(file, ',')
   return edges.map((edge, at) => {

@@ -1,4 +1,7 @@
-/** ChangeRCA (FSE 2024): of several rollouts at once, which one did it. Measured as its authors do. */
+/**
+ * Evaluates blame on ChangeRCA (FSE 2024) by its authors' protocol: which of several simultaneous rollouts caused the
+ * incident?
+ */
 import {
   blame,
   type Incident,

@@ -1,7 +1,7 @@
 /**
- * Ciri (ICSE'25): files of eight parameters, half of them with one fault. Judged as its authors do: a file
- * is found when any parameter is; a parameter when it is named; of a broken relation both sides count.
- * Known-good are only the examples that the published models were shown.
+ * Evaluates the settings check on Ciri (ICSE'25): files of eight parameters, half of them with one fault. Scoring
+ * follows its authors. A file counts as found if any parameter is flagged, and a parameter if it is named. Both sides
+ * of a broken relation count. The only known-good files are the examples that the published models were shown.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
@@ -14,7 +14,7 @@ interface Truth {
   readonly names: readonly string[]
 }
 
-/** Found, missed and wrongly named. */
+/** True positives, false negatives and false positives. */
 interface Count {
   found: number
   missed: number
@@ -134,7 +134,7 @@ function flagged(file: string, good: readonly (readonly Setting[])[]): ReadonlyS
   return new Set(findings.flatMap(({ path: name }) => name ?? []))
 }
 
-/** A shot is a file, a question about it and the answer, which names the parameters that are wrong. */
+/** Reads the example prompts ("shots"). Each has a file, a question, and an answer that names the wrong parameters. */
 function readShots(folder: string): readonly (readonly Setting[])[] {
   return ['ValidConfig', 'Misconfig']
     .map((kind) => path.join(folder, kind))

@@ -1,10 +1,10 @@
-/** The whole response, from samples to the way back, on incidents and calm hours that are made up. */
+/** Evaluates the whole response, from samples to rollback, on synthetic incidents and healthy hours. */
 import { drill, figuresOf, type DrillFigures } from '../drill/figures.js'
 import { runHealthyWindows, windowsInRun } from '../drill/healthy-windows.js'
 import { sayBetween, wilson } from './ranks.js'
 import type { Section } from './section.js'
 
-/** Of each kind one incident for each seed. None of them was looked at while the rules were made. */
+/** Each seed gives one incident of each kind. These seeds were not used while the rules were developed. */
 const seeds = Array.from({ length: 20 }, (_, at) => 1000 + at)
 const healthyRuns = Array.from({ length: 20 }, (_, at) => 2000 + at)
 

@@ -1,11 +1,11 @@
-/** How often the detector cries wolf on signals in which nothing happens. */
+/** Measures the detector's false alarms on healthy signals. */
 import { Detector, settingsFor, usualSettings } from '../../../src/incidents/index.js'
 import { noise, samplesOf, uniform } from '../../incidents/signals.js'
 
-/** A node that watches a change has watched the signal before. */
+/** The number of warm-up samples. A node has watched a signal before it watches a change. */
 const known = 1000
 
-/** Each begins anew with a seed. */
+/** Each entry makes a fresh signal from a seed. */
 const signals: Readonly<Record<string, (seed: number) => (at: number) => number>> = {
   'steady, normal noise': noise,
   'a day of 288 samples, normal noise': (seed) => {
@@ -30,10 +30,10 @@ const signals: Readonly<Record<string, (seed: number) => (at: number) => number>
 export interface FalseAlarms {
   readonly signal: string
   readonly samples: number
-  /** Alerts per 10,000 samples, when any suspicious one is enough. */
+  /** Alerts per 10,000 samples, if a single suspicious sample is enough. */
   readonly each: number
   readonly persistent: number
-  /** As shipped for samples that are minutes apart. */
+  /** The same with the default settings for samples that are minutes apart. */
   readonly slow: number
 }
 

@@ -1,10 +1,10 @@
-/** Whether the guilty change is named, and an innocent one left alone, in incidents that are made up. */
+/** Measures on synthetic incidents how often blame names the guilty change, and how often an innocent one. */
 import { blame } from '../../../src/incidents/index.js'
 import { kinds, makeIncident } from '../../incidents/incidents.js'
 import { sayBetween, wilson } from './ranks.js'
 import type { Section } from './section.js'
 
-/** Twenty incidents of each kind, of seeds that were never looked at while the method was made. */
+/** Twenty incidents of each kind. These seeds were not used while the method was developed. */
 const seeds = Array.from({ length: 20 }, (_, at) => 5000 + at)
 
 export async function evaluateIncidents(): Promise<Section> {

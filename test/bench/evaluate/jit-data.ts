@@ -1,9 +1,9 @@
-/** Changes of open-source projects, and whether they brought a bug: ZZR0/ISSTA21-JIT-DP (MIT). */
+/** Reads changes of open-source projects, labelled by whether they introduced a bug: ZZR0/ISSTA21-JIT-DP (MIT). */
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Example } from '../../../src/risk/models/linear-model.js'
 
-/** In the order of our `changeFeatures`; one of them is spelt so. */
+/** The columns, in the order of `changeFeatures`. `entrophy` is the data set's spelling. */
 const columns = [
   ...['ns', 'nd', 'nf', 'entrophy', 'la', 'ld', 'lt'],
   ...['fix', 'ndev', 'age', 'nuc', 'exp', 'rexp', 'sexp'],
@@ -17,7 +17,7 @@ export interface CodeChange extends Example {
 
 export interface Project {
   readonly name: string
-  /** In the order of their dates. */
+  /** Sorted by date. */
   readonly changes: readonly CodeChange[]
 }
 

@@ -1,7 +1,7 @@
 /**
- * The learner as it works in a cluster: each change is judged when it is made, and learned from only when its
- * label can be known (Cabral et al., ICSE 2019). When a bug was found is not in the data, so every label
- * comes after the same time.
+ * Evaluates the learner as it works in a cluster: a change is scored when it is made, and learned from only once its
+ * label can be known (Cabral et al., ICSE 2019). The data does not say when a bug was found, so every label arrives
+ * after the same delay.
  */
 import { PendingLabels, RiskLearner } from '../../../src/risk/models/learner.js'
 import { LinearModel } from '../../../src/risk/models/linear-model.js'
@@ -9,7 +9,7 @@ import { calibrationError, type Judged } from './measures.js'
 import type { CodeChange } from './jit-data.js'
 
 const delaySeconds = 90 * 24 * 60 * 60
-/** The share of bad changes among so many latest labels is the usual one. */
+/** The base rate of bad changes is taken over this many recent labels. */
 const usualOf = 1000
 
 export function judgeOnline(changes: readonly CodeChange[], judgedFrom: number) {

@@ -1,7 +1,7 @@
 /**
- * How well the learner tells changes that brought a bug from others, on changes of open-source code. The
- * protocol is that of Zeng et al. (ISSTA 2021), whose two best simple models stand beside ours: when
- * `lines added` and `LR-JIT` give the published figures, the harness is right.
+ * Measures how well the learner predicts which changes of open-source code introduce a bug. The protocol is that of
+ * Zeng et al. (ISSTA 2021). Their two best simple models are run too: if `lines added` and `LR-JIT` give the published
+ * figures, the harness is correct.
  */
 import { calibrate, chanceOf } from '../../../src/risk/models/learner.js'
 import { LinearModel, type Example } from '../../../src/risk/models/linear-model.js'
@@ -108,7 +108,10 @@ function aucOf(judged: readonly Judged[]): number {
   return area
 }
 
-/** Chances, calibrated by the last fifth of what is known, which a first fit does not see. */
+/**
+ * Fits a model that returns probabilities. They are calibrated on the last fifth of the examples, which a first fit
+ * does not see.
+ */
 function fitBatch(known: readonly Example[]): (features: readonly number[]) => number {
   const fit = (examples: readonly Example[]): LinearModel => {
     const linear = LinearModel.blank(examples[0]!.features.length)
@@ -127,7 +130,7 @@ function fitBatch(known: readonly Example[]): (features: readonly number[]) => n
   return (features) => chanceOf(calibration, whole.opinion(features).logOdds)
 }
 
-/** As published: the raw features, those that are judged scaled by their own mean and spread. */
+/** The baseline as published: it uses the raw features, and scales the test set by its own mean and deviation. */
 function byLogisticRegression(known: readonly Example[], judged: readonly Example[]): Judged[] {
   const { weights } = fitLogistic(
     standardised(known.map(({ features }) => features)),

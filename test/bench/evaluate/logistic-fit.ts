@@ -1,4 +1,4 @@
-/** Logistic regression on all examples at once, by Newton's method: a baseline, and what fits the prior. */
+/** Batch logistic regression by Newton's method. It serves as a baseline, and fits the prior. */
 
 export interface LogisticFit {
   readonly weights: readonly number[]
@@ -38,7 +38,7 @@ export function fitLogistic(
   return { weights: solution.slice(0, -1), bias: solution.at(-1) ?? 0 }
 }
 
-/** Gauss and Jordan, with the largest pivot. */
+/** Solves a linear system by Gauss-Jordan elimination with partial pivoting. */
 function solve(matrix: readonly (readonly number[])[], right: readonly number[]): number[] {
   const lines = matrix.map((line, at) => [...line, right[at]!])
   for (let column = 0; column < lines.length; column += 1) {

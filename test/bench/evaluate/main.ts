@@ -1,8 +1,8 @@
 /**
- * `npm run evaluate -- [--data DIR] [--json]`: what the analyses of a change are worth on public data that is
- * not part of this repository (docs/risk.md and docs/rollback.md say where to get it). Each folder of DIR is
- * judged by its protocol, which is printed beside the figures; what is absent is skipped. Without DIR only
- * what needs no data is judged.
+ * `npm run evaluate -- [--data DIR] [--json]`: measures the accuracy of the analyses on public data that is not part of
+ * this repository (docs/risk.md and docs/rollback.md say where to get it). Each folder of DIR is evaluated by its own
+ * protocol, which is printed with the figures. Missing folders are skipped. Without DIR, only the synthetic evaluations
+ * run.
  */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
@@ -17,7 +17,7 @@ import { evaluateNab } from './nab.js'
 import { evaluatePetShop } from './petshop.js'
 import { sectionLines, type Evaluate, type Section } from './section.js'
 
-/** One row a data set: the folder of DIR, and who judges it (null: nobody yet). */
+/** The evaluation of each data set, by its folder in DIR. Null means that it has none. */
 const judges: Readonly<Record<string, Evaluate | null>> = {
   jit: evaluateJit,
   ciri: evaluateCiri,

@@ -1,15 +1,15 @@
-/** How good scores are, once it is known which changes were bad. */
+/** Measures of how well risk scores predict bad changes. */
 import { invariant } from '../../../src/base/invariant.js'
 
-/** A score, higher for what is thought riskier, and what came of it. */
+/** A change's score (higher is riskier) and its true label. */
 export interface Judged {
   readonly score: number
   readonly bad: boolean
 }
 
 /**
- * Area under the ROC curve: the chance that a bad change scores higher than a good one, where a tie counts
- * one half (Mann-Whitney). Undefined without one of each kind.
+ * Returns the area under the ROC curve: the probability that a bad change scores higher than a good one, with a tie
+ * counting half (Mann-Whitney). It is undefined unless there are both bad and good changes.
  */
 export function areaUnderCurve(judged: readonly Judged[]): number | undefined {
   const ranked = judged.toSorted((a, b) => a.score - b.score)
@@ -24,8 +24,8 @@ export function areaUnderCurve(judged: readonly Judged[]): number | undefined {
 }
 
 /**
- * The share of all bad changes that is among the riskiest `gate` (0 to 1) of them: what a gate finds that
- * holds so many back. Of a tie at the gate's edge the expected share counts, whatever the order.
+ * Returns the share of bad changes that a gate catches if it holds back the riskiest `gate` (0 to 1) of all changes. A
+ * tie at the cut-off counts by its expected share, so the order does not matter.
  */
 export function captureAtGate(judged: readonly Judged[], gate: number): number | undefined {
   const ranked = judged.toSorted((a, b) => b.score - a.score)
@@ -40,7 +40,7 @@ export function captureAtGate(judged: readonly Judged[], gate: number): number |
   return bad === 0 ? undefined : caught / bad
 }
 
-/** Runs of equal scores: [from, to) in the order given. */
+/** Yields the runs of equal scores, as index ranges [from, to). */
 function* ties(
   ranked: readonly Judged[],
 ): Generator<{ from: number; to: number; badInside: number }> {
@@ -55,8 +55,8 @@ function* ties(
 }
 
 /**
- * Expected calibration error: how far predicted chances are from observed shares, over `bins` groups of
- * equal size in the order of the scores, which must be probabilities.
+ * Returns the expected calibration error: the distance between predicted and observed rates, over `bins` equal groups
+ * in score order. The scores must be probabilities.
  */
 export function calibrationError(judged: readonly Judged[], bins = 10): number {
   invariant(judged.length > 0, 'calibration is judged on examples')

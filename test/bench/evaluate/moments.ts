@@ -1,4 +1,4 @@
-/** Mean and spread of the columns of a table. */
+/** Means and variances of the columns of a table. */
 
 export interface Moments {
   readonly means: readonly number[]
@@ -17,7 +17,7 @@ export function momentsOf(rows: readonly (readonly number[])[]): Moments {
   }
 }
 
-/** By mean 0 and spread 1; a column that never changes becomes 0. */
+/** Scales each column to mean 0 and deviation 1. A constant column becomes 0. */
 export function standardised(rows: readonly (readonly number[])[]): number[][] {
   const { means, variances } = momentsOf(rows)
   return rows.map((row) =>

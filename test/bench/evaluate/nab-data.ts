@@ -1,4 +1,4 @@
-/** Measurements with labelled anomalies: numenta/NAB (MIT). */
+/** Reads time series with labelled anomalies: numenta/NAB (MIT). */
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Sample } from '../../../src/incidents/index.js'
@@ -11,13 +11,13 @@ export interface Window {
 
 export interface Series {
   readonly name: string
-  /** The folder: what the series measure, and who drew them. */
+  /** The series' folder, which groups series by subject and origin. */
   readonly group: string
   readonly samples: readonly Sample[]
   readonly windows: readonly Window[]
 }
 
-/** All that the folder has labels for and data of. */
+/** Reads every series that has both labels and data. */
 export function readSeries(folder: string): readonly Series[] {
   const labels = JSON.parse(
     readFileSync(path.join(folder, 'labels', 'combined_windows.json'), 'utf8'),
@@ -43,7 +43,7 @@ function samplesOf(text: string): readonly Sample[] {
   })
 }
 
-/** The files name no time zone; any will do, if it is the same for rows and windows. */
+/** The files name no time zone. Any zone works, as long as rows and windows use the same one. */
 const millisOf = (time: string): number => Date.parse(`${time.slice(0, 19).replace(' ', 'T')}Z`)
 
 function rowsBetween(samples: readonly Sample[], from: string, to: string): Window {

@@ -1,4 +1,4 @@
-/** What the tables of `nab` say about a set of alerts. */
+/** Computes the figures that the `nab` tables show for a set of alerts. */
 import { falseAlerts, nabScore, profiles, unjudgedRows, type Judged } from './nab-score.js'
 
 export interface Figures {
@@ -8,7 +8,7 @@ export interface Figures {
   readonly rowsToDetection: number | null
 }
 
-/** For each profile what was judged for it; one for all when the threshold is the same. */
+/** `byProfile` has the alerts for each profile, or a single element if all profiles use the same threshold. */
 export function figuresOf(byProfile: readonly (readonly Judged[])[]): Figures {
   const [standard = []] = byProfile
   const windows = standard.reduce((sum, each) => sum + each.windows.length, 0)

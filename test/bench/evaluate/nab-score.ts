@@ -1,6 +1,6 @@
 /**
- * The score of the Numenta Anomaly Benchmark (Lavin and Ahmad, ICMLA 2015): an early detection in a window is
- * worth more than a late one, only the best of a window counts, and a false one costs less close behind a window.
+ * The score of the Numenta Anomaly Benchmark (Lavin and Ahmad, ICMLA 2015). An early detection in a window is worth
+ * more than a late one, and only the best one counts. A false alert costs less shortly after a window.
  */
 import type { Window } from './nab-data.js'
 
@@ -19,19 +19,21 @@ export const profiles: readonly Profile[] = [
 export interface Judged {
   readonly rows: number
   readonly windows: readonly Window[]
-  /** The rows at which the detector alerted, in their order. */
+  /** The rows at which the detector alerted, in ascending order. */
   readonly alerts: readonly number[]
 }
 
-/** Detectors may use the first rows to get to know the series; what they say there is not judged. */
+/** Returns the number of warm-up rows, in which alerts are not scored. */
 export function unjudgedRows(rows: number): number {
   return Math.floor(Math.min(0.15 * rows, 750))
 }
 
-/** 1 far before the end of a window, 0 at its end, -1 far behind it. */
+/** The scoring curve: 1 long before the end of a window, 0 at its end, -1 long after it. */
 const worth = (position: number): number => 2 / (1 + Math.exp(5 * position)) - 1
 
-/** 0: no detection at all; 100: each anomaly at its first row, and nothing else. */
+/**
+ * Returns the normalized score: 0 for no detection at all, 100 for each anomaly at its first row without false alerts.
+ */
 export function nabScore(all: readonly Judged[], profile: Profile): number {
   const windows = all.reduce((sum, one) => sum + one.windows.length, 0)
   const raw = all.reduce((sum, one) => sum + rawScore(one, profile), 0)

@@ -1,6 +1,7 @@
 /**
- * The detector on the Numenta Anomaly Benchmark. There everybody chooses the threshold that is best on the
- * corpus itself; here it comes from the other half of the series, and that optimum stands apart.
+ * Evaluates the detector on the Numenta Anomaly Benchmark. Published results use the threshold that is best on the
+ * corpus itself. Here each half of the series gets its threshold from the other half, and the optimum is shown
+ * separately.
  */
 import { AlarmTrigger, type Persistence } from '../../../src/incidents/detection/verdict.js'
 import { Detector, settingsFor, usualSettings } from '../../../src/incidents/index.js'
@@ -11,10 +12,10 @@ import { nabScore, profiles, type Judged, type Profile } from './nab-score.js'
 import type { Section } from './section.js'
 
 const thresholds = [100, 300, 1000, 3000, 10_000, 30_000, 100_000, 1_000_000]
-/** Most of these anomalies last one sample, of five minutes or an hour. */
+/** Most of these anomalies last for one sample, which covers five minutes or an hour. */
 const eachSample: Persistence = { of: 1, samples: 1 }
 const clockRows = 300
-/** None of these series has samples that are closer. */
+/** No series has samples that are closer together than this. */
 const slowIntervalMs = 60_000
 
 const captions: Readonly<Record<string, string>> = {
@@ -27,7 +28,7 @@ const captions: Readonly<Record<string, string>> = {
   clock: `an alarm every ${clockRows} rows`,
 }
 
-/** How surprising each row is: told once, judged by many thresholds. */
+/** A series with the rarity of each row, which is computed once and then compared with many thresholds. */
 interface Watched extends Series {
   readonly onceIn: readonly number[]
 }
@@ -115,7 +116,7 @@ export async function evaluateNab(folder: string, healthySamples = 100_000): Pro
 }
 
 function watch(series: Series, persistence: Persistence): Watched {
-  // Nothing is suspicious enough, so the rarest aspect of each row is told.
+  // With an infinite threshold nothing alerts, so the detector reports the rarest aspect of each row.
   const detector = new Detector({
     ...usualSettings,
     persistence,
@@ -160,10 +161,12 @@ function best(some: readonly Watched[], profile: Profile, judge: Judge): number 
   return thresholds[scores.indexOf(Math.max(...scores))]!
 }
 
-/** Each half is judged by the threshold that is best on the other; each profile has its own, as published. */
+/**
+ * Scores each half with the threshold that is best on the other half. Each profile has its own threshold, as published.
+ */
 function acrossHalves(series: readonly Watched[], judge: Judge) {
   const [one, other] = halves(series)
-  // Anomalies of one group alone: there is nobody else to learn a threshold from.
+  // If only one group has anomalies, there is no other half to learn a threshold from.
   if (!other.some(({ windows }) => windows.length > 0)) return undefined
   const judgedBy = (known: readonly Watched[], unseen: readonly Watched[]) =>
     profiles.map((profile) => judge(best(known, profile, judge), unseen))
@@ -176,13 +179,13 @@ function acrossHalves(series: readonly Watched[], judge: Judge) {
   }
 }
 
-/** What a score is worth that needs no look at the data. */
+/** A baseline that alerts at fixed intervals and ignores the data. */
 function clock({ samples, windows }: Series): Judged {
   const alerts = samples.flatMap((_, row) => (row % clockRows === 0 ? [row] : []))
   return { rows: samples.length, windows, alerts }
 }
 
-/** Whole groups, the one with most windows first, each to the half that has fewer. */
+/** Splits the series by whole groups. Each group, largest first, goes to the half that has fewer windows. */
 function halves(series: readonly Watched[]): readonly [readonly Watched[], readonly Watched[]] {
   const windowsOf = (some: readonly Watched[]): number =>
     some.reduce((sum, { windows }) => sum + windows.length, 0)

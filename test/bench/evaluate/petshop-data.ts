@@ -1,4 +1,4 @@
-/** PetShop (CLeaR 2024): five-minute metrics of the services of a web shop, calm and with a fault in it. */
+/** Reads PetShop (CLeaR 2024): five-minute metrics of a web shop's services, with and without a fault. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Call, Measurement, Series } from '../../../src/incidents/index.js'
@@ -26,11 +26,11 @@ export interface Metrics {
   readonly services: readonly string[]
   /** Milliseconds since 1970. */
   readonly times: readonly number[]
-  /** A value for each time; null: not measured. */
+  /** Returns a value for each time, or null where none was measured. */
   column(service: string, metric: string, statistic: string): readonly (number | null)[]
 }
 
-/** Each folder with calm metrics is a scenario; its issues lie anywhere below. */
+/** Each folder with calm metrics is a scenario. Its issues are in subfolders at any depth. */
 export function readScenarios(folder: string): readonly Scenario[] {
   return readdirSync(folder)
     .filter((name) => existsSync(path.join(folder, name, 'noissue')))
@@ -49,7 +49,7 @@ export function readScenarios(folder: string): readonly Scenario[] {
     })
 }
 
-/** The signal of the symptom, for each service, over several stretches. */
+/** Returns each service's series for the symptom's metric, joined over several periods. */
 export function seriesOf(
   stretches: readonly Metrics[],
   { metric, statistic }: Symptom,
@@ -83,7 +83,7 @@ function readIssue(folder: string): Issue {
   }
 }
 
-/** Four rows say what a column is; an empty cell: not measured. */
+/** The first four rows are headers. An empty cell was not measured. */
 function readMetrics(file: string): Metrics {
   const [services = [], metrics = [], statistics = [], , ...rows] = readRows(file)
   const keyOf = (...names: readonly (string | undefined)[]): string => names.join('\n')
@@ -100,7 +100,7 @@ function readMetrics(file: string): Metrics {
   }
 }
 
-/** A matrix: the row calls the column. */
+/** Reads an adjacency matrix whose rows are callers and whose columns are callees. */
 function readCalls(file: string): readonly Call[] {
   const [[, ...callees] = [], ...rows] = readRows(file)
   return rows.flatMap(([caller = '', ...cells]) =>

@@ -1,4 +1,4 @@
-/** PetShop (CLeaR 2024): in which service a symptom of another one begins. */
+/** Evaluates on PetShop (CLeaR 2024) how well the service that causes a symptom is located. */
 import { localise, type Alert, type Origin } from '../../../src/incidents/index.js'
 import {
   readScenarios,
@@ -11,11 +11,11 @@ import {
 import { rankFigures, rankOf, type RankFigures } from './ranks.js'
 import type { Section } from './section.js'
 
-/** Rows of a window, as many as an issue has: 25 minutes. */
+/** A window has as many rows as an issue: 25 minutes. */
 const windowRows = 5
 
 interface Figures extends RankFigures {
-  /** Of the calm windows those in which nothing is named. */
+  /** The share of calm windows in which no service is named. */
   readonly specificity: number
   readonly calmWindows: number
 }
@@ -75,7 +75,7 @@ function judge(scenario: Scenario, issues: readonly Issue[]): Figures {
   }
 }
 
-/** Where the symptom of the last rows begins. */
+/** Returns the services in which the symptom of the last window may originate. */
 function placesOf(
   { calls }: Scenario,
   symptom: Symptom,
@@ -91,14 +91,14 @@ function placesOf(
   return localise(alert, times.at(-windowRows) ?? 0, calls, seriesOf(known, symptom))
 }
 
-/** The issues were recorded months away from the calm: here they come right after it. */
+/** Shifts an issue to directly after the calm period. The two were recorded months apart. */
 function following({ times }: Metrics, issue: Metrics): Metrics {
   const [begin = 0, end = 0] = [issue.times[0], times.at(-1)]
   const interval = (issue.times[1] ?? begin) - begin
   return { ...issue, times: issue.times.map((at) => at - begin + end + interval) }
 }
 
-/** What is known at the end of each window. */
+/** Returns, for each window in the second half of the calm period, the metrics up to its end. */
 function calmWindows(calm: Metrics): readonly Metrics[] {
   const half = Math.floor(calm.times.length / 2)
   const count = Math.floor((calm.times.length - half) / windowRows)

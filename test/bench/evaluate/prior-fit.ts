@@ -1,4 +1,4 @@
-/** One linear model for projects that it has not seen: what a new cluster begins with. */
+/** Fits one linear model for unseen projects. A new cluster starts with it. */
 import { magnitude } from '../../../src/risk/models/portable-math.js'
 import type { Project } from './jit-data.js'
 import { fitLogistic, type LogisticFit } from './logistic-fit.js'
@@ -6,7 +6,7 @@ import { momentsOf, standardised, type Moments } from './moments.js'
 
 export type Prior = LogisticFit & Moments
 
-/** What is usual differs from project to project, so each is measured by itself; the prior has the means. */
+/** Projects differ in scale, so each is standardised separately. The prior stores the average of their moments. */
 export function fitPrior(projects: readonly Project[]): Prior {
   const tables = projects.map(({ changes }) =>
     changes.map(({ features }) => features.map(magnitude)),

@@ -1,6 +1,6 @@
 /**
- * `npm run fit-prior -- DIR/jit` writes src/risk/models/code-change-model.ts: the model that a cluster starts
- * with and that `propose --deploy` asks, fitted on all projects of that folder.
+ * `npm run fit-prior -- DIR/jit` fits a model on all projects of that folder and writes
+ * src/risk/models/code-change-model.ts. A cluster starts with this model, and `propose --deploy` uses it.
  */
 import { writeFileSync } from 'node:fs'
 import { format, resolveConfig } from 'prettier'
@@ -15,7 +15,7 @@ if (folder === undefined) {
 }
 const projects = await readProjects(folder)
 const prior = fitPrior(projects)
-/** More digits than the labels are worth would only make the file long. */
+/** The labels are too noisy to justify more digits. */
 const rounded = (values: readonly number[]): number[] =>
   values.map((value) => Number(value.toFixed(4)))
 const model = {

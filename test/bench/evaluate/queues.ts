@@ -1,7 +1,7 @@
 /**
- * The queueing model of risk/ beside long simulations: `node dist/test/bench/evaluate/queues.js [requests] [graph]`.
- * Prints the largest error over all services and three seeds, for docs/risk.md. There is no public data
- * of this kind.
+ * Compares the queueing model of src/risk/ with long simulations: `node dist/test/bench/evaluate/queues.js [requests]
+ * [graph]`. It prints the largest error over all services, averaged over three seeds, for docs/risk.md. There is no
+ * public data of this kind.
  */
 import { compareQueues } from '../../risk/impact/compare-queues.js'
 import { frequentTimeouts, queueCases } from '../../risk/impact/queue-cases.js'
@@ -22,7 +22,7 @@ for (const [name, servicesAt] of Object.entries({
   const cells = loads.map((load) => {
     const services = servicesAt(load)
     const runs = seeds.map((seed) => compareQueues(services, { seed, requests }))
-    // The mean over the seeds: what is left is the model's error, and a third of the noise.
+    // Averaging over three seeds leaves the model's error and a third of the noise variance.
     const errors = services.map((_, at) => {
       const mean = (of: 'utilisationError' | 'responseError'): number =>
         Math.abs(runs.reduce((sum, run) => sum + run[at]![of], 0) / seeds.length)

@@ -1,15 +1,15 @@
-/** How good rankings are: the place of the right answer in each, where a tie counts against it. */
+/** Measures rankings by the rank of the right answer. A tie counts against it. */
 
 export interface RankFigures {
   readonly cases: number
   readonly hitAt1: number
   readonly hitAt3: number
   readonly meanRank: number
-  /** Where the share of hits at 1 lies with 95 % certainty, by Wilson's interval. */
+  /** The 95% Wilson interval of `hitAt1`. */
   readonly hitAt1Between: readonly [low: number, high: number]
 }
 
-/** Places from 1; an answer that was not named has a place beyond all that were. */
+/** Ranks start at 1. An answer that was not named ranks after all that were. */
 export function rankFigures(ranks: readonly number[]): RankFigures {
   const upTo = (last: number): number => ranks.filter((rank) => rank <= last).length
   return {
@@ -21,7 +21,7 @@ export function rankFigures(ranks: readonly number[]): RankFigures {
   }
 }
 
-/** `isAhead(other)`: not worse than the right answer. */
+/** Returns the rank of `right`. `isAhead` must be true for every answer that scores at least as well. */
 export function rankOf<T>(answers: readonly T[], right: T, isAhead: (other: T) => boolean): number {
   return 1 + answers.filter((other) => other !== right && isAhead(other)).length
 }

@@ -1,12 +1,12 @@
-/** What `npm run evaluate` says about one public data set. */
+/** The report of `npm run evaluate` on one data set. */
 import type { Json } from '../../../src/signing/index.js'
 
 export interface Table {
-  /** What the cells are: "AUC, higher is better". */
+  /** Describes the cells, such as "AUC, higher is better". */
   readonly caption: string
-  /** The first names what a row stands for: "project". */
+  /** The first column names what a row is, such as "project". */
   readonly columns: readonly string[]
-  /** A name, then a figure for each further column; null: there is none. */
+  /** Each row has a name and a figure for each further column. Null is a missing figure. */
   readonly rows: readonly (readonly [name: string, ...figures: (number | string | null)[]])[]
   /** Decimal places of the figures. */
   readonly digits: number
@@ -14,14 +14,14 @@ export interface Table {
 
 export interface Section {
   readonly title: string
-  /** How the figures were made, so that somebody else gets the same: what was learned from, what was judged. */
+  /** How to reproduce the figures: which data was used for training, and which for testing. */
   readonly protocol: readonly string[]
   readonly tables: readonly Table[]
-  /** The same figures for programs, not rounded; the protocol is added to them. */
+  /** The unrounded figures for `--json`. The protocol is added to them. */
   readonly json: Readonly<Record<string, Json>>
 }
 
-/** Judges whatever projects or systems the folder has; throws when it is not laid out as expected. */
+/** Evaluates all projects or systems in the folder. Throws if its layout is not the expected one. */
 export type Evaluate = (folder: string) => Promise<Section>
 
 export function sectionLines(section: Section): string[] {

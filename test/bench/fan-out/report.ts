@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- --fan-out`: how soon 10,000 watchers of one server have a change, and what a watcher costs: an
- * edge here and a member of etcd, one after the other, watched by the same program.
+ * `npm run bench -- --fan-out`: measures how soon 10,000 watchers of one server receive a change, and what a watcher
+ * costs. The same program watches first an edge, then a member of etcd.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -23,7 +23,7 @@ export async function runFanOut(flags: {
   readonly json?: boolean
 }): Promise<number> {
   const size = flags.quick === true ? quick : full
-  // Says what to install before anything is started.
+  // Fails early if etcd is not installed.
   etcdVersion()
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-fan-out-'))
   const cluster = await startBenchCluster()
@@ -71,7 +71,7 @@ async function measure(source: Source, { watchers, changes }: typeof full) {
     firstMs: spread(times.first),
     p99Ms: spread(times.p99),
     lastMs: spread(times.last),
-    /** From the first watcher to the last one: what handing out takes, whatever came before. */
+    /** The time from the first watcher to the last one, which is the cost of the fan-out alone. */
     handingOutMs: spread(times.last.map((last, n) => last - (times.first[n] ?? 0))),
   }
 }

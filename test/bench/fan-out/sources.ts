@@ -1,4 +1,4 @@
-/** One edge of three nodes here, one of three members of etcd there: what watchers are given. */
+/** The servers to watch: an edge in front of three nodes, and one of three etcd members. */
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import grpc from '@grpc/grpc-js'

@@ -1,15 +1,17 @@
-/** What watchers need to know of a server: both systems are watched by the same program. */
+/** Describes a server to the watcher program, which is the same for both systems. */
 export interface Watched {
   readonly url: string
-  /** PEM; absent: without TLS. */
+  /** The CA certificate in PEM. Without it the connection is plain text. */
   readonly ca?: string
-  /** Of the gRPC method. */
+  /** The path of the gRPC method. */
   readonly path: string
   /** The first message, in base64. */
   readonly request: string
-  /** It answers once the client has said its last word; etcd takes further requests on the stream. */
+  /**
+   * True if the server answers only after the client half-closes the stream. etcd needs it open for further requests.
+   */
   readonly answersWhenEnded: boolean
-  /** Stands in each change, and in nothing else that is sent. */
+  /** A text that occurs in each change, and in no other message. */
   readonly marker: string
 }
 

@@ -1,6 +1,7 @@
 /**
- * Many watchers of one server in a process of their own, over gRPC as raw HTTP/2: a client library would cost more
- * than what is measured. For each change it tells its parent when the first, nearly all and all of them had it.
+ * A process with many watchers of one server. It speaks gRPC as raw HTTP/2, because a client library would cost more
+ * than the server. For each change it reports to its parent when the first watcher, 99% and all of them had received
+ * it.
  */
 import http2 from 'node:http2'
 import { percentile } from '../cost.js'
@@ -9,7 +10,7 @@ import type { Watched } from './watched.js'
 
 const watched = JSON.parse(process.argv[2] ?? '') as Watched
 const size = Number(process.argv[3])
-/** As many as services on some machines would have, each with several watches. */
+/** Watchers share connections, like services that have several watches each. */
 const connections = 100
 const openedAtOnce = 500
 
@@ -19,7 +20,7 @@ function tell(message: CrowdHeard | 'open'): void {
   process.send?.(message)
 }
 
-/** Before each message of gRPC: whether it is compressed, and its length. */
+/** Each gRPC message starts with a compression flag and its length. */
 const headBytes = 5
 
 function framed(message: Buffer): Buffer {
@@ -41,7 +42,7 @@ function heard(): void {
   heardAt = []
 }
 
-/** Resolves with the first answer: the watch stands. */
+/** Resolves on the first response, which shows that the watch is established. */
 function follow(session: http2.ClientHttp2Session): Promise<void> {
   return new Promise((resolve) => {
     const stream = session.request({
@@ -53,7 +54,7 @@ function follow(session: http2.ClientHttp2Session): Promise<void> {
     let unread = Buffer.alloc(0)
     stream.on('data', (bytes: Buffer) => {
       resolve()
-      // A message may come in two pieces, and more than one in a piece.
+      // A chunk may hold part of a message, or several messages.
       unread = Buffer.concat([unread, bytes])
       while (unread.length >= headBytes) {
         const end = headBytes + unread.readUInt32BE(1)

@@ -1,4 +1,4 @@
-/** One cluster, through our client library: whole changes, its cost at rest, and a lost leader. */
+/** Measures one cluster through the client library: whole changes, idle cost, and failover. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CountersignClient } from '../../../src/client/index.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
@@ -13,17 +13,17 @@ import type { Measured, Measurements } from './goals.js'
 
 /** A proposal and two approvals. */
 const commandsOfChange = 3
-/** Between the steps of a change that people make. */
+/** The pause between the steps of a change, as if people made them. */
 const stepMs = 1000
-/** For the checkpoint that follows a change. */
+/** The wait for the checkpoint that follows a change. */
 const settleMs = 3000
-/** More leaders that come back within a minute are taken for pauses of the machines, and waited for. */
+/** If more frozen leaders came back within a minute, followers would assume machine pauses and wait longer. */
 const frozenTrials = 3
 
 export async function measureChanges(
   sizes: {
     readonly changes: number
-    /** So long the nodes come to rest after the load, and so long they are then watched. */
+    /** The nodes settle for this long after the load, and are then measured for the same time. */
     readonly idleSeconds: number
     readonly failovers: number
   },
@@ -40,10 +40,10 @@ export async function measureChanges(
   try {
     progress('log entries of a change')
     const entries = await entriesOfChange(cluster, client)
-    // Before the load: for a minute or two after it has made heartbeats late, followers are more patient.
+    // This runs before the load. Load delays heartbeats, and followers then keep longer timeouts for a minute or two.
     const frozen = await failover('frozen', frozenTrials)
     progress('whole changes')
-    // A node that has run for a while has compiled its code.
+    // Warms up the nodes' JIT compiler.
     await changeLoad(cluster, client, { clients: 32, changes: 2 * changes })
     const many = await changeLoad(cluster, client, { clients: 32, changes: 5 * changes })
     const single = await changeLoad(cluster, client, { clients: 1, changes })
@@ -64,7 +64,7 @@ export async function measureChanges(
   }
 }
 
-/** With all that the nodes add: ticks, the risk report, checkpoints. */
+/** Counts the log entries of one change, including those that nodes add: ticks, the risk report, checkpoints. */
 async function entriesOfChange(cluster: BenchCluster, client: CountersignClient): Promise<number> {
   const rules = await rulesInForce(cluster, client)
   const committed = async () => (await client.status()).commitIndex
@@ -80,7 +80,7 @@ async function entriesOfChange(cluster: BenchCluster, client: CountersignClient)
   return (await committed()) - before
 }
 
-/** Both clusters rest at the same time. */
+/** Measures the idle processor use of both clusters at the same time. */
 async function measureIdle(
   { running }: BenchCluster,
   seconds: number,
@@ -99,7 +99,7 @@ async function measureIdle(
   }
 }
 
-/** Of the busiest process, which is the leader. */
+/** Returns the percentage of a core that the busiest process uses. That process is the leader. */
 async function idlePercent(
   processes: readonly { readonly pid: number | undefined }[],
   seconds: number,

@@ -1,6 +1,6 @@
 /**
- * What a person or a service waits for, the goal for each, and whether a measurement meets it. Every goal is a ratio
- * to something that is measured in the same run: absolute times differ by a factor of two between similar machines.
+ * The performance goals, and the check of measurements against them. Every goal is a ratio to a baseline from the same
+ * run, because absolute times differ by a factor of two between similar machines.
  */
 
 type Unit = 'ms' | '/s' | 'MiB' | '%' | 'entries'
@@ -8,9 +8,9 @@ type Unit = 'ms' | '/s' | 'MiB' | '%' | 'entries'
 export interface Goal {
   readonly what: string
   readonly unit: Unit
-  /** What is measured beside it, in the same unit. */
+  /** The name of the baseline, which is measured in the same unit. */
   readonly beside: string
-  /** A multiple of what is beside it. Rates must reach it, all else stay within it. */
+  /** The goal as a multiple of the baseline. It is a minimum for rates, and a maximum for everything else. */
   readonly bound: number
 }
 
@@ -56,7 +56,7 @@ export type GoalName = keyof typeof goals
 export interface Measured {
   readonly value: number
   readonly beside?: number | undefined
-  /** Of the log, where the goal is about its length. */
+  /** The length of the log, for goals that depend on it. */
   readonly entries?: number
 }
 
@@ -65,7 +65,7 @@ export type Measurements = Partial<Readonly<Record<GoalName, Measured>>>
 export interface Row {
   readonly name: GoalName
   readonly goal: Goal
-  /** Null, here and below: not measured. */
+  /** This field and the next two are null if not measured. */
   readonly value: number | null
   readonly beside: number | null
   readonly isMet: boolean | null
@@ -84,7 +84,7 @@ export function judge(measurements: Measurements): readonly Row[] {
   })
 }
 
-/** In Markdown, as docs/performance.md has it. */
+/** Returns the lines of the Markdown table in docs/performance.md. */
 export function tableOf(rows: readonly Row[]): readonly string[] {
   const head = ['measure', 'Countersign', 'beside it', 'ratio', 'goal', 'met']
   const body = rows.map(cellsOf)

@@ -19,11 +19,11 @@ const quick: typeof full = {
   ...{ approvals: 6, restarts: 1, changes: 100, idleSeconds: 5, failovers: 3, watched: 20 },
   ...{ scale: 0.1, pointSecondsMax: 2, entries: 5000, fillSecondsMax: 60, history: 20_000 },
 }
-/** The cost of a longer log is set against that of this one. */
+/** The log length that is the baseline for the cost of a longer log. */
 const shortLog = 10_000
 const slowBareNode = 'NODE_EXTRA_CA_CERTS is set. That slows bare Node, and flatters `approve`.'
 
-/** Resolves to the exit status: 1 when a measurement failed, 2 for a wrong use. A missed goal is only printed. */
+/** Resolves to the exit status: 1 if a measurement failed, 2 for a usage error. A missed goal is only printed. */
 export async function runGoals(flags: BenchFlags): Promise<number> {
   const sizes = flags.quick === true ? quick : full
   const longLog = Number(flags.entries ?? sizes.history)
@@ -89,7 +89,9 @@ async function measureReaders(sizes: typeof full, withEtcd: boolean): Promise<Me
   }
 }
 
-/** `own`: measured through our command line and client library. etcd's figures are put beside them. */
+/**
+ * `own` holds the figures measured through the command line and the client library. They get etcd's as their baseline.
+ */
 async function measureBesideEtcd(
   sizes: typeof full,
   withEtcd: boolean,
@@ -129,7 +131,7 @@ async function measureBesideEtcd(
   }
 }
 
-/** A window is long enough to hold its share of the snapshots. */
+/** Each window is long enough to include its share of snapshots. */
 async function measureHistory(entries: number): Promise<Measurements> {
   const windowAt = (point: number) => Math.max(shortLog, Math.round(point / 5))
   const [short, long] = await curveByEntries({ points: [shortLog, entries], windowAt, progress })

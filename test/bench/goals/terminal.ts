@@ -1,4 +1,6 @@
-/** What a person at a terminal waits for: `approve` beside a Node that does nothing, and `up`. */
+/**
+ * Measures what a person at a terminal waits for: `approve`, compared with starting an empty Node process, and `up`.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -31,7 +33,7 @@ export async function measureTerminal(sizes: {
   }
 }
 
-/** Each approval is followed by a bare start, so that both see the same machine. */
+/** Each approval is followed by the start of an empty Node process, so that both see the same machine load. */
 async function approvals(directory: string, count: number) {
   const ours: number[] = []
   const bare: number[] = []

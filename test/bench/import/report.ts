@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- --import`: many settings of one file: `countersign import` and the approvals of its changes, beside
- * a loop of `etcdctl put`, as somebody would write it who has the same file and etcd.
+ * `npm run bench -- --import`: times `countersign import` of a file with many settings, and the approval of its
+ * changes. The baseline is a shell loop of `etcdctl put`.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -21,7 +21,7 @@ interface Imported {
   }
 }
 
-/** Resolves to the exit status: 2 for a wrong use, else 0. */
+/** Resolves to the exit status: 2 for a usage error, else 0. */
 export async function runImport(flags: {
   readonly quick?: boolean
   readonly json?: boolean

@@ -1,13 +1,13 @@
-/** Whether each aim is met, and if not, by how much it is missed. */
+/** Checks whether each aim of the comparison is met, and by how much it is missed. */
 import { median } from '../cost.js'
 import type { Comparison } from './compare.js'
 import { figureKinds, type Figure } from './figures.js'
 
 export interface Judged {
   readonly aim: string
-  /** 1 or more: met. By round. */
+  /** Per round, the result divided by the aim. The aim is met at 1 or more. */
   readonly shares: readonly number[]
-  /** Of the median; null when nothing was measured. */
+  /** True if the median meets the aim. Null if nothing was measured. */
   readonly isMet: boolean | null
   readonly verdict: string
 }
@@ -28,8 +28,8 @@ export function judgeAims({ figures, ed25519Bounds }: Comparison): readonly Judg
 }
 
 /**
- * One stream shall do 1.5 times etcd's best put rate, or half of what the machine's Ed25519 speed
- * allows, whichever is lower in the round. Both are reported, and the lower one is the aim.
+ * The aim for one stream is the lower of two rates in each round: 1.5 times etcd's best put rate, and half of what the
+ * machine's Ed25519 speed allows. Both are reported too.
  */
 function judgeStream(figure: Figure, bounds: readonly number[]): readonly Judged[] {
   const byPut = figure.ratios.map((ratio) => ratio / 1.5)

@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- --peer etcd`: etcd and this build in turn, on the same loopback, disk and
- * processors, called by the same gRPC library, with commands of the same size, all signed before the
- * clock starts. Each figure is a ratio within one round; over the rounds its spread is shown.
- * Absolute values are printed too, and mean little on a shared machine.
+ * `npm run bench -- --peer etcd`: measures etcd and this build in turn, on the same loopback, disk and processors. Both
+ * are called through the same gRPC library, with commands of the same size that are signed before the clock starts.
+ * Each figure is a ratio within one round, shown with its spread over the rounds. Absolute values are printed too, but
+ * mean little on a shared machine.
  */
 import { cores } from '../cost.js'
 import { verificationsPerSecond } from '../floors.js'
@@ -14,16 +14,16 @@ import { measureRound, type RoundOptions } from './round.js'
 export interface ComparisonOptions extends RoundOptions {
   readonly rounds: number
   readonly commandBytes: number
-  /** Without it only this build is measured, and there are no ratios. */
+  /** If false, only this build is measured, and there are no ratios. */
   readonly withEtcd: boolean
   readonly progress: (line: string) => void
 }
 
 export interface Comparison {
   readonly figures: readonly Figure[]
-  /** Commands a second of three nodes that do nothing but verify: cores / (3 x one check). */
+  /** Per round, the commands per second of three nodes that only verify signatures: cores / (3 x time of one check). */
   readonly ed25519Bounds: readonly number[]
-  /** What could not be measured, and why. */
+  /** The measurements that failed, each with its reason. */
   readonly failures: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** Three real nodes of this build as a {@link System}: TLS, signatures and approvals as always. */
+/** Three real nodes of this build as a {@link System}, with TLS, signatures and approvals. */
 import path from 'node:path'
 import type { CountersignClient } from '../../../src/client/index.js'
 import { changesMethods, configMethods } from '../../../src/wire/index.js'
@@ -9,7 +9,7 @@ import { MemberCalls } from './member-calls.js'
 import type { Attempt, Call, Lane, Member, System } from './system.js'
 
 const readPath = '/prod/bench/read'
-/** Longer than any failover takes, so that an attempt that hangs is no failed one. */
+/** Longer than any failover, so that an attempt can wait for the new leader. */
 const attemptMs = 5_000
 
 export async function startCountersignSystem(valueBytes: number): Promise<System> {
@@ -143,7 +143,7 @@ class CountersignSystem implements System {
     return proposal(this.#cluster, { path: freshPath(), modRevision: 0, value: 1 })
   }
 
-  /** A proposal and its withdrawal: what is open stays bounded by the number of lanes. */
+  /** Each unit of work is a proposal and its withdrawal, so there is at most one open change per lane. */
   #lanes(count: number, lanes: number, calls: (message: Pair) => Lane[number]): readonly Lane[] {
     const pairs = Math.max(1, Math.ceil(count / lanes / 2))
     return Array.from({ length: lanes }, () =>

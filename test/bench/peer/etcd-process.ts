@@ -1,4 +1,4 @@
-/** A throw-away cluster of three etcd processes (Debian's `etcd-server`), at etcd's own defaults. */
+/** A temporary cluster of three etcd processes (Debian's `etcd-server`) with etcd's default settings. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { closeSync, mkdirSync, openSync } from 'node:fs'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -12,7 +12,7 @@ const readyWithinMs = 60_000
 
 const running = new Set<ChildProcess>()
 
-// Whatever ends this program, it leaves no etcd behind.
+// Leaves no etcd running when this program exits.
 process.once('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
@@ -35,7 +35,7 @@ export interface EtcdProcesses {
   remove(): Promise<void>
 }
 
-/** The installed version; throws with what to install. */
+/** Returns the installed version. If there is none, the error says what to install. */
 export function etcdVersion(): string {
   const asked = spawnSync('etcd', ['--version'], { encoding: 'utf8' })
   const version = /etcd Version: (\S+)/.exec(asked.stdout)?.[1]

@@ -1,4 +1,4 @@
-/** etcd as a {@link System}: plain puts without TLS, the cheapest way that etcd has. */
+/** etcd as a {@link System}. It uses plain puts without TLS, which is etcd's cheapest way to write. */
 import { randomBytes } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -7,7 +7,7 @@ import { loadSync } from '@grpc/proto-loader'
 import { startEtcd, type EtcdMember } from './etcd-process.js'
 import type { Attempt, Lane, Member, System } from './system.js'
 
-/** From dist/test/bench/peer/ to the source: the compiler copies no .proto. */
+/** The path leads from dist/ back to the source, because the compiler does not copy .proto files. */
 const protoFile = fileURLToPath(new URL('../../../../test/bench/peer/etcd.proto', import.meta.url))
 
 interface Answer {
@@ -38,11 +38,11 @@ interface Api {
 }
 
 const callDeadlineMs = 30_000
-/** Longer than any failover takes, so that an attempt that hangs is no failed one. */
+/** Longer than any failover, so that an attempt can wait for the new leader. */
 const attemptMs = 5_000
 const statusMs = 500
 
-/** `commandBytes`: key and value together, as the request carries them. */
+/** `commandBytes` is the size of an encoded request, key and value together. */
 export async function startEtcdSystem(commandBytes: number): Promise<System> {
   const processes = await startEtcd()
   return new EtcdSystem(processes, commandBytes)
@@ -81,7 +81,7 @@ class EtcdSystem implements System {
         member.signal('SIGCONT')
       },
       start: () => {
-        // Its old channel backs off, and would make a member that is back look gone.
+        // The old channel is in backoff, and would make the restarted member look unreachable.
         this.#forget(member.id)
         member.start()
       },

@@ -1,4 +1,4 @@
-/** Names of what is measured, with the aim of each. */
+/** The figures of the comparison, each with its aim. */
 
 /** Larger is better for a rate, smaller for everything else. */
 export type Sense = 'rate' | 'cost'
@@ -7,7 +7,7 @@ export interface FigureKind {
   readonly name: string
   readonly unit: '/s' | 'ms' | 'MiB'
   readonly sense: Sense
-  /** How many times better than etcd it shall be; null: reported only. */
+  /** How many times better than etcd this build should be. Null if the figure is only reported. */
   readonly aim: number | null
 }
 
@@ -17,7 +17,7 @@ export const losses = ['killed', 'frozen'] as const
 export const figureKinds = {
   writes: (clients: number) => kind(`writes/s, ${clients} client(s)`, '/s', 'rate', 1),
   writeLatency: (clients: number) => kind(`write p50, ${clients} client(s)`, 'ms', 'cost', null),
-  // Its aim is the lower one of two, see aims.ts.
+  // The aim of this figure is computed in aims.ts.
   stream: kind('writes/s, one stream (etcd: its best put rate)', '/s', 'rate', null),
   reads: (clients: number) => kind(`linearizable reads/s, ${clients} client(s)`, '/s', 'rate', 1),
   singleReads: (clients: number) =>
@@ -47,7 +47,7 @@ function kind(
   return { name, unit, sense, aim }
 }
 
-/** A round in which one of the two failed gives no ratio. */
+/** A round in which either system failed gives no ratio. */
 export function ratiosOf(
   sense: Sense,
   etcd: readonly number[],

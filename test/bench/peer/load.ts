@@ -1,4 +1,4 @@
-/** Closed-loop load of prepared calls, ended by the work or by the clock. */
+/** Closed-loop load of prepared calls. It ends when the work or the time runs out. */
 import { median } from '../cost.js'
 import type { Lane, System } from './system.js'
 
@@ -7,7 +7,7 @@ export interface Rate {
   readonly p50Ms: number
 }
 
-/** Every lane at once. None begins new work after `secondsMax`. */
+/** Runs all lanes at once. No lane begins new work after `secondsMax`. */
 export async function rateOf(lanes: readonly Lane[], secondsMax = Infinity): Promise<Rate> {
   const latencies: number[] = []
   const begin = performance.now()
@@ -29,8 +29,8 @@ export async function rateOf(lanes: readonly Lane[], secondsMax = Infinity): Pro
 }
 
 /**
- * Commits so many commands, in portions: what is prepared ahead must not itself fill the memory of
- * this process. Throws when it takes longer than `secondsMax`.
+ * Commits `entries` commands. They are prepared in portions, so that they do not fill the memory of this process.
+ * Throws if it takes longer than `secondsMax`.
  */
 export async function fill(
   system: System,

@@ -1,6 +1,6 @@
 /**
- * One call to exactly one node of this build, without the client's search for a leader and its
- * retries. A channel that failed is dropped and the next call dials anew, as etcd's adapter does.
+ * Calls one given node of this build, without the client's leader search and retries. A failed channel is dropped and
+ * the next call reconnects, as in etcd-system.ts.
  */
 import { setMaxListeners } from 'node:events'
 import { toBuffer } from '../../../src/base/bytes.js'
@@ -14,7 +14,7 @@ export class MemberCalls {
   readonly #closing = new AbortController()
 
   constructor(options: { readonly ca: string; readonly addresses: ReadonlyMap<string, string> }) {
-    // Each pending call listens to it; Node warns of eleven.
+    // Each pending call listens to this signal, and Node warns about more than ten listeners.
     setMaxListeners(0, this.#closing.signal)
     this.#connections = new Connections({ ca: options.ca })
     this.#addresses = options.addresses

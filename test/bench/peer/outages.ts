@@ -1,14 +1,14 @@
-/** Leaders lost and members restarted, timed until the cluster does its work again. */
+/** Times failovers and restarts until the cluster works again. */
 import { firstSuccess, untilShown } from './probe.js'
 import { rateOf } from './load.js'
 import type { Member, System } from './system.js'
 
 const withinMs = 120_000
 
-/** Milliseconds from the signal until a survivor commits a command. */
+/** Returns the milliseconds from the signal until a survivor commits a command. */
 export async function failoverMs(system: System, loss: 'killed' | 'frozen'): Promise<number> {
   const leader = await system.leader()
-  // Warms the connections, as a client in use has them.
+  // Opens the connections, which an active client would already have.
   await rateOf(system.commands(4, 1))
   const attempt = system.write()
   const survivors = othersOf(system, leader)
@@ -33,8 +33,8 @@ export async function failoverMs(system: System, loss: 'killed' | 'frozen'): Pro
 }
 
 /**
- * Milliseconds from the start of a killed follower's process until it shows, by itself, a command
- * that was committed while it was away.
+ * Returns the milliseconds from restarting a killed follower until a local read there shows a command that was
+ * committed while it was down.
  */
 export async function restartFollowerMs(system: System): Promise<number> {
   const leader = await system.leader()
@@ -50,7 +50,7 @@ export async function restartFollowerMs(system: System): Promise<number> {
   return tookMs
 }
 
-/** Milliseconds from the start of all processes, killed before, until any of them commits. */
+/** Kills all members, and returns the milliseconds from their restart until one of them commits. */
 export async function restartAllMs(system: System): Promise<number> {
   const members = system.members()
   await Promise.all(members.map((member) => member.kill()))

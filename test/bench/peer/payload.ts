@@ -1,6 +1,6 @@
 /**
- * The size of a command, the same for both systems: the mean of what this build sends in the bench,
- * one proposal and one withdrawal in turn. A put of etcd has as many bytes, its key among them.
+ * Returns the command size that both systems use: the mean of a proposal and a withdrawal of this build. An etcd put
+ * gets the same size, including its key.
  */
 import { changesMethods } from '../../../src/wire/index.js'
 import { generateSigners } from '../bench-cluster.js'

@@ -1,18 +1,17 @@
 /**
- * How long until a cluster does something again. Both systems are asked in the same way, so that
- * neither is charged for the manners of a client library.
+ * Polls a cluster until it works again. Both systems are polled in the same way, so that the retry policy of a client
+ * library affects neither.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Attempt } from './system.js'
 
 const everyMs = 10
-/** A local read answers or refuses at once, so the next one may follow closely. */
+/** A local read succeeds or fails at once, so a short pause is enough. */
 const pauseMs = 5
 
 /**
- * A new attempt every 10 ms, at each member in turn, whatever became of those before: one that
- * hangs, as at a member that forwards to a dead leader, holds up no other. Resolves with the first
- * that succeeds.
+ * Starts an attempt every 10 ms, at each member in turn, and resolves on the first success. Attempts do not wait for
+ * each other, because one may hang at a member that forwards to a dead leader.
  */
 export async function firstSuccess(
   attempt: Attempt,
@@ -35,7 +34,7 @@ export async function firstSuccess(
   if (!state.isDone) throw new Error(`nothing succeeded within ${withinMs} ms`)
 }
 
-/** Asks one member until it succeeds. */
+/** Repeats an attempt at one member until it succeeds. */
 export async function untilShown(
   attempt: Attempt,
   memberId: string,

@@ -1,4 +1,4 @@
-/** Prints the comparison with a peer system: a line a figure with its spread, a line an aim. */
+/** Prints the comparison with a peer system: one line per figure with its spread, and one per aim. */
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
 import { judgeAims, type Judged } from './aims.js'
@@ -16,10 +16,7 @@ const quick = {
   ...{ entries: 5_000, fillSecondsMax: 120 },
 }
 
-/**
- * Resolves to the exit status: 2 for a wrong use, 1 when something could not be measured. An aim
- * that is missed is no failure of the bench.
- */
+/** Resolves to the exit status: 2 for a usage error, 1 if a measurement failed. A missed aim is not a failure. */
 export async function runComparison(flags: BenchFlags): Promise<number> {
   const usual = flags.quick === true ? quick : full
   const rounds = Number(flags.rounds ?? usual.rounds)

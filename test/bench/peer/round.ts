@@ -1,4 +1,4 @@
-/** Everything that is measured of one system in one round. A part that fails leaves out its figure. */
+/** Measures one system for one round. If a part fails, its figure is left out. */
 import { median, residentMiB } from '../cost.js'
 import { diskMiB } from '../disk-use.js'
 import { clientCounts, figureKinds, losses, type FigureKind } from './figures.js'
@@ -9,7 +9,7 @@ import type { Call, Lane, System } from './system.js'
 export interface RoundOptions {
   /** 1 is the full work, 0.1 a tenth. */
   readonly scale: number
-  /** One rate is measured for at most so long. */
+  /** The time limit for measuring one rate. */
   readonly pointSecondsMax: number
   /** Entries that are written before memory, disk, failovers and restarts are measured. */
   readonly entries: number
@@ -20,7 +20,7 @@ export interface RoundOptions {
 
 export interface RoundReport {
   readonly say: (line: string) => void
-  /** NaN: it failed. */
+  /** Records a figure. The value is NaN if the measurement failed. */
   readonly note: (kind: FigureKind, value: number) => void
   readonly failed: (what: string, why: unknown) => void
 }
@@ -77,7 +77,7 @@ export async function measureRound(
       return (await rate(lanes)).perSecond
     }
     const usual = await point(figureKinds.reads(clients), () => readsPerSecond(() => system.read()))
-    // One client shares no stream.
+    // A single client has no stream to share.
     if (clients === 1) continue
     if (singleRead === null) report.note(figureKinds.singleReads(clients), usual)
     else await point(figureKinds.singleReads(clients), () => readsPerSecond(singleRead))

@@ -1,26 +1,26 @@
-/** What the comparison asks of a cluster: the same program measures both through it. */
+/** The interface through which the comparison measures both systems. */
 
 /** Resolves when the cluster has answered. */
 export type Call = () => Promise<unknown>
-/** Calls that follow each other and belong together: the clock does not stop between them. */
+/** Consecutive calls that belong together. The time limit never cuts between them. */
 export type Work = readonly Call[]
-/** One client's work, one after the other. */
+/** One client's work, which runs in sequence. */
 export type Lane = readonly Work[]
 
-/** One attempt at this member and no other; rejects when it does not do it. */
+/** Tries an operation once, at the given member only. Rejects if it fails. */
 export type Attempt = (memberId: string) => Promise<unknown>
 
 /** One process of the cluster. */
 export interface Member {
   readonly id: string
   readonly pid: number
-  /** Its data directory. */
+  /** The member's data directory. */
   readonly directory: string
   kill(): Promise<void>
   freeze(): void
   thaw(): void
   start(): void
-  /** It takes part again. Each system is asked in its own way: what is timed does not wait for it. */
+  /** Resolves when the member serves again. Each system checks this in its own way, so it is never part of a timing. */
   ready(): Promise<void>
 }
 
@@ -30,31 +30,31 @@ export interface System {
   readonly members: () => readonly Member[]
   leader(): Promise<Member>
   /**
-   * About `count` calls, prepared before the clock starts: each commits one fresh command and
-   * resolves when it is applied. Commands are as long in both systems, see payload.ts.
+   * Prepares about `count` calls before the clock starts. Each commits one new command and resolves when it is applied.
+   * Commands have the same size in both systems (payload.ts).
    */
   commands(count: number, lanes: number): readonly Lane[]
-  /** As `commands`, over one stream; null when the system has none. */
+  /** Like `commands`, but over one stream. Returns null if the system has no such stream. */
   streamed(
     count: number,
     inFlight: number,
   ): { readonly lanes: readonly Lane[]; end(): Promise<void> } | null
-  /** Writes what `read` reads: one value as long as a command. */
+  /** Writes the value that `read` reads. It has the size of a command. */
   prepareRead(): Promise<void>
-  /** One linearizable read of that value, answered by the leader. */
+  /** Makes one linearizable read of that value at the leader. */
   read(): Promise<unknown>
-  /** The same read, never over a shared stream. Null: `read` is such a call already. */
+  /** Returns the same read as a call that shares no stream, or null if `read` is already such a call. */
   singleRead(): Promise<Call | null>
   /**
-   * Milliseconds from the sending of a write to its arrival at a watcher, one after the other. What
-   * is written is one put there, and the last approval of a change here.
+   * Makes `count` writes in sequence, and returns the milliseconds until each reached a watcher. A write is a put in
+   * etcd, and the last approval of a change in Countersign.
    */
   watched(count: number): Promise<readonly number[]>
-  /** One fresh command; every attempt sends the same bytes and resolves when it is committed. */
+  /** Prepares one new command. Every attempt sends the same bytes and resolves when the command is committed. */
   write(): Attempt
   /**
-   * Commits one more command; an attempt then asks a member by itself, without the leader, and
-   * rejects until that member shows the command.
+   * Commits one more command. The returned attempt reads locally at a member, and rejects until that member has the
+   * command.
    */
   mark(): Promise<Attempt>
   stop(): Promise<void>

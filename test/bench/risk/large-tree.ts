@@ -1,7 +1,4 @@
-/**
- * A configuration of a hundred thousand paths with a past and with open changes, out of a machine that was
- * given all of it as signed entries.
- */
+/** Builds a large configuration with past and open changes, by applying signed entries to a state machine. */
 import type { Json } from '../../../src/signing/index.js'
 import { StateMachineHarness, day, hour, minute } from '../../support/state-machine/harness.js'
 
@@ -15,7 +12,7 @@ const components = [
   ...['billing', 'session', 'upload', 'report', 'admin'],
 ]
 
-/** What stands in a configuration, in the usual proportions: numbers above all, then switches and names. */
+/** Typical settings in typical proportions: mostly numbers, then switches and names. */
 const keys: readonly (readonly [name: string, valueOf: (n: number) => Json])[] = [
   ['timeout_ms', (n) => 500 + 250 * (n % 12)],
   ['port', (n) => 7000 + (n % 900)],
@@ -30,7 +27,7 @@ const keys: readonly (readonly [name: string, valueOf: (n: number) => Json])[] =
 ]
 const pathsOfService = components.length * keys.length
 
-/** Of past and open changes; half of them touch three paths or fewer, some as many as are judged. */
+/** The numbers of paths in past and open changes. Half have three or fewer, and some as many as a measured change. */
 const usualSizes = [1, 1, 2, 3, 1, 5, 2, 10, 1, 30, 3, 100]
 
 export class LargeTree {
@@ -57,7 +54,7 @@ export class LargeTree {
     this.harness.tick(day)
   }
 
-  /** Changes that were active; each twelfth was taken back. */
+  /** Adds past changes that took effect. Every twelfth one is reverted. */
   live(changes: number): void {
     for (let at = 0; at < changes; at += 1) {
       this.harness.tick(2 * hour)
@@ -83,9 +80,9 @@ export class LargeTree {
     }
   }
 
-  /** New values for some of the paths that are changed at all: one in 25. */
+  /** Returns new values for `paths` paths. Changes start only in the first 25th of the tree. */
   next(paths: number): Values {
-    // Far apart, so that one change after the other meets another service.
+    // The large stride makes consecutive changes touch different services.
     const from = (this.#written * 7919) % Math.ceil(this.#paths / 25)
     this.#written += 1
     return this.values(from, paths, this.#written)

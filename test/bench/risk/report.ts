@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- --risk`: how long a risk report takes, from the state of the machine to the report, for
- * changes of a hundred paths on a large configuration. No change is judged twice.
+ * `npm run bench -- --risk`: measures the time from the state machine to a finished risk report, for changes of a
+ * hundred paths in a large configuration. No change is analysed twice.
  */
 import { atOnce } from '../../../src/base/steps.js'
 import { AnalysisThread } from '../../../src/node/analysis/analysis-thread.js'
@@ -12,7 +12,7 @@ const quick = { paths: 10_000, past: 100, open: 20, judged: 30, warm: 5 }
 const pathsOfChange = 100
 
 interface Times {
-  /** On a machine that others use too, it is nearest to what the work takes. */
+  /** On a shared machine, this percentile is closest to the true cost. */
   readonly p10: number
   readonly p50: number
   readonly p99: number
@@ -64,7 +64,7 @@ async function judge(
   const processorMs: number[] = []
   try {
     for (let at = -warm; at < judged; at += 1) {
-      // The past moves on between two reports, as it does in a cluster.
+      // The history grows between two reports, as it does in a cluster.
       tree.live(1)
       const { changeId } = harness.propose({ by: 'alice', set: tree.next(pathsOfChange) })
       const before = process.cpuUsage()

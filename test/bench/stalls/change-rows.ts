@@ -1,4 +1,4 @@
-/** What writes: signed messages of every kind, over gRPC and HTTP, and what a node does about them by itself. */
+/** The rows that write: signed messages of every kind, over gRPC and HTTP, and the background work that they cause. */
 import { randomBytes } from 'node:crypto'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -24,9 +24,9 @@ import { exporterToken } from './large-cluster.js'
 import { largePath, largeValue, smallPath } from './large-state.js'
 import { fresh, until, type Row, type Scene, type Values } from './scene.js'
 
-/** The watchers of the cluster watch it. */
+/** The prefix that all watchers of the benchmark watch. */
 export const watchedPrefix = '/prod/watched/'
-/** Its changes can be rolled back, by a person or by the detectors. */
+/** Changes under this prefix can be rolled back, by a person or by the detectors. */
 const guardedPrefix = '/prod/guarded/'
 const poster = 'detector-node-1'
 
@@ -117,7 +117,7 @@ async function postErrors(scene: Scene, value: number): Promise<void> {
   await delay(900)
 }
 
-/** As many points as a collector sends at once by default. */
+/** Returns an OTLP request with as many points as a collector sends at once by default. */
 function exported(): RequestInit {
   const dataPoints = [{ timeUnixNano: `${Date.now()}000000`, asDouble: 1 }]
   const metrics = many(8192, (n) => ({

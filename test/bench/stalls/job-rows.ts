@@ -1,4 +1,4 @@
-/** What nodes do with nobody asking, and what operators make them do. The last row stops the cluster. */
+/** The rows for background jobs and operator actions. The last row stops the cluster. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { runProgram } from '../../../cluster/harness/program.js'
@@ -16,14 +16,14 @@ async function causeSnapshot(scene: Scene): Promise<void> {
   const { index } = (await scene.status()).snapshot
   const isSaved = async (): Promise<boolean> => (await scene.status()).snapshot.index > index
   while (!(await scene.status()).snapshot.isSaving && !(await isSaved())) {
-    // Messages count by their bytes, and a reason is the cheapest to judge.
+    // Snapshots are triggered by log bytes, and a long reason adds bytes with the least work.
     const rationale = randomBytes(450_000).toString('hex')
     await scene.act('withdraw', await scene.propose({ [fresh()]: 1 }, { rationale }))
   }
   await until('the snapshot is saved', isSaved)
 }
 
-/** The node that misses a snapshot. */
+/** The id of the node that misses a snapshot. */
 let away = ''
 
 export const jobRows: readonly Row[] = [
@@ -57,7 +57,7 @@ export const jobRows: readonly Row[] = [
       const status = () => scene.status(node).catch(() => undefined)
       running.node(away).start()
       await until('the node answers', async () => (await status()) !== undefined)
-      // Until then it was no member that anybody waits for.
+      // Discards the turns of the node's start, when no request waits for it yet.
       turns.take()
       await until('it has all leaves', async () => {
         const { node: { ready = false } = {}, snapshot, audit } = (await status()) ?? {}

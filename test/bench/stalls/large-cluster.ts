@@ -1,4 +1,4 @@
-/** Three real nodes with a large state, each with the probe, a webhook and a source of signals. */
+/** Three real nodes with a large state, each with the event loop probe, a webhook and a source of signals. */
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -18,14 +18,14 @@ export interface LargeCluster {
   readonly running: RunningCluster
   readonly size: Size
   readonly turns: TurnFile
-  /** That the webhook has received. */
+  /** Returns the number of notices that the webhook has received. */
   notices(): number
   stop(): Promise<void>
 }
 
 export const exporterToken = 'stalls'
 
-/** Runs a file of this folder to its end. */
+/** Runs a program of this folder in a child process, and waits for its exit. */
 export async function runBeside(
   name: string,
   words: readonly string[],
@@ -40,7 +40,7 @@ export async function runBeside(
   if (code !== 0) throw new Error(`${name} has failed`)
 }
 
-/** Builds it, unless the directory holds one. */
+/** Starts the cluster in `directory`, and creates it first if the directory does not exist. */
 export async function startLargeCluster(directory: string, size: Size): Promise<LargeCluster> {
   if (!existsSync(directory)) {
     const made = await runProgram(['init', '--example', '--dir', directory, ...loopbackNodes(3)])
@@ -60,10 +60,10 @@ export async function startLargeCluster(directory: string, size: Size): Promise<
     directory,
     environment: {
       ...turns.environment,
-      // One person sends all that is measured.
+      // One person sends all the load, so the limit per key is lifted.
       COUNTERSIGN_LIMITS_KEY_BYTES_PER_DAY: String(2 ** 40),
       COUNTERSIGN_LIMITS_WATCHERS_MAX: String(2 * size.watchers),
-      // A node that has missed a snapshot has to fetch it.
+      // With no log kept behind a snapshot, a node that has missed one has to fetch it.
       COUNTERSIGN_RAFT_KEPT_ENTRIES: '0',
     },
     readyWithinMs: 600_000,

@@ -1,12 +1,12 @@
-/** What a large cluster holds: its size, and where its values stand. */
+/** The size of the large cluster's state, and the paths of its values. */
 import type { Json } from '../../../src/signing/index.js'
 
 export interface Size {
-  /** Small ones, a thousand in a folder. */
+  /** The number of small values, a thousand per folder. */
   readonly values: number
-  /** Of 80 kB each. */
+  /** The number of values of 80 kB. */
   readonly largeValues: number
-  /** Of one value each, made after all values. One in four was withdrawn, the others took effect. */
+  /** Changes of one value each, made after all values exist. One in four is withdrawn, and the others take effect. */
   readonly closedChanges: number
   readonly openChanges: number
   readonly watchers: number
@@ -24,9 +24,9 @@ export const smallPath = (n: number): string =>
   `/prod/teams/t${Math.floor(n / 1000)}/key-${n % 1000}`
 export const largePrefix = '/prod/routes/'
 export const largePath = (n: number): string => `${largePrefix}table-${n}`
-/** Every tenth closed change wrote it, so its history is long. */
+/** Every tenth closed change writes this path, so its history is long. */
 export const busyPath = '/prod/flags/busy'
-/** Written by the first change, and never again. */
+/** Only the first change writes this path. */
 export const oldPath = '/prod/old/value'
 
 export function smallValue(n: number): Json {

@@ -1,8 +1,8 @@
 /**
- * Gives the nodes of a new example cluster a long history, many times faster than they could live through it: one state
- * machine applies it in memory, and each node starts from the snapshot of that. All signatures are real.
+ * Gives the nodes of a new example cluster a long history, much faster than through Raft. One state machine applies the
+ * history in memory, and each node starts from its snapshot. All signatures are real.
  *
- * A process of its own, for the memory: `node make-history.js DIRECTORY SIZE`, where SIZE is JSON.
+ * It needs much memory, so it runs as its own process: `node make-history.js DIRECTORY SIZE`, where SIZE is JSON.
  */
 import { cp, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -47,7 +47,7 @@ const submit = (message: SignedMessage): void => {
   apply({ kind: 'submit', ...message })
 }
 
-/** Messages live until the next Tick, so that the state forgets them as it would over months. */
+/** Messages expire at the next tick, so that the state forgets them as it would over months. */
 function tick(): void {
   const ms = Math.max(Date.now(), machine.logTime + 1)
   const stamps = [...stampers].map(([node, signer]) => {
@@ -61,7 +61,7 @@ function change(
   puts: readonly (readonly [path: string, value: Json])[],
   end: 'active' | 'withdrawn' | 'open' = 'active',
 ): void {
-  // One person may have only 100 open, and Alice needs hers for what is measured.
+  // A person may have only 100 open changes, and Alice needs hers for the measurements.
   const author = end === 'open' ? 'carol' : 'alice'
   const signer = people.signers[author]
   const notAfter = machine.logTime
@@ -118,7 +118,7 @@ for (const { id: nodeId, incarnation } of genesis.nodes) {
   const epoch = { snapshot, stateDigest, records, leaves: first === null ? leaves : [] }
   await initialiseDataDirectory({ ...identity, directory: data, epoch })
   if (first !== null) {
-    // These two do not name their node.
+    // The state and the audit log do not contain the node's id, so they can be copied.
     for (const part of [dataFiles.state, dataFiles.auditLog]) {
       await rm(path.join(data, part), { recursive: true, force: true })
       await cp(path.join(first, part), path.join(data, part), { recursive: true })

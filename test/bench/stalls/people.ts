@@ -1,4 +1,4 @@
-/** The people of an example cluster, with the keys in its folder. */
+/** Reads the keys of an example cluster's people from its folder. */
 import path from 'node:path'
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import type { BenchPeople } from '../bench-cluster.js'

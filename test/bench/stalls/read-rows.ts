@@ -1,4 +1,4 @@
-/** What reads, over gRPC and HTTP, each with the largest answer that it gives. */
+/** The rows that read, over gRPC and HTTP. Each asks for the largest possible response. */
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
@@ -19,7 +19,7 @@ async function incident(scene: Scene): Promise<string> {
   return newest.changeId
 }
 
-/** From the beginning of the log, until `isEnough`. */
+/** Watches from the beginning of the log until `isEnough` returns true. */
 async function replay(
   scene: Scene,
   prefix: string,
@@ -37,10 +37,10 @@ async function proving(scene: Scene) {
   return scene.connect({ trust: { genesis } })
 }
 
-/** Waits for the first answer. `request` is protobuf. */
+/** Calls a standard gRPC service and waits for the first response. `request` is encoded protobuf. */
 async function standardCall(scene: Scene, method: string, request = Buffer.alloc(0)) {
   const tls = credentials.createSsl(Buffer.from(scene.cluster.running.file.ca))
-  // TLS takes no address for the name of a server.
+  // TLS does not accept an IP address as a server name.
   const name = { 'grpc.ssl_target_name_override': `${scene.leader.id}.node` }
   const client = new Client(scene.leader.client, tls, name)
   const asIs = (bytes: Buffer): Buffer => bytes
@@ -129,7 +129,7 @@ export const rpcRows: readonly Row[] = [
 
 type Address = string | ((scene: Scene) => Promise<string>)
 
-/** Without an address the route itself is asked for. */
+/** Returns a row that fetches the addresses, or the pattern itself if none is given. */
 function route(pattern: string, what = '', ...addresses: readonly Address[]): Row {
   return {
     name: `GET ${pattern}${what && `: ${what}`}`,
@@ -142,7 +142,7 @@ function route(pattern: string, what = '', ...addresses: readonly Address[]): Ro
   }
 }
 
-/** Reads events until so many characters have come. */
+/** Reads an event stream until `length` bytes have arrived. */
 async function events(scene: Scene, address: string, length: number): Promise<void> {
   const { body } = await scene.fetch(address, {
     headers: { accept: 'text/event-stream' },

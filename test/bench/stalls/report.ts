@@ -1,4 +1,7 @@
-/** `npm run bench -- --stalls`: the longest turn that each request and job causes in a large cluster. */
+/**
+ * `npm run bench -- --stalls`: measures the longest event loop turn that each request and job causes in a large
+ * cluster.
+ */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -17,12 +20,12 @@ const watchersOfClient = 100
 
 interface Figures extends Longest {
   readonly name: string
-  /** Terms that began without being asked for. */
+  /** The number of unexpected elections. */
   readonly elections: number
   readonly failure?: string
 }
 
-/** Resolves to the exit status: 1 when a row could not do its work, 2 for a wrong use, else 0. */
+/** Resolves to the exit status: 1 if a row failed, 2 for a usage error, else 0. */
 export async function runStalls(flags: BenchFlags): Promise<number> {
   const words = (flags.only ?? '').toLowerCase().split(',')
   const chosen = rows.filter(({ name }) => words.some((word) => name.toLowerCase().includes(word)))
@@ -71,7 +74,7 @@ const firstStart: Row = {
   },
 }
 
-/** They stay until the clients are closed. */
+/** The watchers stay connected until their clients are closed. */
 const watchers: Row = {
   name: 'all watchers connect',
   covers: [],
@@ -93,7 +96,7 @@ async function drain(events: AsyncIterable<unknown>): Promise<void> {
   try {
     for await (const _event of events) continue
   } catch {
-    // Its client was closed.
+    // The client was closed.
   }
 }
 

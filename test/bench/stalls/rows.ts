@@ -1,4 +1,7 @@
-/** All that is measured, in the order in which it runs. complete.test.ts fails when a node does something else. */
+/**
+ * All rows, in the order in which they run. complete.test.ts fails if a node has an RPC, route or job that is not
+ * covered.
+ */
 import { changeRows } from './change-rows.js'
 import { jobRows } from './job-rows.js'
 import { routeRows, rpcRows } from './read-rows.js'
@@ -6,7 +9,9 @@ import type { Row } from './scene.js'
 
 export const rows: readonly Row[] = [...changeRows, ...rpcRows, ...routeRows, ...jobRows]
 
-/** What no row calls, and why its time does not depend on the size of the state. */
+/**
+ * The RPCs, routes and jobs without a row, each with the reason why its time does not depend on the size of the state.
+ */
 export const notMeasured: Readonly<Record<string, string>> = {
   'Peer.ShowRestore': 'checks one signed document, and needs a restored cluster',
   replacedNodes: 'sends that document',

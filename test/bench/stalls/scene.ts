@@ -1,4 +1,6 @@
-/** What the rows of the benchmark act with: clients, people, and the steps that many of them share. */
+/**
+ * Drives the large cluster for the rows of the benchmark: its clients, its people, and the steps that many rows share.
+ */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ClusterNode } from '../../../src/provisioning/launcher/cluster-file.js'
@@ -22,11 +24,11 @@ import type { LargeCluster } from './large-cluster.js'
 /** One line of the table. */
 export interface Row {
   readonly name: string
-  /** The RPCs (`Config.List`), routes (`GET /values`) and jobs that it makes a node do. */
+  /** The RPCs (`Config.List`), routes (`GET /values`) and jobs that the row exercises. */
   readonly covers: readonly string[]
-  /** That it asks for; absent: none. */
+  /** The number of elections that the row causes on purpose. The default is 0. */
   readonly elections?: number
-  /** Not measured. */
+  /** Preparation, which is not measured. */
   readonly before?: (scene: Scene) => Promise<unknown>
   /** Rejects when the node has not done the work. */
   readonly run: (scene: Scene) => Promise<unknown>
@@ -53,7 +55,7 @@ export class Scene {
   readonly client: CountersignClient
   /** The change that a row's `before` has prepared. */
   changeId = ''
-  /** Requests go there: a stall of the leader is the one that does harm. */
+  /** Requests go to the leader, because its stalls do the most harm. */
   leader: ClusterNode
   readonly #clients: CountersignClient[] = []
 
@@ -72,7 +74,7 @@ export class Scene {
     return this.nodes.findLast(({ id }) => id !== this.leader.id) as ClusterNode
   }
 
-  /** To the leader, unless the options say otherwise. */
+  /** Connects to the leader, unless the options name other addresses. */
   connect(options: Partial<ConnectOptions> = {}): CountersignClient {
     const { ca } = this.cluster.running.file
     const client = connect({ addresses: [this.leader.client], ca, deadlineMs: 120_000, ...options })
@@ -84,7 +86,7 @@ export class Scene {
     for (const client of this.#clients) client.close()
   }
 
-  /** Returns its term. */
+  /** Updates `leader`, and returns its term. */
   async findLeader(): Promise<number> {
     let term = 0
     await until('a node leads', async () => {
@@ -146,7 +148,7 @@ export class Scene {
         const decision = composeDecision({ ...this.head(person), decision: 'approve', change })
         return this.client.decide(sign(decision, this.people.signers[person])).then(
           () => true,
-          // The report has come meanwhile.
+          // A risk report may have arrived in the meantime. Then the approval is repeated.
           (thrown: unknown) => !expect(thrown, 'RISK_CHANGED'),
         )
       })
@@ -177,7 +179,7 @@ export class Scene {
   }
 }
 
-/** Throws again what has another code. */
+/** Rethrows any error that does not have this code. */
 export function expect(thrown: unknown, code: string): true {
   if (thrown instanceof CountersignError && thrown.code === code) return true
   throw thrown

@@ -1,4 +1,4 @@
-/** A whole scrub of a stopped node, which a running one begins only once a day: `node scrub.js NODE.JSON`. */
+/** Runs a whole scrub on a stopped node, because a running node scrubs only once a day: `node scrub.js NODE.JSON`. */
 import { systemClock } from '../../../src/node/clock.js'
 import { loadNodeConfig } from '../../../src/node/config/index.js'
 import { findSelf, readGenesis } from '../../../src/node/membership/identity.js'
@@ -15,7 +15,7 @@ const { snapshots: snapshotStore, ...stores } = await openStores({
   identity,
 })
 const { machine } = await recoverNode({ genesis, clusterId, ...stores, snapshotStore })
-// The start is not what is measured.
+// The probe is loaded only now, so that the start is not measured.
 await new Promise((resolve) => setTimeout(resolve, 10))
 await import('../../../cluster/harness/turn-probe.js')
 await new Promise<void>((resolve, reject) => {
@@ -24,7 +24,7 @@ await new Promise<void>((resolve, reject) => {
   }
   new Scrub({
     ...{ ...stores, snapshotStore, machine, isUnchecked: false, everyHours: 0 },
-    // Its pauses are cut short: what lies between two of them stays the same.
+    // The scrub's pauses are shortened. The work between two pauses stays the same.
     clock: { ...systemClock, after: (_ms, callback) => systemClock.after(1, callback) },
     ...{ log: { info, error: reject }, failed: reject, leavesLost: reject },
   }).now()
