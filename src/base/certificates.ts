@@ -1,10 +1,8 @@
-/** TLS certificates: parsing, validation, reloading from files, and expiry warnings. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { textIn } from './text.js'
 
 export interface CertificateSummary {
-  /** The expiry time, in milliseconds since the Unix epoch. */
   readonly endsAtMs: number
   /** SHA-256 of the whole certificate, in hex. */
   readonly fingerprint: string
@@ -57,7 +55,7 @@ interface IdentityRules {
   readonly anyIssuer?: boolean
 }
 
-/** Returns why this identity cannot replace the current one, as a sentence without a full stop, or null if it can. */
+/** Returns why this identity cannot replace the current one, as a sentence without a full stop, or null. */
 export function identityProblem(
   identity: Identity,
   { nowMs, name, anyIssuer = false }: IdentityRules,
@@ -110,10 +108,7 @@ interface IdentityFiles {
   readonly key: string
 }
 
-/**
- * An identity that follows its files. New connections use renewed files without a restart. The fields change, so read
- * them at each use.
- */
+/** An identity that follows its files, so renewal needs no restart. Read the fields at each use: they change. */
 export interface LiveIdentity extends Identity {
   /** Calls the listener after each change. Returns a function that unsubscribes. */
   onRenewed(listener: () => void): () => void
@@ -234,7 +229,7 @@ export class ReloadingIdentity implements LiveIdentity {
     return { kind: 'refused', problem: why }
   }
 
-  /** Notifies the listeners. One that throws must not stop the others or the next check. */
+  /** A listener that throws must not stop the others or the next check. */
   #notify(): void {
     for (const listener of this.#listeners) {
       try {
@@ -258,10 +253,7 @@ async function readIdentity(files: IdentityFiles): Promise<Identity | string> {
   }
 }
 
-/**
- * Returns a string that changes when a file is written or replaced, or null on error. It costs a quarter as much as
- * reading the files.
- */
+/** Returns a string that changes with the files, or null on error. It costs a quarter of reading them. */
 async function stampOf({ ca, certificate, key }: IdentityFiles): Promise<string | null> {
   const all = [certificate, key, ...(ca === undefined ? [] : [ca])]
   const found = await Promise.all(all.map((file) => stat(file))).catch(() => null)

@@ -18,7 +18,6 @@ export type GrpcStatusName =
   | 'CANCELLED'
   | 'INTERNAL'
 
-/** Exit codes of the command line. */
 export const exitCodes = {
   0: 'done',
   1: 'a checked file looks wrong, or differs from the cluster',
@@ -1318,7 +1317,6 @@ export function isErrorCode(text: string): text is ErrorCode {
   return Object.hasOwn(errorTable, text)
 }
 
-/** JSON details of an error, passed unchanged to people and programs. */
 export type ErrorDetails = Readonly<Record<string, unknown>>
 
 /** An expected failure of the state machine. Pure folders return it as data and never throw it. */

@@ -17,7 +17,6 @@ function withNext(next: string | undefined): { details?: { next: string } } {
   return next === undefined ? {} : { details: { next } }
 }
 
-/** Returns the process's exit code for an error. docs/cli.md lists the codes. */
 export function toExitCode(error: CountersignError): number {
   return errorTable[error.code].exit
 }

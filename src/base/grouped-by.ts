@@ -1,4 +1,4 @@
-/** Groups items by key. Keys and items keep their original order. */
+/** Keys and items keep their original order. */
 export function groupedBy<Key, Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,

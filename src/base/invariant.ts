@@ -12,7 +12,6 @@ export class InvariantViolation extends Error {
   }
 }
 
-/** Throws {@link InvariantViolation} unless `condition` holds. `facts` are added to the report. */
 export function invariant(
   condition: unknown,
   sentence: string,

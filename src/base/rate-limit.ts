@@ -1,4 +1,3 @@
-/** A token bucket's capacity and refill rate. */
 export interface Allowance {
   readonly burst: number
   readonly perSecond: number
@@ -11,10 +10,7 @@ interface Bucket {
   atMs: number
 }
 
-/**
- * Token buckets by name. Full buckets are dropped and their number is bounded, so that made-up names cannot exhaust the
- * node's memory.
- */
+/** Token buckets by name. Full ones are dropped and the rest bounded, so made-up names cannot exhaust memory. */
 export class RateLimit {
   readonly #allowance: Allowance
   readonly #nowMs: () => number

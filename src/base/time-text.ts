@@ -1,4 +1,3 @@
-/** Formats times and durations for people, and parses durations. */
 import { normalizeSigns } from './text.js'
 import { usage } from './failures.js'
 

@@ -1,6 +1,5 @@
 /** Lenient readers for foreign JSON. A value of an unexpected type counts as absent. */
 
-/** Reports whether a value is a JSON object. It narrows `Json` to `JsonObject`. */
 export function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
   return typeof json === 'object' && json !== null && !Array.isArray(json)
 }

@@ -1,10 +1,6 @@
-/** Identifies this build. */
 import { readFileSync } from 'node:fs'
 
-/**
- * Reads the version from package.json, which is two folders up from src/base/ or the bundle, and three from
- * dist/src/base/.
- */
+/** package.json is two folders up from src/base/ or the bundle, and three from dist/src/base/. */
 export function version(): string {
   for (const place of ['../../package.json', '../../../package.json']) {
     const manifest = JSON.parse(textAt(place) ?? '{}') as {
@@ -18,10 +14,7 @@ export function version(): string {
 
 let ownCommit: string | undefined
 
-/**
- * Returns the commit that the build wrote into dist/commit. It is read once, so a running process keeps its answer when
- * another build is installed.
- */
+/** Reads dist/commit only once, so a running process keeps its answer when another build is installed. */
 export function commit(): string {
   ownCommit ??= (textAt('../commit') ?? textAt('../../commit'))?.trim() ?? 'unknown'
   return ownCommit

@@ -1,4 +1,4 @@
-/** The real clock. Monotonic time drives Raft's ticks; wall time is used only for timestamps. */
+/** Monotonic time drives Raft's ticks; wall time is used only for timestamps. */
 import { performance } from 'node:perf_hooks'
 import { pauseWindowMs } from '../incidents/index.js'
 import type { Clock } from './ports/index.js'

@@ -61,7 +61,6 @@ export interface ClusterNodeOptions {
   /** The jump guard of `clock`. If absent, the clock is assumed to be right. */
   readonly clockTrust?: ClockTrust
   readonly defer: Defer
-  /** Splits long work into turns of the event loop. */
   readonly turns: Turns
   readonly log: Logger
   /** Absent when tracing is off. */
@@ -72,7 +71,6 @@ export interface ClusterNodeOptions {
   readonly auditKeys: AuditKeys | null
   /** Signs risk reports while this node leads. Without a key it makes none. */
   readonly analyserKey?: Signer | null
-  /** Runs the risk analysis of a change. */
   readonly assess: (subject: Subject) => Promise<RiskReport>
   readonly ticks: {
     readonly tickMs: number
@@ -94,11 +92,9 @@ export interface ClusterNodeOptions {
   /** The peers' last disk reports, as saved by `keepPeerDisks` before this start. */
   readonly peerDisksBefore?: readonly PeerDiskRecord[]
   readonly keepPeerDisks?: (disks: readonly PeerDiskRecord[]) => void
-  /** External witnesses of the audit log. */
   readonly witnesses?: readonly WitnessLink[]
   /** Appends commands without checking them. Tests use this to simulate a dishonest leader. */
   readonly admitForged: boolean
-  /** The effective configuration, shown by status. */
   readonly configuration: Readonly<Record<string, unknown>>
   /** Fault injection for the simulator. */
   readonly rare?: FaultPoint

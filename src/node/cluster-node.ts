@@ -32,10 +32,7 @@ import type {
   Subscription,
 } from './ports/index.js'
 
-/**
- * Interval of membership checks. They need their own timer, because Raft's does not fire on a follower in contact with
- * its leader.
- */
+/** Membership checks need their own timer: Raft's does not fire on a follower in contact with its leader. */
 const membersEveryMs = 1000
 
 export class ClusterNode implements NodePort {
@@ -163,7 +160,6 @@ export class ClusterNode implements NodePort {
     })
   }
 
-  /** Connects to the peers and starts the timers. */
   async start(): Promise<void> {
     const { peers, clock, identity, log } = this.#options
     const engine = this.#engine
@@ -241,7 +237,6 @@ export class ClusterNode implements NodePort {
     return leaderWait.untilOther((leader) => hint.addressOf(leader) === clientAddress)
   }
 
-  /** Implements {@link PeerEvents.transferRequested}, for peers and clients. */
   transferLeadership(to: NodeId | null): Promise<LeaderInfo> {
     if (this.#isStopping) throw nodeStopping()
     return transferLeadership({ options: this.#options, engine: this.#engine }, to)

@@ -26,7 +26,6 @@ export class AnalysisThread {
   #sender = new SubjectSender()
   #last: Promise<unknown> = Promise.resolve()
 
-  /** `version` is this build's version, which goes into the report. */
   constructor(version: string) {
     this.#version = version
   }

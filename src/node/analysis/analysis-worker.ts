@@ -1,4 +1,3 @@
-/** The worker thread that analyses changes. It receives a subject and replies with a report or a failure. */
 import { parentPort, workerData } from 'node:worker_threads'
 import { assess, type KnownSecret } from '../../risk/index.js'
 import { analysesWith } from './analyses.js'

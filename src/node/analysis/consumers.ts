@@ -21,7 +21,6 @@ interface ConsumersOptions {
   readonly peers: Pick<Peers, 'sendConsumers'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>
   readonly leadership: () => Pick<LeadershipTracker, 'leads' | 'leader'>
-  /** The named watchers on this node. */
   readonly watching: () => readonly Consumer[]
 }
 
@@ -81,7 +80,6 @@ interface RiskReportsOptions {
   readonly clock: Pick<Clock, 'wallMs'>
   readonly consumers: Pick<Consumers, 'of'>
   readonly turns: Turns
-  /** Runs the risk analysis. */
   readonly assess: (subject: Subject) => Promise<RiskReport>
 }
 
@@ -99,7 +97,6 @@ export class RiskReports {
     return this.#options.assess({ ...subject, consumers })
   }
 
-  /** Implements {@link NodePort.previewRisk}. */
   readonly preview = async (command: Command): Promise<Json | null> => {
     const { machine, read, clock, turns } = this.#options
     // Previews share a queue with real reports, and clients can request any number of them.

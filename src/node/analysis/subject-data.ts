@@ -1,7 +1,4 @@
-/**
- * Sends the input of an analysis (a subject) to the worker thread in portions, each small enough to copy in one turn,
- * and reassembles it there.
- */
+/** Sends the input of an analysis (a subject) to the worker thread, in portions small enough for one turn. */
 import { invariant } from '../../base/invariant.js'
 import {
   configurationOf,
@@ -42,7 +39,6 @@ export function headOf({ configuration: _values, ...subject }: Subject): Subject
   return { ...subject, ...plan, edits: [], open: [], history: [] }
 }
 
-/** The sending side, for one thread. */
 export class SubjectSender {
   readonly #values = new DeltaSender<Json>(weightOf, keptWeightMax)
   readonly #history = new DeltaSender<PastChange>(weightOfChange, keptWeightMax);
@@ -62,7 +58,6 @@ export class SubjectSender {
   }
 }
 
-/** The receiving side, in the worker thread. */
 export class SubjectReceiver {
   readonly #lists: { readonly [List in keyof Lists]: DeltaReceiver<Lists[List]> } = {
     values: new DeltaReceiver(),

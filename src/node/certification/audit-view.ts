@@ -8,7 +8,6 @@ import type { CheckpointWait } from './checkpoint-wait.js'
 import { voterKeys, type Cosignatures } from './cosignatures.js'
 import type { Witnesses } from './witnesses.js'
 
-/** The parts of `NodeAudit` that the view reads. */
 interface AuditParts {
   readonly note: Pick<NoteRefresher, 'of'>
   readonly checkpointWait: Pick<CheckpointWait, 'wait'>
@@ -135,7 +134,6 @@ export class NoteRefresher {
     this.#cancel()
   }
 
-  /** Returns the checkpoint's note with the newest cosignatures that this node has. */
   of({ size, note }: CertifiedCheckpoint): string {
     return this.#renewed?.size === size ? this.#renewed.note : note
   }

@@ -62,7 +62,6 @@ export class Backfill {
     this.#pause = new Pause(ports.clock)
   }
 
-  /** Starts fetching if the audit log has a gap. */
   start(): void {
     if (this.#isRunning || this.#stopped || this.#ports.auditLog.gap === null) return
     this.#isRunning = true
@@ -185,7 +184,6 @@ class LeafBuffer {
   /** The tree including the buffered leaves. */
   #tree: Frontier
   #leaves: FetchedLeaf[] = []
-  /** Hashes of pruned leaves. */
   #hashes: readonly Uint8Array[] = []
   #bytes = 0
 

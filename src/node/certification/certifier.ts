@@ -21,10 +21,7 @@ import { cosignAgain } from './audit-view.js'
  * signature, a sync and a log entry.
  */
 const soonMs = 250
-/**
- * The longest that the steps of an open change go without a checkpoint. They get one sooner if the change closes or a
- * reader asks.
- */
+/** The longest that an open change's steps go without a checkpoint, unless it closes or a reader asks. */
 const openStepsMs = 60_000
 /**
  * A follower requests a checkpoint that is this late. A leader whose state has diverged may see no need for one, and
@@ -68,7 +65,6 @@ export class Certifier {
     this.#dueWithin(0)
   }
 
-  /** Called with the events of each applied entry. */
   applied(events: readonly MachineEvent[]): void {
     for (const event of events) {
       const ms = mayWaitMs(event)
@@ -189,7 +185,6 @@ export class Certifier {
   }
 }
 
-/** Returns how long the leaf of an event may go without a checkpoint. */
 function mayWaitMs(event: MachineEvent): number {
   switch (event.kind) {
     case 'certified':

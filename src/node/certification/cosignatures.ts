@@ -36,7 +36,6 @@ interface CosignerPorts {
   readonly log: Logger
   /** `isNew` is true if this node had not signed that tree before. */
   readonly answer: (to: NodeId, signed: SignedRoot, isNew: boolean) => void
-  /** Called if the signed tree could not be stored. */
   readonly failed: (thrown: unknown) => void
 }
 
@@ -67,8 +66,8 @@ export class Cosigner {
   }
 
   /**
-   * Returns null if this node must not sign: it has signed a larger tree, has no valid key, or its state comes from a
-   * snapshot that only one other node has confirmed.
+   * Returns null if this node has signed a larger tree, has no valid key, or runs on a snapshot that only one other
+   * node has confirmed.
    */
   sign(size: number): Promise<SignedRoot | null> {
     const turn = this.#turn.then(() => this.#sign(size))
@@ -148,7 +147,6 @@ interface CosignaturesPorts {
   readonly request: (to: NodeId, size: number) => void
 }
 
-/** Asks the voters for cosignatures of exactly this tree, and waits for enough of them. */
 export class Cosignatures {
   readonly #ports: CosignaturesPorts
   readonly #open = new Set<OpenRound>()
@@ -158,7 +156,7 @@ export class Cosignatures {
     this.#ports = ports
   }
 
-  /** Returns null if too few sign in time. */
+  /** Asks the voters to cosign exactly this tree. Returns null if too few sign in time. */
   collect(rules: CosignRules): Promise<readonly NoteSignature[] | null> {
     if (this.#stopped) return Promise.resolve(null)
     const { clock, request } = this.#ports
@@ -194,7 +192,6 @@ interface CosignRules {
   /** The tree as this node computed it. */
   readonly tree: Checkpoint
   readonly voters: ReadonlyMap<NodeId, VerifierKey>
-  /** The number of voters that must cosign. */
   readonly quorum: number
   /**
    * The voters before the last membership change; empty once a checkpoint covers it. A verifier that knows only those
@@ -213,7 +210,6 @@ interface CosignRules {
 export class CosignRound {
   readonly #rules: CosignRules
   readonly #cosigned = new Map<NodeId, NoteSignature>()
-  /** Signatures made with log keys. */
   readonly #signed = new Map<NodeId, NoteSignature>()
 
   constructor(rules: CosignRules) {

@@ -19,7 +19,6 @@ import type { AuditLogStore } from '../../storage/index.js'
 import type { Clock, DifferingNode, Peers, SignedRoot } from '../ports/index.js'
 import { keysOf, ownRootAt, voterKeys } from './cosignatures.js'
 
-/** A tree that a majority has signed, to compare with this node's. */
 export interface MajorityTree {
   readonly size: number
   readonly root: Uint8Array
@@ -34,7 +33,6 @@ interface DivergenceDetectorPorts {
   readonly log: Logger
   /** Sends this node's own signed root to a peer that signed another one. */
   readonly answer: (to: NodeId, size: number) => void
-  /** Asks another node for its signed root. */
   readonly ask: (to: NodeId, size: number) => void
   /**
    * Called when a majority has signed a different tree: this node is wrong, or the others were set back to older disks.

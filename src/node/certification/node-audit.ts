@@ -1,7 +1,4 @@
-/**
- * A node's role in certifying the audit log. It cosigns, collects checkpoints when it leads, and stops when the others
- * certify a different log.
- */
+/** Cosigns the audit log, collects checkpoints as leader, and stops the node if the others certify another log. */
 import { renderCheckpoint } from '../../audit/index.js'
 import type { Command, MachineEvent } from '../../state-machine/index.js'
 import type { NodeId } from '../../raft/index.js'
@@ -82,7 +79,6 @@ export class NodeAudit {
     })
   }
 
-  /** Nodes whose audit log differs from this node's. */
   get differing(): readonly DifferingNode[] {
     return this.#otherTrees.differing
   }

@@ -63,7 +63,7 @@ interface ServedReceiptParts extends ReceiptParts {
   readonly auditLog: AuditLogStore
 }
 
-/** Implements {@link NodePort.receipt}, for activations and for values that predate a disaster restore. */
+/** Serves receipts for activations and for values that predate a disaster restore. */
 export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
   const { machine, read, auditLog, turns } = parts
   const receipts = new Receipts(parts)
@@ -265,7 +265,6 @@ function signedIn(text: string): Signed {
 /** Builds proofs of the values that existed at a disaster restore, from the first leaves of the new audit log. */
 export class PreviousValues {
   readonly #auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'resource' | 'size'>
-  /** Read on first use. */
   #state: Promise<RestoredState> | null = null
 
   constructor(auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'resource' | 'size'>) {
@@ -304,7 +303,7 @@ export class PreviousValues {
 
 type Leaves = Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'size'>
 
-/** Reads a leaf from the local audit log. Throws UNKNOWN_TILE. */
+/** Throws UNKNOWN_TILE. */
 async function readLeaf(auditLog: Leaves, index: number): Promise<JsonObject> {
   const bytes = await auditLog.entry(index)
   if (bytes === null) throw lackingLeaf(auditLog, index)

@@ -33,7 +33,6 @@ const longestPauseMs = 60_000
 /** Retries when other nodes keep submitting other sizes first. After that this node backs off. */
 const attemptsMax = 4
 
-/** The parts of the node that a witness client uses. */
 export interface WitnessedNode {
   /** The latest certified checkpoint, with the newest cosignatures of the nodes. */
   certified(): CertifiedCheckpoint | null
@@ -50,7 +49,6 @@ export interface WitnessClientOptions {
   readonly node: WitnessedNode
   readonly clock: Clock
   readonly log: Pick<Logger, 'debug' | 'info' | 'warn' | 'error'>
-  /** Called with each verified cosignature. */
   readonly cosigned: (text: string, cosignature: NoteSignature) => void
 }
 
@@ -265,7 +263,6 @@ export interface SubmittedCheckpoint extends CertifiedCheckpoint {
   readonly text: string
 }
 
-/** Returns the signed text of a well-formed note. */
 export function textOf(note: string): string {
   return note.slice(0, note.lastIndexOf('\n\n') + 1)
 }
@@ -275,16 +272,10 @@ interface Submitted extends SubmittedCheckpoint {
   readonly cosignatures: Map<string, NoteSignature>
 }
 
-/**
- * Checkpoints kept for late answers. At one submission per second, every request times out before its checkpoint is
- * dropped.
- */
+/** Checkpoints kept for late answers. At one per second, a request times out before its checkpoint is dropped. */
 const keptMax = 16
 
-/**
- * Keeps the witnesses' cosignatures of recently submitted checkpoints, and adds them to the notes that this node
- * serves.
- */
+/** Keeps the witnesses' cosignatures of recent checkpoints, and adds them to the notes that this node serves. */
 export class WitnessedCheckpoints {
   readonly #needed: number
   /** In ascending order of size. */

@@ -52,7 +52,7 @@ export function httpWitness(key: VerifierKey, url: string): WitnessLink {
   }
 }
 
-/** Returns the external witnesses in a node's configuration. Throws CONFIG_INVALID for an invalid or duplicate key. */
+/** Throws CONFIG_INVALID for an invalid or duplicate key. */
 export function configuredWitnesses({
   witnesses,
 }: Pick<NodeConfig, 'witnesses'>): readonly WitnessLink[] {

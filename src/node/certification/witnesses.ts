@@ -60,12 +60,10 @@ export class Witnesses {
     await Promise.all(this.#clients.map((client) => client.stop()))
   }
 
-  /** Returns the note with the known witness cosignatures appended. */
   joined(note: string): string {
     return this.#checkpoints.joined(note)
   }
 
-  /** Returns the latest checkpoint that a majority of the witnesses has cosigned; null before the first. */
   latest(): string | null {
     return this.#checkpoints.latest()
   }

@@ -104,10 +104,7 @@ function knownKey(path: string): SettingKey {
   })
 }
 
-/**
- * Refuses an unknown variable with the prefix of a section. Others, such as COUNTERSIGN_DIR, belong to other parts of
- * the program.
- */
+/** Refuses an unknown variable with a section's prefix. Others, such as COUNTERSIGN_DIR, are read elsewhere. */
 function refuseMisspelt(name: string, known: readonly string[]): void {
   if (!name.startsWith('COUNTERSIGN_')) return
   const sections = new Set(settingKeys.filter((key) => key.includes('.')).map(sectionPrefix))

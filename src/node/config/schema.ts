@@ -1,7 +1,4 @@
-/**
- * Every configuration key, with its type, default, bounds and its description for docs/configuration.md. A key without
- * a default is required unless it is marked optional.
- */
+/** Every configuration key. A key without a default is required unless it is marked optional. */
 import { definedFields } from '../../base/defined-fields.js'
 import { keyBytesPerDayDefault } from '../limits.js'
 import type { Schema } from './first-fault.js'
@@ -24,9 +21,8 @@ export interface Setting {
   readonly maximum?: number
   readonly pattern?: string
   readonly choices?: readonly string[]
-  /** The key may be omitted and has no default. */
   readonly isOptional?: true
-  /** The value is a path. A relative one is resolved against the configuration file's folder. */
+  /** A relative path is resolved against the configuration file's folder. */
   readonly isPath?: true
   readonly description: string
 }
@@ -447,7 +443,6 @@ export function environmentName(key: SettingKey): string {
   return `COUNTERSIGN_${key.replace(/[A-Z]/g, '_$&').replaceAll('.', '_').toUpperCase()}`
 }
 
-/** Returns the JSON Schema of an effective configuration. */
 export function configurationSchema(): Schema {
   const root = objectSchema()
   for (const key of settingKeys) {

@@ -1,7 +1,4 @@
-/**
- * The effective configuration of a node: defaults filled in, paths absolute, deeply frozen. schema.ts describes each
- * key.
- */
+/** A node's effective configuration: defaults filled in, paths absolute, frozen. schema.ts describes each key. */
 export interface NodeConfig {
   readonly nodeId: string
   readonly dataDirectory: string
@@ -31,7 +28,6 @@ export interface NodeConfig {
   readonly incarnation?: string
   /** Members that are not in genesis. */
   readonly members: readonly KnownMember[]
-  /** External witnesses of the audit log. */
   readonly witnesses: readonly KnownWitness[]
   readonly signals: readonly KnownSource[]
   readonly webhooks: readonly KnownWebhook[]
