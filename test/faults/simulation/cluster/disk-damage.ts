@@ -1,6 +1,6 @@
 /**
- * What has rotted on one node's disk, and its repair: the real judgement (storage/check-log.ts) and
- * the real closing of the log (storage/repair.ts), around the simulated disk.
+ * Corrupts one node's simulated disk, and repairs it with the real log check (storage/check-log.ts) and the real log
+ * reassembly (storage/repair.ts).
  */
 import type { LogIndex, Term } from '../../../../src/raft/index.js'
 import type {
@@ -22,7 +22,7 @@ export class DiskDamage {
   private readonly disk: SimDisk
   private readonly identity: Identity
   private readonly random: SeededRandom
-  /** What a start finds in place of the log; null while everything is sound. */
+  /** The damaged log that the next start finds, or null if the disk is intact. */
   private stored: StoredLog | null = null
 
   constructor(disk: SimDisk, identity: Identity, random: SeededRandom) {
@@ -35,7 +35,7 @@ export class DiskDamage {
     return this.stored !== null
   }
 
-  /** Only while no process runs on the disk. Null when there was nothing to rot. */
+  /** Call only while the node is down. Returns the kind of corruption, or null if there was nothing to corrupt. */
   strike(): Rot | 'a snapshot rots' | null {
     const { disk, random, identity } = this
     if (this.stored !== null) return null
@@ -50,7 +50,7 @@ export class DiskDamage {
     return this.stored === null ? null : rot
   }
 
-  /** As a start does, with the snapshots that were found sound; null when nothing is wrong. */
+  /** Checks the disk as a start does, given the intact snapshots. Returns null if nothing is damaged. */
   examine(snapshots: SnapshotStore): DamageReport | null {
     if (this.stored === null) return null
     const report = examined(this.stored, snapshots, this.spoiltSnapshots(snapshots))
@@ -58,7 +58,7 @@ export class DiskDamage {
     return report
   }
 
-  /** As repairStores, all or nothing. */
+  /** Repairs all or nothing, like `repairStores`. */
   async repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome> {
     const { remains, snapshots, identity } = report
     const closed = await reassembleLog({
@@ -73,7 +73,7 @@ export class DiskDamage {
     return { kind: 'repaired', fetched, dropped, snapshot }
   }
 
-  /** What careless stores do: the log ends where the damage begins. For a mutant. */
+  /** Truncates the log at the first damage, as a careless store would. Used by a mutant. */
   cutOff(report: DamageReport): void {
     const { anchor, entries } = report.remains
     if (anchor === null) return

@@ -1,4 +1,4 @@
-/** One end of the simulated links, and what the links are asked to do to it. */
+/** The options of the simulated links, and a node's end of them. */
 import { CountersignError } from '../../../../src/base/errors.js'
 import type {
   KnownMembers,
@@ -15,18 +15,18 @@ export interface LinkOptions {
   readonly dropChance: number
   readonly duplicateChance: number
   readonly reorderChance: number
-  /** The port of a dead process refuses whoever reaches its machine. */
+  /** If true, connecting to a dead process is refused, provided its machine is reachable. */
   readonly refusedRedials: boolean
-  /** Both ends of a stream look at who the other is. */
+  /** If true, both ends of a stream verify the other's identity. */
   readonly checksIdentity: boolean
 }
 
 export interface LinkObserver {
-  /** Every message that leaves a node, whatever becomes of it. */
+  /** Called for every message that a node sends, even if it is lost. */
   readonly sent: (message: Message) => void
-  /** The same for every cosignature. */
+  /** Called for every cosignature that a node sends. */
   readonly cosigned: (by: NodeId, signed: SignedRoot) => void
-  /** A stream stands between these two. */
+  /** Called when a stream is established. */
   readonly stands: (caller: PeerHello, called: PeerHello) => void
 }
 
@@ -35,11 +35,11 @@ export interface Endpoint {
   readonly hello: PeerHello
   readonly events: PeerEvents
   readonly known: () => KnownMembers
-  /** Peers to which this endpoint's stream stands, by the process at the other end. */
+  /** For each peer with an open stream from this endpoint, the process at the other end. */
   readonly streams: Map<NodeId, SimProcess>
 }
 
-/** May these two talk at all, as far as this end knows? */
+/** Returns true if the endpoint knows `id` as a member. */
 export function knows(endpoint: Endpoint, id: NodeId): boolean {
   return endpoint.known().members.some((member) => member.id === id)
 }

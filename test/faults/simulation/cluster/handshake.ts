@@ -1,4 +1,4 @@
-/** The first frames of a simulated stream: both ends judge the other as the real transport does. */
+/** The handshake of a simulated stream. Each end verifies the other as the real transport does. */
 import type { CountersignError } from '../../../../src/base/errors.js'
 import type { KnownMembers, PeerHello } from '../../../../src/node/ports/index.js'
 import { certificateName, identifyPeer } from '../../../../src/node/transport/peer-identity.js'
@@ -13,7 +13,7 @@ export interface Refusal {
   readonly error: CountersignError
 }
 
-/** Why no stream stands; null when one may. The accepting side is asked first. */
+/** Returns the refusal, or null if both ends accept. The accepting side checks first. */
 export function handshake(caller: Party, called: Party): Refusal | null {
   const incoming = judge(called, caller.hello, null)
   if (incoming !== null) return { by: 'called', error: incoming }
@@ -21,7 +21,7 @@ export function handshake(caller: Party, called: Party): Refusal | null {
   return outgoing === null ? null : { by: 'caller', error: outgoing }
 }
 
-/** `dialled`: whom the judging side called; null when it was called itself. */
+/** `dialled` is the node that the checking side called, or null for an incoming connection. */
 function judge(judging: Party, hello: PeerHello, dialled: string | null): CountersignError | null {
   const { members, removed, anyone } = judging.known()
   const { clusterId } = judging.hello

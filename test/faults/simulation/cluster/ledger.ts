@@ -1,8 +1,8 @@
 /**
- * What the committed log says, read a second time and independently of the state machine: who
- * proposed which content, who decided what, where, and whether that was in time. From it follows
- * whether an activation had its approvals, whether an answer was true, and what watchers must see. Deliberately simple: it knows
- * the rules of the simulation's own founding document (two approvers who are not the author, one in an emergency).
+ * Interprets the committed log independently of the state machine: who proposed and decided what, at which index, and
+ * whether in time. From that it checks that each activation had its approvals and that responses were true, and derives
+ * what watchers must see. It is deliberately simple, and knows only the rules of the simulation's genesis: two
+ * approvers other than the author, or one in an emergency.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Activation, MachineEvent, WrittenPath } from '../../../../src/state-machine/index.js'
@@ -15,12 +15,12 @@ import type { Move } from './cluster-history.js'
 import { isDishonest, member } from './dishonest/founding.js'
 import { approvers, epochMs, realSigner, signatories } from './people.js'
 
-/** Approvals that the founding document asks for, none of them the author's. */
+/** Approvals that the genesis requires, not counting the author's. */
 const approvalsNeeded = 2
 
 export const activateNothing = 'a dishonest member and agent activate nothing'
 
-/** What the watchers of the simulation follow. */
+/** The prefix that the simulated watchers follow. */
 export const watchedPrefix = '/prod/'
 
 interface Said {
@@ -32,7 +32,7 @@ interface Said {
   readonly isEmergency: boolean
 }
 
-/** What every signed message of a person says. */
+/** The fields of a signed message that the ledger reads. */
 interface Body {
   readonly person?: string
   readonly changeId?: string
@@ -48,20 +48,20 @@ export interface SeenActivation {
 }
 
 export class Ledger implements EntryReader {
-  /** In log order, as the first node that applied them told. */
+  /** In log order, as reported by the first node to apply each. */
   readonly activations: SeenActivation[] = []
-  /** Those that a watcher of the configuration sees. */
+  /** The activations under `watchedPrefix`. */
   readonly watched: SeenActivation[] = []
   private readonly verify: Verify
   private readonly texts = new WeakMap<Uint8Array, string>()
   private readonly saidOf = new Map<string, Said[]>()
-  /** Each message that was really signed, where it stands first. */
+  /** The first occurrence of each validly signed message, by digest. */
   private readonly first = new Map<string, Said>()
-  /** Log time from an index on, in their order. */
+  /** The log time from each index on, in log order. */
   private readonly times = [{ index: 0, ms: epochMs }]
-  /** Messages of which every attempt was told to have written nothing. */
+  /** Messages for which every attempt was reported as not written. */
   private readonly refused = new Set<string>()
-  /** Messages with an attempt that wrote them, or of which nobody can say. */
+  /** Messages with an attempt that was committed or has an unknown outcome. */
   private readonly mayStand = new Set<string>()
   private readonly digests = new Map<number, string>()
   private readonly eventsAt = new Map<number, readonly MachineEvent[]>()
@@ -112,7 +112,7 @@ export class Ledger implements EntryReader {
     list.push(said)
   }
 
-  /** After each entry on each node: one digest and the same events at an index, wherever. */
+  /** Called after each entry on each node. Checks that all nodes have the same digest and events at an index. */
   applied(node: string, index: number, digest: string, events: readonly MachineEvent[]): void {
     const known = this.digests.get(index)
     if (known === undefined) {
@@ -132,12 +132,12 @@ export class Ledger implements EntryReader {
     }
   }
 
-  /** An attempt begins that may put this message into the log. */
+  /** Records the start of an attempt that may append this message. */
   sending(digest: string): void {
     this.refused.delete(digest)
   }
 
-  /** What the client was told of the attempt. */
+  /** Records the outcome that the client got for an attempt. */
   told(digest: string, outcome: SubmitOutcome): void {
     if (outcome !== 'refused') this.mayStand.add(digest)
     if (this.mayStand.has(digest)) return
@@ -145,7 +145,7 @@ export class Ledger implements EntryReader {
     this.checkRefused(digest)
   }
 
-  /** A result that says "accepted at index" of this message. */
+  /** Checks a result that reports this message as accepted at `index`. */
   acknowledged(digest: string, index: number): void {
     const known = this.first.get(digest)
     if (known?.index !== index) {
@@ -159,17 +159,17 @@ export class Ledger implements EntryReader {
     }
   }
 
-  /** Messages that came into the log too late to count. */
+  /** The number of messages that reached the log too late to count. */
   get expired(): number {
     return [...this.first.values()].filter((said) => !this.isInTime(said)).length
   }
 
-  /** Where this message stands in the committed log, if it does. */
+  /** Returns the message's index in the committed log, if it is there. */
   indexOf(digest: string): number | undefined {
     return this.first.get(digest)?.index
   }
 
-  /** What each message of the log did to its change, by message digest; the others did nothing. */
+  /** Returns the state transition that each message caused, by digest. Messages without an effect are omitted. */
   moves(): ReadonlyMap<string, Move> {
     const digestAt = new Map([...this.first].map(([digest, { index }]) => [index, digest]))
     const states = new Map<string, string>()
@@ -200,7 +200,7 @@ export class Ledger implements EntryReader {
     return publicKey !== null && this.verify(publicKey, pae(type, body), signature)
   }
 
-  /** By the log time at its place: later ones do not touch what was accepted. */
+  /** Uses the log time at the message's index, since later time does not affect an accepted message. */
   private isInTime({ index, notAfter }: Said): boolean {
     const at = this.times.findLast((time) => time.index < index)
     return at !== undefined && notAfter >= at.ms
@@ -224,7 +224,7 @@ export class Ledger implements EntryReader {
     }
     const last = new Map<string, Said>()
     for (const each of said) {
-      // Much of what the dishonest member says is refused, so any approval of hers may be the one that stands.
+      // Many messages of the dishonest member are refused, so any of her approvals may be the one in effect.
       const isHers = each.person === member && each.word === 'approve'
       const isHonest = approvers.some((id) => id === each.person) && each.word !== 'propose'
       if (isHonest || (isHers && each.contentDigest === contentDigest)) last.set(each.person, each)
@@ -246,8 +246,9 @@ export class Ledger implements EntryReader {
   }
 
   /**
-   * Only changes that created their paths can be rolled back in a run, so a rollback deletes these and writes nothing
-   * else. The dishonest member may ask for it, as every operator may, and an emergency lapses by itself.
+   * In a run, only changes that created their paths can be rolled back, so a rollback must delete those paths and write
+   * nothing else. It needs a cause: a request by the dishonest member, which any operator may make, or an emergency
+   * change that lapsed.
    */
   private rolledBack(
     { changeId, index }: Activation,
@@ -268,7 +269,7 @@ export class Ledger implements EntryReader {
   }
 }
 
-/** Which change a message spoke of, when it did anything; it may have closed others as well. */
+/** Returns the change that a message was about, or null if it had no effect. It may also have closed other changes. */
 function changeOf(events: readonly MachineEvent[]): string | null {
   const own =
     events.find((event) => event.kind === 'proposed' || event.kind === 'decided') ??

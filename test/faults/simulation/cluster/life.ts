@@ -1,4 +1,4 @@
-/** One life of a simulated node: the stores opened, repaired if need be, recovered, and a real node. */
+/** Starts a simulated node: opens the stores, repairs them if needed, recovers, and runs a real ClusterNode. */
 import { Turns } from '../../../../src/base/turns.js'
 import { JumpGuardedClock, sampleEveryMs } from '../../../../src/node/engine/jump-guarded-clock.js'
 import { analysesWith } from '../../../../src/node/analysis/analyses.js'
@@ -32,7 +32,7 @@ const refusalTicksMax = 4
 
 export interface LifeParts {
   readonly world: ClusterWorld
-  /** Another one than its id for a machine that only says that it is this node. */
+  /** The name used by the oracles. It differs from the node id for an impostor. */
   readonly name: string
   readonly hello: PeerHello
   readonly known: readonly PeerMember[]
@@ -51,7 +51,7 @@ export interface Running {
   readonly machine: Machine
 }
 
-/** Resolves when the node serves; rejects with what it cannot start for. */
+/** Resolves when the node is serving. Rejects if it cannot start. */
 export async function startLife(parts: LifeParts): Promise<Running> {
   const { world, process, disk, hello, random } = parts
   const { options, founded } = world
@@ -145,7 +145,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
   return { node, raft, machine }
 }
 
-/** As compose.ts does: until the disk is sound the node hands out what is, and does nothing else. */
+/** Like a real node, it only serves its intact data to peers until the disk is repaired. */
 async function repair(parts: LifeParts): Promise<void> {
   const { world, process, disk, damage, hello, known, name } = parts
   const snapshots: SnapshotStore = await disk.openSnapshots(process)
@@ -190,7 +190,7 @@ async function repair(parts: LifeParts): Promise<void> {
   world.count('repair ended')
 }
 
-/** Neither votes nor leads nor answers: what it sent would be a violation. */
+/** Wraps `peers` so that any Raft message, stamp or cosignature from a node under repair is a violation. */
 function silent(peers: Peers, { world, name }: LifeParts): Peers {
   const says = (what: string): void => {
     world.violated(new OracleViolation('a damaged node is silent', { name, what }))
@@ -219,7 +219,7 @@ function pause({ process, random }: LifeParts, msMax: number): Promise<void> {
   })
 }
 
-/** As node/engine/jump-guarded-clock.ts does. */
+/** Sets up the clock as node/engine/jump-guarded-clock.ts does. */
 function guardedClock({ world, process, clock: machine }: LifeParts): JumpGuardedClock {
   const { mutant, clockPatienceMs } = world.options
   const patienceMs = mutant === 'every wall clock is believed' ? 0 : clockPatienceMs

@@ -1,8 +1,7 @@
 /**
- * `Peers` over virtual links. A stream stands between two processes while both live and the path
- * is open both ways; it breaks with the death of either, or some time after its path was cut. What
- * is sent on it is late, lost, repeated or overtaken: more than a stream would do, and no more than
- * Raft must bear.
+ * Implements `Peers` over virtual links. A stream stays open while both processes are alive and the path is open both
+ * ways. It breaks when either dies, or some time after the path is cut. Messages may be delayed, lost, duplicated or
+ * reordered, which is worse than a real stream but within what Raft must tolerate.
  */
 import type { NodeId } from '../../../../src/raft/index.js'
 import type {
@@ -26,14 +25,14 @@ import {
 import { handshake, type Refusal } from './handshake.js'
 import type { SimProcess } from './process.js'
 
-/** A stream whose path is cut is noticed by its keep-alive within this time. */
+/** The keep-alive detects a cut path within this time. */
 const keepAliveMs = 4_000
 const redialMs = 300
 
 export class Links {
   isFaulty = true
   faults = 0
-  /** Streams that were refused, by what was wrong about the other end. */
+  /** Counts refused streams by the identity field that did not match. */
   readonly refusals = new Map<string, number>()
   private readonly options: LinkOptions
   private readonly observer: LinkObserver
@@ -58,7 +57,7 @@ export class Links {
     this.digest = digest
   }
 
-  /** `members`: whom this node knows before it is told anything else. */
+  /** `members` are the peers that the node knows at its start. */
   peers(process: SimProcess, hello: PeerHello, members: readonly PeerMember[]): Peers {
     const self = hello.nodeId
     let known: KnownMembers = {
@@ -147,7 +146,7 @@ export class Links {
     })
   }
 
-  /** Every path is open again; streams that broke are dialled anew, by and by. */
+  /** Reopens every path. Broken streams reconnect at their next redial. */
   heal(): void {
     this.cut.clear()
   }
@@ -181,7 +180,7 @@ export class Links {
     }
   }
 
-  /** Dials until the stream stands or one of the two processes is gone. */
+  /** Dials until the stream is established or one of the two processes is gone. */
   private dial(from: NodeId, to: NodeId, waitMs = 0): void {
     const dialling = this.endpoints.get(from)
     if (dialling === undefined) return
@@ -222,7 +221,7 @@ export class Links {
         dialling.events.removedBy(to)
       })
     } else {
-      // It may be admitted here later than elsewhere.
+      // Retries, because this peer may learn of the new member later than the others.
       this.dial(dialling.hello.nodeId, to, redialMs)
     }
   }
@@ -285,7 +284,7 @@ export class Links {
     })
   }
 
-  /** Over a connection of its own: it breaks with the path or with either process. */
+  /** Uses a separate connection, which breaks if the path is cut or either process dies. */
   private async *fetch(
     process: SimProcess,
     self: NodeId,

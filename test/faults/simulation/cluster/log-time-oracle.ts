@@ -1,26 +1,26 @@
 /**
- * Log time against the true time, which only the simulation knows. The smallest stamp of a majority
- * is no later than what one of any majority may believe: so as long as most clocks are right, or have
- * been wrong for a short time, log time is ahead by no more than a moment.
+ * Checks log time against true time, which only the simulation knows. The smallest stamp of a majority cannot be later
+ * than a time that a majority of clocks may accept. So while most clocks are right, or wrong only briefly, log time is
+ * at most slightly ahead.
  */
 import type { NodeId } from '../../../../src/raft/index.js'
 import { majorityOf } from '../../../../src/raft/majority.js'
 import { OracleViolation } from '../oracles.js'
 
-/** A machine as far as its clock goes. */
+/** The part of a server that this oracle needs. */
 export interface TimedMachine {
   readonly id: NodeId
   readonly clock: { greatestBelievableMs(): number }
 }
 
-/** Log time of one node, before and after something. */
+/** The log time of one node, before and after an entry or a snapshot. */
 export interface LogTimes {
-  /** Whose, as observers call it. */
+  /** The node's name in reports. */
   readonly name: string
   readonly index: number
   readonly beforeMs: number
   readonly afterMs: number
-  /** People have set it back: nothing else may. */
+  /** True if an approved change set the time back. Nothing else may. */
   readonly isSetBack: boolean
 }
 
@@ -31,7 +31,7 @@ export class LogTimeOracle {
     this.machines = machines
   }
 
-  /** An entry was applied. `voters`: of the state before it, whose stamps it may carry. */
+  /** Checks an applied entry. `voters` are those before the entry, whose stamps it may carry. */
   applied(times: LogTimes, voters: readonly NodeId[]): void {
     neverBack(times)
     if (times.afterMs <= times.beforeMs) return
@@ -48,7 +48,7 @@ export class LogTimeOracle {
     })
   }
 
-  /** The whole state was replaced: its entries were judged where they were applied. */
+  /** Checks a restored snapshot. Its entries were already checked on the nodes that applied them. */
   replaced(times: LogTimes): void {
     neverBack(times)
   }

@@ -1,27 +1,27 @@
 /**
- * The clocks of one simulated machine. They run on while its processes come and go; with its power
- * they end, and what was remembered of them means nothing any more.
+ * The clocks of one simulated machine. They keep running across process restarts. A power cut resets the uptime and
+ * invalidates the stored clock anchor.
  */
 import { smallJumpMs, type ClockAnchor } from '../../../../src/node/engine/jump-guarded-clock.js'
 import type { Schedule } from '../schedule.js'
 import { epochMs } from './people.js'
 
 export class MachineClock {
-  /** What a process leaves behind for the next one. */
+  /** The anchor that a process stores for the next one. */
   private remembered: ClockAnchor | null = null
   private readonly schedule: Schedule
-  /** Its seconds are a little longer or shorter. */
+  /** The clock's speed relative to true time. */
   private readonly rate: number
   private readonly patienceMs: number
-  /** Of a clock that nobody has touched. */
+  /** The skew of the clock before any fault. */
   private readonly honestSkewMs: number
-  /** Of the wall clock: only stamps and log lines see it. */
+  /** The current skew of the wall clock, which only stamps and log lines use. */
   private skewMs: number
-  /** For how long it was ahead before `setAtMs`. */
+  /** The total time that the clock was ahead before `setAtMs`. */
   private aheadBeforeMs = 0
   private setAtMs = 0
   private bootedAtMs = 0
-  /** The greatest skew that a process had to accept, since it knew nothing of its boot. */
+  /** The largest skew that a process had to accept because it had no anchor after a boot. */
   private acceptedSkewMs = 0
 
   constructor(schedule: Schedule, rate: number, skewMs: number, patienceMs: number) {
@@ -29,7 +29,7 @@ export class MachineClock {
     this.rate = rate
     this.patienceMs = patienceMs
     this.skewMs = skewMs
-    // Healed clocks have none.
+    // At least 0, because healing resets the skew to 0.
     this.honestSkewMs = Math.max(0, skewMs)
   }
 
@@ -45,22 +45,22 @@ export class MachineClock {
     return Math.floor(epochMs + this.monotonicMs() + this.skewMs)
   }
 
-  /** The wall clock is set, by somebody or by NTP: from now on it is wrong by so much. */
+  /** Sets the wall clock, as an operator or NTP would, so that it is off by `skewMs`. */
   set(skewMs: number): void {
     this.aheadBeforeMs = this.aheadMs()
     this.setAtMs = this.monotonicMs()
     this.skewMs = skewMs
   }
 
-  /** The power is back, and nothing is known of the time. */
+  /** Restarts the machine after a power cut, without a clock anchor. */
   boot(): void {
     this.remembered = null
     this.bootedAtMs = this.monotonicMs()
   }
 
   /**
-   * What a process finds when it first reads its clock. The first process of a boot finds nothing,
-   * and accepts what the wall clock shows at this moment, which may be long after the boot.
+   * Returns the anchor that a starting process finds. The first process after a boot finds none, and accepts the wall
+   * clock as it is now, which may be long after the boot.
    */
   recall(): ClockAnchor | null {
     if (this.remembered === null) this.acceptedSkewMs = Math.max(this.acceptedSkewMs, this.skewMs)
@@ -72,8 +72,8 @@ export class MachineClock {
   }
 
   /**
-   * The latest time that a node here may believe: what it had to accept after a boot, plus a small
-   * jump, plus the time for which the clock has been ahead.
+   * Returns the latest time that a node on this machine may accept: the skew it had to accept after a boot, plus a
+   * small jump, plus the time for which the clock has been ahead.
    */
   greatestBelievableMs(): number {
     const aheadMs = this.aheadMs()
@@ -82,7 +82,7 @@ export class MachineClock {
     return epochMs + this.monotonicMs() + skewMs + smallJumpMs + aheadMs
   }
 
-  /** How long `ms` of this machine's own seconds take. */
+  /** Converts a duration on this machine's clock to simulation time. */
   scheduleMs(ms: number): number {
     return ms / this.rate
   }
@@ -91,7 +91,7 @@ export class MachineClock {
     return this.skewMs > this.honestSkewMs
   }
 
-  /** For how long the wall clock has been ahead, all in all. */
+  /** Returns the total time for which the wall clock has been ahead. */
   private aheadMs(): number {
     return this.aheadBeforeMs + (this.isAhead ? this.monotonicMs() - this.setAtMs : 0)
   }

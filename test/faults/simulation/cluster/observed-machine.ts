@@ -1,7 +1,7 @@
 /**
- * The real state machine under the eyes of the ledger, in a program that may be older than this
- * one: such a build halts above the feature level that it knows (state-machine/activation.ts), and as a
- * leader lets nobody propose it.
+ * Reports what the real state machine does to the oracles, and can make it act like an older build. Such a build halts
+ * above the feature level that it supports (state-machine/activation.ts), and as leader refuses proposals of that
+ * level.
  */
 import { clockPath } from '../../../../src/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
@@ -15,24 +15,24 @@ import type { Ledger } from './ledger.js'
 import type { LogTimeOracle, LogTimes } from './log-time-oracle.js'
 
 export interface Observed {
-  /** Who applies, as observers call it. */
+  /** The node's name in reports. */
   readonly name: string
   readonly ledger: Ledger
   readonly logTime: LogTimeOracle
   readonly audit: AuditOracle
-  /** The highest feature level that the program of this node knows. */
+  /** The highest feature level that this node's build supports. */
   readonly build: number
   readonly nodeId: NodeId
-  /** Of the configuration in force. */
+  /** Returns the members of the current configuration. */
   readonly members: () => readonly NodeId[]
   readonly links: () => readonly PeerLink[]
-  /** A leader that asks nobody: for a mutant. */
+  /** For a mutant: the leader ignores the feature levels of the members. */
   readonly asksNobody: boolean
-  /** A node takes good signatures for forged ones: for a mutant. */
+  /** For a mutant: the node rejects some valid signatures. */
   readonly misjudges: boolean
 }
 
-/** The ledger hears of an entry before any watcher does. */
+/** The ledger sees each entry before any watcher does. */
 export function observeMachine(machine: Machine, observed: Observed): void {
   const { name, ledger, logTime, audit, build } = observed
   audit.founded(() => machine.genesisLeaves())
@@ -47,7 +47,7 @@ export function observeMachine(machine: Machine, observed: Observed): void {
   const apply = machine.apply.bind(machine)
   machine.apply = (committed, verify) => {
     const before = timeOf(machine)
-    // Of the state before: the entry may change them. Nothing but a Tick moves time.
+    // Read before applying, because the entry may change the voters. Only a Tick advances time.
     const voters = committed.command.kind === 'tick' ? votersOf(machine) : []
     const applied = apply(committed, verify)
     const { index } = committed
@@ -77,7 +77,7 @@ export function observeMachine(machine: Machine, observed: Observed): void {
 
 interface Time {
   readonly ms: number
-  /** Where people have set it back last. */
+  /** The index of the latest change that set the clock back. */
   readonly setBackIndex: number
 }
 
@@ -100,8 +100,8 @@ function votersOf(machine: Machine): readonly NodeId[] {
 }
 
 /**
- * A raise, or an approval of one, that gets past the leader although the build of a member is not
- * known to know the level: it says so, or it has not been heard.
+ * Throws if the leader accepts a feature level raise, or an approval of one, while some member's build is too old or
+ * has not been reported.
  */
 function holdBack(machine: Machine, command: Command, observed: Observed): void {
   const { name, nodeId, members, links, build } = observed

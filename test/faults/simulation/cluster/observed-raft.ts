@@ -1,7 +1,4 @@
-/**
- * The real core with an observer at its mouth: the oracles see every drain before the node's loop
- * does. Nothing of what the core does is changed.
- */
+/** The real core, unchanged, except that the oracles see every output before the node's loop does. */
 import { Raft, type Output, type RaftFacts, type RaftOptions } from '../../../../src/raft/index.js'
 import type { LogView } from '../log-view.js'
 import type { Oracles } from '../oracles.js'
@@ -12,7 +9,7 @@ export class ObservedRaft extends Raft {
   private readonly view: LogView
   private seen: RaftFacts
 
-  /** `name`: who this is to observers. */
+  /** `name` identifies the node to the oracles. */
   constructor(options: RaftOptions, name: string, oracles: Oracles, view: LogView) {
     super(options)
     this.nodeId = name

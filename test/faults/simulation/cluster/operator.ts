@@ -1,6 +1,6 @@
 /**
- * Changes the nodes of the cluster as an operator would: a governed change of /sys/nodes that two
- * others approve, then the machine of the new node is started. Ids are never used twice.
+ * Changes the membership as an operator would: proposes a change of /sys/nodes, gets two approvals, and starts the new
+ * node's machine. Ids are never reused.
  */
 import type { GenesisNode } from '../../../../src/approval/index.js'
 import type { PeerMember } from '../../../../src/node/ports/index.js'
@@ -22,7 +22,7 @@ interface Listed {
 }
 
 export class Operator {
-  /** Changes that went live. */
+  /** The number of changes that were activated. */
   changes = 0
   private readonly person: PersonAtWork
   private readonly requests: Requests
@@ -32,7 +32,7 @@ export class Operator {
   private readonly admit: (id: string, known: readonly PeerMember[]) => void
   private readonly lost: () => ReadonlySet<string>
   private lastNumber: number
-  /** Voters of every change that was asked for since the last one that is known to be live. */
+  /** The configurations requested since the last change that is known to be active. */
   private asked: readonly Configuration[] = []
   private over = false
 
@@ -42,12 +42,12 @@ export class Operator {
     random: SeededRandom,
     plan: {
       readonly everyMs: number
-      /** Part of the changes that are of two nodes at once. */
+      /** The share of changes that affect two nodes at once. */
       readonly pairChance: number
       readonly founders: number
-      /** Starts the machine of a new node, which is told of these members. */
+      /** Starts the machine of a new node, configured with these members. */
       readonly admit: (id: string, known: readonly PeerMember[]) => void
-      /** Nodes whose status says that they wait for a repair, or that were let in nowhere. */
+      /** Returns the nodes that are gone for good, await repair, or are refused by every peer. */
       readonly lost: () => ReadonlySet<string>
     },
   ) {
@@ -61,17 +61,17 @@ export class Operator {
     this.lastNumber = plan.founders
   }
 
-  /** What may come to be in force without a hand of the operator any more. */
+  /** The configurations that may still take effect without further action by the operator. */
   get wanted(): readonly Configuration[] {
     return this.asked
   }
 
-  /** Nothing is asked for any more. */
+  /** Stops requesting changes. */
   end(): void {
     this.over = true
   }
 
-  /** A call, since it changes while `work` waits. */
+  /** A method, so that the compiler does not assume the value is unchanged after an await. */
   private isOver(): boolean {
     return this.over
   }
@@ -80,7 +80,7 @@ export class Operator {
     while (!this.isOver()) {
       await this.requests.sleep(this.random.between(0.5, 1.5) * this.everyMs)
       const listed = await this.list()
-      // What is begun from here on would not be in `wanted` when the faults end.
+      // A change begun after the end would be missing from `wanted` when the faults stop.
       if (listed === null || this.isOver()) continue
       const grows = listed.length < votersMax && this.random.chance(listed.length < 3 ? 0.9 : 0.5)
       const shrinks = listed.length > 1 && (!grows || this.random.chance(0.4))
@@ -103,7 +103,7 @@ export class Operator {
     const kept = listed.filter((each) => !removed.includes(each)).map(({ member }) => member)
     const wanted = configurationOf([...kept, ...added].map(({ id }) => id))
     this.asked = [...this.asked, wanted]
-    // Some start the machine early: it waits until it is admitted.
+    // Sometimes the machine starts before the change, and waits to be admitted.
     const isEarly = this.random.chance(0.3)
     if (isEarly) for (const { id } of added) this.admit(id, known)
     const isLive = await this.person.agree(
@@ -124,14 +124,13 @@ export class Operator {
       this.changes += 1
       this.asked = [wanted]
     }
-    // Whoever heard nothing starts it all the same: the change may have gone live.
+    // Starts the machine even if the outcome is unknown, since the change may be active.
     if (!isEarly) for (const { id } of added) this.admit(id, known)
   }
 
   /**
-   * One that may leave, a broken one rather than another; none when those that stay would be no
-   * majority without the nodes that wait for their repair. An operator who removes healthy nodes
-   * meanwhile is beyond what any repair can help.
+   * Picks a node to remove, preferring a broken one. Picks none if the healthy nodes that remain would not be a
+   * majority: no repair can recover from that.
    */
   private leaving(listed: readonly Listed[], joining: number): readonly Listed[] {
     const lost = this.lost()

@@ -1,7 +1,7 @@
 /**
- * One seed gives every parameter of a run of whole clusters. Swarm testing (Groce et al., ISSTA
- * 2012): each seed switches whole classes of faults off, since faults of one class can hide bugs of
- * another. Half the seeds have no storage faults, one in ten has no faults at all.
+ * Derives every parameter of a cluster run from one seed. Swarm testing (Groce et al., ISSTA 2012): each seed turns off
+ * whole classes of faults, because faults of one class can hide bugs that another would expose. Half the seeds have no
+ * storage faults, and one in ten has no faults at all.
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import { patienceMsDefault } from '../../../../src/node/engine/jump-guarded-clock.js'
@@ -10,7 +10,7 @@ import { SeededRandom } from '../../../support/random.js'
 import type { DiskOptions } from './sim-disk.js'
 import type { LinkOptions } from './endpoint.js'
 
-/** Ways to break the world on purpose, to see the oracles catch it. */
+/** Deliberate bugs in the simulation, which show that the oracles catch them. */
 export type ClusterMutant =
   | 'log writes are confirmed before they are durable'
   | 'reads are answered from the local state'
@@ -27,76 +27,76 @@ export interface ClusterOptions extends DiskOptions, Omit<LinkOptions, 'checksId
   readonly nodes: number
   readonly faultyMs: number
   readonly mutant: ClusterMutant | null
-  /** Ed25519 for people too, instead of the stub. */
+  /** Users sign with real Ed25519 instead of the stub. Nodes always do. */
   readonly realSignatures: boolean
   readonly tickMs: number
   readonly heartbeatTicks: number
   readonly electionTicksMin: number
   readonly electionTicksMax: number
-  /** Small windows and limits, so that flow control takes part. */
+  /** Uses small windows and limits, to exercise flow control. */
   readonly tightLimits: boolean
 
-  /** Mean time between faults of each class; 0: the class is off. */
+  /** The mean time between faults of each class. 0 turns the class off. */
   readonly crashEveryMs: number
   readonly powerCutEveryMs: number
   readonly strikeLeaderEveryMs: number
   readonly partitionEveryMs: number
   readonly asymmetric: boolean
-  /** A path that opens and closes in quick turns. */
+  /** A link is cut and restored several times in quick succession. */
   readonly flapEveryMs: number
   readonly stallEveryMs: number
   readonly slowDiskEveryMs: number
   readonly syncErrorEveryMs: number
   readonly diskFullEveryMs: number
   readonly clockJumpEveryMs: number
-  /** The clocks of one machine, of a majority or of all are minutes to a year off, for a while. */
+  /** The clocks of one machine, a majority or all are temporarily off by minutes to a year. */
   readonly clockShiftEveryMs: number
-  /** How long a clock that has jumped ahead must stay there, at most, before its node believes it. */
+  /** The longest that a clock must stay ahead after a jump before its node accepts the new time. */
   readonly clockPatienceMs: number
-  /** Logs and snapshots of a minority rot at rest. Not while the nodes change: see below. */
+  /** Logs or snapshots are corrupted at rest, on a minority of the nodes. */
   readonly rotEveryMs: number
-  /** A node comes back under its id with an empty disk, and is never let in again. */
+  /** A node returns under its id with an empty disk, and must never be admitted again. */
   readonly replaceDiskEveryMs: number
-  /** A machine dies that the others can do without: for good, or until it comes back far behind. */
+  /** A machine that the cluster can spare goes down, for good or until it is far behind. */
   readonly lossEveryMs: number
-  /** The cluster was founded at feature level 1, and its programs are upgraded one by one. */
+  /** The cluster starts at feature level 1, and its nodes are upgraded one by one. */
   readonly upgradeEveryMs: number
-  /** Rates of monotonic clocks differ by up to this part. */
+  /** The rates of monotonic clocks deviate by up to this fraction. */
   readonly clockDrift: number
   /** Wall clocks differ by up to this much. */
   readonly clockSkewMs: number
 
-  /** Mean time between governed changes of the nodes; 0: the cluster stays as it was founded. */
+  /** The mean time between membership changes. 0 keeps the initial members. */
   readonly membershipEveryMs: number
-  /** Part of these changes that take in or remove two nodes at once. */
+  /** The share of membership changes that add or remove two nodes at once. */
   readonly pairChance: number
   /** Applied entries between two snapshots. */
   readonly snapshotEveryEntries: number
   /** Entries that the log keeps behind a snapshot. */
   readonly keptEntries: number
 
-  /** Members replaced, machines dead for good and short logs together (attrition.ts). */
+  /** Combines replaced members, permanently lost machines and short logs (attrition.ts). */
   readonly attrition: boolean
-  /** Nobody lives in the healed phase but those without whom there would be no majority. */
+  /** Only a bare majority is alive in the healed phase. */
   readonly leastAlive: boolean
 
-  /** FaultPoint paths at the node's ports are switched on (rare-paths.ts). */
+  /** Enables fault injection at the node's ports (rare-paths.ts). */
   readonly rarePaths: boolean
 
   /** A member and an agent misuse their real keys, and are removed at the end (dishonest/). */
   readonly dishonest: boolean
-  /** At which the cluster is founded, unless it is upgraded. */
+  /** The initial feature level, unless the run includes an upgrade. */
   readonly featureLevel: number
 
   readonly clients: number
   readonly watchers: number
   readonly thinkMs: number
   readonly keys: number
-  /** Part of the messages whose signature is spoilt: they must never count. */
+  /** The share of messages that are also sent with a corrupt signature, which must never be accepted. */
   readonly forgedChance: number
-  /** Part of the requests that are sent again although they were answered. */
+  /** The share of requests that are repeated after they were answered. */
   readonly repeatChance: number
-  /** Part of the messages that are valid for seconds to minutes only, not for days. */
+  /** The share of messages that expire within seconds or minutes instead of days. */
   readonly shortLifeChance: number
 }
 
@@ -115,7 +115,7 @@ export function clusterOptionsFromSeed(
     const drawn = on(chance, min, max)
     return withStorageFaults ? drawn : 0
   }
-  // Drawn first, as ever: what a seed draws after them stays what it was.
+  // Keep these draws first: changing the order of draws changes what every seed does.
   const rotEveryMs = onDisk(0.5, 2_000, 10_000)
   const replaceDiskEveryMs = onDisk(0.3, 5_000, 20_000)
   return {
@@ -178,12 +178,12 @@ export function clusterOptionsFromSeed(
   }
 }
 
-/** Seeds 4, 9, 14 and so on. Nothing is drawn, so with `dishonest: false` they run like any other seed. */
+/** Selects seeds 4, 9, 14 and so on. It draws nothing, so with `dishonest: false` they run like any other seed. */
 function dishonest(
   seed: number,
   asked: boolean | undefined,
 ): Pick<ClusterOptions, 'dishonest'> & Partial<ClusterOptions> {
-  // An upgrade begins at level 1, where one member can block the others.
+  // No upgrade, because that starts at level 1, where one member can block the others.
   return (asked ?? seed % 5 === 4) ? { dishonest: true, upgradeEveryMs: 0 } : { dishonest: false }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Clients: each makes one change after the other, from the proposal over the approvals of two
- * others to the end, and reads paths in between. Every message is sent until its outcome is known;
- * some are sent again although it is, some with a spoilt signature.
+ * Simulated clients. Each makes one change after another, from the proposal through two approvals, and reads paths in
+ * between. Messages are retried until their outcome is known. Some are repeated even then, and some are sent with a
+ * corrupt signature.
  */
 import {
   composeAction,
@@ -27,7 +27,7 @@ import type { Requests } from './requests.js'
 const dayMs = 24 * 60 * 60 * 1000
 const shortLifeMsMin = 500
 const shortLifeMsMax = 120_000
-/** Nobody keeps a message back for longer: the run is short, too. */
+/** The longest that a client holds a message back, since the run itself is short. */
 const heldBackMsMax = 4_000
 
 export interface Workplace {
@@ -44,7 +44,7 @@ export class PersonAtWork {
   private readonly name: string
   private readonly place: Workplace
   private readonly random: SeededRandom
-  /** For how long messages are valid; apart, so that it does not shift the other draws. */
+  /** Draws message lifetimes. It is a separate stream, so that it does not shift the other draws. */
   private readonly lives: SeededRandom
   private readonly shortLifeChance: number
   private changes = 0
@@ -66,7 +66,7 @@ export class PersonAtWork {
     }
   }
 
-  /** Resolves true when the change went live, as far as this client knows. */
+  /** Resolves to true if this client learned that the change was activated. */
   async change(path: string): Promise<boolean> {
     const { history, schedule } = this.place
     const [author, first, second] = this.random.chance(0.5)
@@ -88,7 +88,7 @@ export class PersonAtWork {
       startMs: schedule.nowMs,
     })
     if (this.random.chance(0.3)) {
-      // Both at once: either may be the one that activates.
+      // Both approve concurrently, so either approval may activate the change.
       const results = await Promise.all([
         this.submitDecision(first, changeId, 'approve'),
         this.submitDecision(second, changeId, 'approve'),
@@ -100,7 +100,7 @@ export class PersonAtWork {
     return this.heard(write, await this.submitDecision(second, changeId, 'approve'))
   }
 
-  /** Proposes these ops and approves them by two others; true when they went live. */
+  /** Proposes the ops and has two other users approve them. Resolves to true if they were activated. */
   async agree(ops: readonly ProposedOp[], base: readonly PathRevision[]): Promise<boolean> {
     const changeId = this.changeId()
     const composed = composePropose({
@@ -157,7 +157,7 @@ export class PersonAtWork {
     decision: 'approve' | 'revoke',
   ): Promise<CommandResult | null> {
     const change = await this.view(changeId, person)
-    // Nobody approves what a dishonest person has made of a change.
+    // Honest users do not approve a revision by a dishonest one.
     if (change === null || isDishonest(change.author)) return null
     const composed = composeDecision({ ...this.signatory(person), decision, change })
     return this.submit(changeId, sign(composed, this.signer(person)))
@@ -243,19 +243,19 @@ export class PersonAtWork {
     readonly notAfter: number
   } {
     const { clusterId, schedule } = this.place
-    // Signed again it must be another message, so the life is not the same to the millisecond.
+    // The lifetime varies, so that signing the same content again gives a different message.
     const longMs = 20 * dayMs + this.random.int(0, 1e6)
     const notAfter = Math.floor(epochMs + schedule.nowMs + (this.shortLifeMs() ?? longMs))
     return { clusterId, person, keyId: this.signer(person).keyId, notAfter }
   }
 
-  /** Half a second to two minutes, as many below eight seconds as above; null: a long life. */
+  /** Returns a lifetime from 0.5 s to 2 min, log-uniform with a median near 8 s, or null for a long one. */
   private shortLifeMs(): number | null {
     if (this.isOver || !this.lives.chance(this.shortLifeChance)) return null
     return shortLifeMsMin * (shortLifeMsMax / shortLifeMsMin) ** this.lives.next()
   }
 
-  /** What has a short life is sent at any time within it, or only after it. */
+  /** Delays a short-lived message by a random time, which may exceed its lifetime. */
   private heldBackMs({ envelope }: SignedMessage): number {
     const { notAfter } = JSON.parse(Buffer.from(envelope.body).toString()) as { notAfter: number }
     const lifeMs = notAfter - epochMs - this.place.schedule.nowMs
@@ -273,7 +273,7 @@ export class PersonAtWork {
     return `/prod/k${this.random.int(1, this.place.options.keys)}`
   }
 
-  /** Unique over the run: who reads it knows which write it saw. */
+  /** Values are unique within the run, so a read identifies the write that it saw. */
   private nextValue(): number {
     this.changes += 1
     return Number(this.name) * 100_000 + this.changes
@@ -292,7 +292,7 @@ function spoilt(message: SignedMessage): SignedMessage {
 }
 
 function isSameAnswer(a: CommandResult, b: CommandResult): boolean {
-  // What was refused before the log has no place in it, and may be judged anew.
+  // A message refused before it reached the log has index 0, and a retry may get another result.
   if (a.kind !== 'accepted') return b.kind !== 'accepted' || a.index === 0
   return b.kind === 'accepted' && a.index === b.index
 }

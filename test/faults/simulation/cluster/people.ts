@@ -1,8 +1,7 @@
 /**
- * The people of the simulation, their keys, and the founding document. The keys are the same in
- * every run (made once a process); what is signed differs. With the stub a person's signature is a
- * digest of key and message: as binding as the simulation needs, and thirty times cheaper than
- * Ed25519. Nodes sign their stamps with real keys always.
+ * The simulation's users, their keys, and the genesis. The keys are the same in every run, and are created once per
+ * process. The stub signature is a digest of key and message, which is enough for the simulation and thirty times
+ * cheaper than Ed25519. Nodes always sign their stamps with real keys.
  */
 import { createHash, createPrivateKey, createPublicKey, sign } from 'node:crypto'
 import type { Genesis, GenesisNode } from '../../../../src/approval/index.js'
@@ -30,10 +29,10 @@ export type PersonId = 'alice' | 'bob' | 'carol'
 
 export const approvers: readonly PersonId[] = ['alice', 'bob', 'carol']
 
-/** Everybody who signs in some run. */
+/** Every user who signs in any run. */
 export const signatories: readonly string[] = [...approvers, ...dishonestPeople.map(({ id }) => id)]
 
-/** Virtual time zero on a right wall clock. */
+/** The true wall clock time at virtual time zero. */
 export const epochMs = Date.UTC(2030, 0, 1)
 
 /** PKCS#8 DER of an Ed25519 key up to its 32-byte seed (RFC 8410, section 7). */
@@ -41,7 +40,7 @@ const pkcs8Prefix = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 const realSigners = new Map<string, Signer>()
 
-/** The key that this name stands for, always the same one. */
+/** Returns the key pair derived from this name. */
 export function realSigner(name: string): Signer {
   const known = realSigners.get(name)
   if (known !== undefined) return known
@@ -63,7 +62,7 @@ export function realSigner(name: string): Signer {
 
 export interface People {
   readonly signers: ReadonlyMap<string, Signer>
-  /** One cache for all nodes: the answer depends on the input alone. */
+  /** All nodes share one cache, because the result depends only on the input. */
   readonly verify: Verify
 }
 
@@ -101,8 +100,8 @@ export interface Founded {
 const founded = new Map<string, Founded>()
 
 /**
- * The founding document of a cluster of `count` voters, n1 to n<count>, at this feature level. With a `sponsor` it has
- * the dishonest member, and the dishonest agent of that sponsor.
+ * Returns the genesis of a cluster with voters n1 to n<count> at this feature level. With a `sponsor`, it includes the
+ * dishonest member and that sponsor's dishonest agent.
  */
 export function found(count: number, featureLevel: number, sponsor: string | null): Founded {
   const name = JSON.stringify([count, featureLevel, sponsor])
@@ -127,7 +126,7 @@ export function found(count: number, featureLevel: number, sponsor: string | nul
   return decoded
 }
 
-/** A node as genesis or a change of /sys/nodes names it. */
+/** Returns a node's record, as the genesis or /sys/nodes holds it. */
 export function foundingNode(id: string): GenesisNode {
   return {
     id,

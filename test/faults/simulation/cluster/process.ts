@@ -1,18 +1,17 @@
 /**
- * One life of a simulated process: its event loop, by the clocks of its machine. Everything that the node hears
- * comes in through {@link SimProcess.enter}, so a dead process hears nothing and a stalled one hears
- * it late, in the order in which it came.
+ * A simulated process: an event loop that runs on its machine's clocks. Every event passes through {@link
+ * SimProcess.enter}, so a dead process gets none, and a stalled one gets them late but in order.
  */
 import type { Clock } from '../../../../src/node/ports/index.js'
 import type { Schedule } from '../schedule.js'
 import type { MachineClock } from './machine-clock.js'
 
-/** One turn of the event loop. */
+/** The duration of one turn of the event loop. */
 const turnMs = 0.02
 
 export class SimProcess implements Clock {
   isAlive = true
-  /** The event loop is blocked until then, by the schedule's time. */
+  /** The event loop is blocked until this simulation time. */
   stalledUntilMs = 0
   private readonly schedule: Schedule
   private readonly clock: MachineClock
@@ -46,7 +45,7 @@ export class SimProcess implements Clock {
     this.later(turnMs, callback)
   }
 
-  /** Calls back after `ms` of the schedule's time if the process still lives then. */
+  /** Calls back after `ms` of simulation time, if the process is still alive. */
   later(ms: number, callback: () => void): void {
     this.schedule.after(ms, () => {
       this.enter(callback)
@@ -65,7 +64,7 @@ export class SimProcess implements Clock {
     else callback()
   }
 
-  /** As SIGKILL: nothing of it runs any more. */
+  /** Ends the process like SIGKILL: none of its pending work runs. */
   die(): void {
     if (!this.isAlive) return
     this.isAlive = false

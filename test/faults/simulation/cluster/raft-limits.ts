@@ -1,4 +1,4 @@
-/** Limits of the consensus core under simulation: as in production, or so tight that they count. */
+/** The Raft limits for the simulation: those of production, or tight enough to be reached. */
 import type { RaftLimits } from '../../../../src/raft/index.js'
 
 const mebibyte = 1024 * 1024

@@ -1,8 +1,8 @@
 /**
- * FaultPoint paths by name, after FoundationDB's BUGGIFY: places where a legal but unlikely thing may
- * happen. Those of the node's own code are in src/node/engine/rare-sites.ts; the others lie at its ports: a
- * reply lost, a part read short, a timer late. A seed switches each place on or off; one that is on
- * strikes now and then. The campaign counts them by name, and fails when one was never reached.
+ * Named fault injection points, after FoundationDB's BUGGIFY: places where something legal but unlikely may happen.
+ * Those inside the node are in src/node/engine/rare-sites.ts. The others are at its ports, such as a lost reply, a
+ * short read or a late timer. A seed enables some of the points, and each of those fires at random. The campaign counts
+ * them by name, and fails if one never fired.
  */
 import { rareSites } from '../../../../src/node/engine/rare-sites.js'
 import type { SeededRandom } from '../../../support/random.js'
@@ -59,14 +59,14 @@ export const rarePaths = [
 
 export type RarePath = (typeof rarePaths)[number]
 
-/** Should the rare thing happen here, now? */
+/** Returns true if the rare path is to be taken now. */
 export type Chance = (path: RarePath) => boolean
 
 const onChance = 0.25
 const strikeChance = 0.1
 
 export class RarePaths {
-  /** How often each was taken; those never taken are there with 0. */
+  /** How often each path was taken, including those with 0. */
   readonly taken: Record<RarePath, number>
   isOver = false
   private readonly on: ReadonlySet<RarePath>

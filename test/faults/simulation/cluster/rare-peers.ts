@@ -1,4 +1,4 @@
-/** `Peers` and the events from it, with the rare paths of a transport (rare-paths.ts). */
+/** Wraps `Peers` and its events to inject the transport's rare paths (rare-paths.ts). */
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { PeerEvents, PeerFrame, Peers } from '../../../../src/node/ports/index.js'
 import type { Message, NodeId } from '../../../../src/raft/index.js'
@@ -20,7 +20,7 @@ const lossOf: Readonly<Record<Message['kind'], RarePath>> = {
 export function withRarePaths(
   peers: Peers,
   chance: Chance,
-  /** Resolves after a while of the node's time. */
+  /** Resolves after a random delay in simulation time. */
   pause: () => Promise<void>,
 ): Peers {
   return {

@@ -1,4 +1,4 @@
-/** The stores, with the rare paths of a disk (rare-paths.ts): late, short, slow; never wrong. */
+/** Wraps the stores to inject the disk's rare paths (rare-paths.ts). Results may be late or short, but never wrong. */
 import type { LogStore, SnapshotStore, StateStore } from '../../../../src/storage/index.js'
 import type { Chance, RarePath } from './rare-paths.js'
 

@@ -1,8 +1,7 @@
 /**
- * A release as operators carry it out: programs are replaced one machine after the other, and
- * somebody keeps asking for the feature level that the new ones know. It goes live when every member
- * of the configuration has told the leader that its build knows it, who is down not; whoever comes
- * back with an old one afterwards halts, and is upgraded.
+ * A rolling upgrade. While the nodes are upgraded one by one, an operator keeps proposing the new feature level. It is
+ * activated once every member has reported a build that supports it, which a node that is down cannot do. A node that
+ * later returns with an old build halts and is upgraded.
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'

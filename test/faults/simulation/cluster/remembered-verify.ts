@@ -1,21 +1,21 @@
 /**
- * Answers of signature checks, kept: thousands of simulated clusters share one process, and each of
- * their nodes asks for the same few signatures. The answer is that of `check`, first or again.
+ * Caches the results of `check`. Thousands of simulated clusters share one process, and all their nodes verify the same
+ * few signatures.
  */
 import { sha256, verifyStrict, type Verify } from '../../../../src/signing/index.js'
 
-/** 8,192 answers are about a megabyte. */
+/** 8,192 results take about a megabyte. */
 const usualResultsMax = 8192
 
 export function rememberedVerify(
   options: { readonly resultsMax?: number; readonly check?: Verify } = {},
 ): Verify {
   const { resultsMax = usualResultsMax, check = verifyStrict } = options
-  // A Map keeps the order of insertion, so the first name is the oldest answer.
+  // A Map keeps insertion order, so its first key is the oldest result.
   const results = new Map<string, boolean>()
   return (publicKey, message, signature) => {
     if ('algorithm' in publicKey) return check(publicKey, message, signature)
-    // Parts of fixed length make the concatenation below unambiguous; nothing else can be valid.
+    // Fixed lengths make the concatenation below unambiguous, and no other length is valid.
     if (publicKey.length !== 32 || signature.length !== 64) return false
     const name = Buffer.from(sha256(publicKey, signature, message)).toString('latin1')
     const known = results.get(name)

@@ -1,7 +1,6 @@
 /**
- * Requests as a client's library makes them: to the node that is thought to lead, with patience,
- * again with the same bytes after an unknown outcome. A request to a process that dies has an
- * unknown outcome at once.
+ * Sends requests as the client library does: to the presumed leader, with a timeout, and again with the same bytes
+ * after an unknown outcome. If the process dies, the outcome becomes unknown immediately.
  */
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { SignedMessage } from '../../../../src/client/index.js'
@@ -17,10 +16,10 @@ import type { Ledger } from './ledger.js'
 import type { Server } from './server.js'
 
 const patienceMs = 3_000
-/** A client gives up on a message after so many tries; whether it took effect stays unknown. */
+/** A client gives up after this many tries, without knowing whether the message took effect. */
 const triesMax = 12
 
-/** Each of them says that nothing, or nothing certain, happened, and to ask again. */
+/** Retryable error codes. Each means that the request had no effect, or an unknown one. */
 const passing: ReadonlySet<string> = new Set([
   'NOT_LEADER',
   'BUSY',
@@ -57,7 +56,7 @@ export class Requests {
     })
   }
 
-  /** Null: no outcome after all tries. */
+  /** Returns null if the outcome is still unknown after all tries. */
   async submit(message: SignedMessage): Promise<CommandResult | null> {
     const { envelope, detached } = message
     const digest = messageDigest(envelope.type, envelope.body)
@@ -70,7 +69,7 @@ export class Requests {
         },
       )
       if (result !== null) {
-        // What was refused before the log was not written.
+        // Index 0 means that the message was refused before it reached the log.
         this.ledger.told(digest, result.index === 0 ? 'refused' : 'committed')
         if (result.kind === 'accepted') this.ledger.acknowledged(digest, result.index)
         return result
@@ -81,8 +80,8 @@ export class Requests {
   }
 
   /**
-   * One call to one node; null when it did not answer, or said to ask again: then `failed` hears
-   * what that makes of a command.
+   * Makes one call to one node. On a timeout or a retryable error it returns null, and passes `failed` the outcome that
+   * this implies for a command.
    */
   async call<T>(
     request: (node: ClusterNode) => Promise<T>,
@@ -109,7 +108,7 @@ export class Requests {
         const leader = thrown.details['leaderId']
         this.hint = typeof leader === 'string' ? leader : null
       }
-      // Unreachable: here the client's patience ended with the request under way.
+      // Here UNREACHABLE means that the client gave up while the request was in flight.
       failed(thrown.code === 'UNREACHABLE' ? 'unknown' : outcomeOfRejection(thrown))
       return null
     }
@@ -118,7 +117,7 @@ export class Requests {
   private choose(): Server {
     const hinted = this.servers.find(({ id }) => id === this.hint)
     if (hinted !== undefined && this.random.chance(0.8)) return hinted
-    // Who was removed, or never admitted, is on few people's lists.
+    // Clients mostly prefer ready nodes to those that were removed or never admitted.
     const ready = this.servers.filter(({ node }) => node?.isReady() === true)
     const isOnList = ready.length > 0 && this.random.chance(0.7)
     return this.random.pick(isOnList ? ready : this.servers)

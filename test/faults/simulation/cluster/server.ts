@@ -1,4 +1,4 @@
-/** One machine of the simulation: its disk, and one life after the other of a real ClusterNode. */
+/** One simulated machine: its disk, and the successive processes that run a real ClusterNode on it. */
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import { CountersignError } from '../../../../src/base/errors.js'
 import type { ClusterNode } from '../../../../src/node/cluster-node.js'
@@ -17,30 +17,30 @@ import { DiskFailure, SimDisk } from './sim-disk.js'
 
 export interface Machinery {
   readonly id: NodeId
-  /** Its members, as its own configuration names them. */
+  /** The members that the node is configured with. */
   readonly known: readonly PeerMember[]
-  /** 2: a new disk under a used id, which nobody may let in. */
+  /** 2 means a new disk under an existing id, which no peer may admit. */
   readonly diskNumber: 1 | 2
-  /** The highest feature level that its program knows. */
+  /** The highest feature level that the node's build supports. */
   readonly build: number
 }
 
 interface Life {
   readonly process: SimProcess
-  /** Null while it starts. */
+  /** Null while the node is starting. */
   running: Running | null
 }
 
-/** What a supervisor waits before it starts a node again that ended by itself. */
+/** How long the supervisor waits before restarting a node that exited. */
 const supervisorMs = 1_500
 
 export class Server {
   readonly id: NodeId
   readonly disk: SimDisk
   readonly damage: DiskDamage
-  /** Under a used id on a new disk: never a part of the cluster. */
+  /** True for a new disk under an existing id. It never joins the cluster. */
   readonly isImpostor: boolean
-  /** Nobody starts it again: it is outside of the core of the liveness phase. */
+  /** If true, the server is never started again, not even in the liveness phase. */
   isFrozen = false
   starts = 0
   readonly clock: MachineClock
@@ -87,7 +87,7 @@ export class Server {
     return this.life !== null
   }
 
-  /** The node, when it has started. */
+  /** The node, or null if it is down or still starting. */
   get node(): ClusterNode | null {
     return this.life?.running?.node ?? null
   }
@@ -100,7 +100,6 @@ export class Server {
     return this.life?.running?.raft.status().role === 'leader'
   }
 
-  /** Of its state machine. */
   get appliedIndex(): number | null {
     return this.life?.running?.machine.status().appliedIndex ?? null
   }
@@ -109,7 +108,7 @@ export class Server {
     return this.life?.running?.raft.status().leader ?? null
   }
 
-  /** What this node goes by in memory and what it would go by after a restart. */
+  /** The configuration that the node would use after a restart, and the one in memory. */
   get configurations(): readonly Configuration[] {
     const { recovered } = this.disk.log.open()
     const entry = recovered.entries.findLast(({ kind }) => kind === 'configuration')
@@ -151,19 +150,19 @@ export class Server {
     })
   }
 
-  /** As SIGKILL. */
+  /** Kills the process, like SIGKILL. */
   crash(): void {
     if (this.end('crash')) this.disk.crash()
   }
 
-  /** Nobody is there while the disk rots. */
+  /** Stops the node and corrupts its disk. */
   rot(): void {
     this.crash()
     const how = this.damage.strike()
     if (how !== null) this.world.count(how)
   }
 
-  /** Another program is started on the same disk. */
+  /** Restarts the node with the current build on the same disk. */
   upgrade(): void {
     this.build = featureLevelMax
     this.crash()
@@ -194,7 +193,10 @@ export class Server {
     return true
   }
 
-  /** The node says that it cannot go on: expected when its disk failed it, a violation otherwise. */
+  /**
+   * Handles a fatal error of the node. It is expected after a disk failure or from an old build, and is a violation
+   * otherwise.
+   */
   private ended(life: Life, thrown: unknown): void {
     if (this.life !== life) return
     const code = thrown instanceof CountersignError ? thrown.code : null

@@ -1,9 +1,9 @@
 /**
- * One node's disk in virtual time, around the memory stores. A log batch becomes durable at some
- * moment and is confirmed at a later one (the guard record lies between); a crash may fall before,
- * between and after. State batches are not synced: they survive the death of a process, since the
- * page cache does, and any subset of them may be gone after a power cut, not only the last ones. The
- * same goes for what is not synced of the audit log.
+ * One node's disk in virtual time, built on the memory stores. A log batch becomes durable first and is confirmed
+ * later, after the guard record is written. A crash can occur before, between or after those points.
+ *
+ * State batches are not synced. They survive a process crash in the page cache, but a power cut may lose any subset of
+ * them, not only the latest. The same holds for unsynced parts of the audit log.
  */
 import { CountersignError } from '../../../../src/base/errors.js'
 import {
@@ -38,30 +38,30 @@ import type { SimProcess } from './process.js'
 
 export interface DiskOptions {
   readonly diskMeanMs: number
-  /** A write under way at a crash may be on the disk all the same. */
+  /** The chance that a write in progress during a crash still reaches the disk. */
   readonly unsyncedSurvivesChance: number
 }
 
-/** A disk that lies: it says that a batch is durable one batch too early. */
+/** A disk that 'confirms early' reports each batch as durable one batch too soon. */
 export type Honesty = 'honest' | 'confirms early'
 
-/** Unsynced batches that the system keeps back before it writes the oldest out by itself. */
+/** The most unsynced batches that the operating system holds before it writes out the oldest. */
 const unsyncedBatchesMax = 40
 
 interface StateBatch {
   readonly writes: readonly StateWrite[]
   readonly applied: AppliedPoint
-  /** It has moved the applied index. */
+  /** True if the batch advanced the applied index. */
   readonly isStep: boolean
 }
 
-/** What this disk does to a node; any other failure of a store is a fault of ours. */
+/** An injected disk failure. Any other store failure is a bug. */
 export class DiskFailure extends CountersignError {}
 
 export class SimDisk {
-  /** Space is gone: the next write fails, and so does opening, until there is some again. */
+  /** While true, writes fail and the node cannot start. */
   isFull = false
-  /** The next sync fails, once; nobody knows what it left behind. */
+  /** Makes the next sync fail, once. The write may or may not have reached the disk. */
   failsNextSync = false
   isSlow = false
   log: MemoryLogDisk
@@ -78,7 +78,7 @@ export class SimDisk {
   private syncedApplied: AppliedPoint | null = null
   private unsynced: StateBatch[] = []
   private underWay: LogBatch | null = null
-  /** The durable log, for observers. */
+  /** The durable log, for the oracles. */
   private durable = new LogView(origin, [])
 
   constructor(
@@ -95,7 +95,7 @@ export class SimDisk {
     this.log = new MemoryLogDisk(clusterId, this.snapshots)
   }
 
-  /** Is this entry on the disk for certain, itself or behind a snapshot? */
+  /** Returns true if the entry is durable, in the log or covered by a snapshot. */
   holds(entry: Entry): boolean {
     if (entry.index <= this.durable.anchorIndex) return true
     return this.durable.at(entry.index)?.term === entry.term
@@ -118,7 +118,9 @@ export class SimDisk {
     return this.audit.open((ms, callback) => process.after(ms, callback))
   }
 
-  /** The one node on whose word this one has its state; until a second confirms it, this one signs nothing. */
+  /**
+   * The single peer that this node took its state from. The node signs nothing until a second peer confirms that state.
+   */
   get reliesOn(): string | null {
     return this.openTrees?.reliance?.on ?? null
   }
@@ -177,7 +179,7 @@ export class SimDisk {
     }
   }
 
-  /** A save takes its time, so a crash may leave half a file behind. */
+  /** Saving takes time, so a crash may leave a partial file. */
   async openSnapshots(process: SimProcess): Promise<SnapshotStore> {
     const inner = await this.snapshots.open()
     const pause = (): Promise<void> => this.pause(process, this.options.diskMeanMs)
@@ -213,7 +215,7 @@ export class SimDisk {
     }
   }
 
-  /** After a repair; no process writes meanwhile. */
+  /** Installs the repaired log. No process may write during the call. */
   replaceLog({ anchor, entries }: ReassembledLog, hardState: HardState): void {
     const newest = this.snapshots.latest()
     const at = { index: anchor.index as LogIndex, term: anchor.term as Term }
@@ -229,7 +231,7 @@ export class SimDisk {
     this.durable = new LogView(at, entries)
   }
 
-  /** The process is gone; the machine and its page cache are not. */
+  /** A process crash. The machine and its page cache survive. */
   crash(): void {
     const { underWay } = this
     this.underWay = null
@@ -238,7 +240,7 @@ export class SimDisk {
     this.durable.follow(underWay, () => undefined)
   }
 
-  /** The machine is gone with all that was not synced. */
+  /** A power cut, which may lose anything that was not synced. */
   cutPower(): void {
     this.crash()
     const lostChance = this.random.pick([0, 0.3, 1])
@@ -255,7 +257,7 @@ export class SimDisk {
     for (const [key, value] of this.syncedRecords) state.placeOf(key).set(key, value)
     state.steps = state.steps.filter(({ to }) => !lost.some(({ applied }) => applied.index === to))
     this.state.applied = this.syncedApplied
-    // Over before anything else happens: files in memory wait for nothing.
+    // These finish before the next event, because in-memory files never wait.
     const survives = () => (this.random.chance(lostChance) ? 0 : this.random.pick([0.5, 1]))
     void this.audit.cut(survives)
     void this.signedTrees.cut(survives)
@@ -273,12 +275,12 @@ export class SimDisk {
     this.refuseWhenFull()
     if (this.failsNextSync) {
       this.failsNextSync = false
-      // What a failed sync left behind is unknown.
+      // After a failed sync, the batch may or may not be on the disk.
       throw new DiskFailure('STORE_FAILED', 'simulated: fsync gave EIO')
     }
     await this.apply(inner, batch)
     this.underWay = null
-    // The guard record: durable already, confirmed later.
+    // The batch is durable, but is confirmed only after the guard record is written.
     await this.pause(process, this.options.diskMeanMs / 3)
   }
 
@@ -312,7 +314,7 @@ export class SimDisk {
   }
 }
 
-/** Records of a save between which the disk takes its time. */
+/** A save pauses after this many records. */
 const recordsAtOnce = 32
 
 async function* slowly<T>(items: AsyncIterable<T>, pause: () => Promise<void>): AsyncIterable<T> {

@@ -1,7 +1,7 @@
 /**
- * One run of a whole cluster: real cores, machines and node loops in virtual time. First a phase of
- * faults in which only safety is asked for, then a healed majority that must commit and converge.
- * Rejects with what an oracle found, with the seed and every option in front.
+ * Runs a whole cluster in virtual time, with real cores, state machines and node loops. During the fault phase only
+ * safety is checked. Then a healed majority must commit and converge. A run rejects with the oracle's finding, the seed
+ * and all options.
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import { checkHistory, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
@@ -44,27 +44,27 @@ export interface ClusterReport {
   readonly terms: number
   readonly committed: number
   readonly activated: number
-  /** Messages that stand in the log after their `notAfter` by log time. */
+  /** Messages that reached the log after their `notAfter`, by log time. */
   readonly expired: number
   readonly writesAcknowledged: number
   readonly readsAnswered: number
   readonly batchesWatched: number
   readonly starts: number
-  /** Governed changes of the nodes that went live. */
+  /** Membership changes that were activated. */
   readonly memberships: number
-  /** Repairs, halts of old builds and streams refused, by name. */
+  /** Counts of repairs, halts of old builds and refused streams, by name. */
   readonly machines: Readonly<Record<string, number>>
   readonly levelsRaised: number
   readonly dishonestRemoved: number
-  /** What the cluster answered them: codes, and the kinds of message that it accepted. */
+  /** Responses to the dishonest users: counts by refusal code and by kind of accepted message. */
   readonly dishonestAnswers: Readonly<Record<string, number>>
   /** How often each named rare path was taken. */
   readonly sites: Readonly<Record<string, number>>
-  /** What requests were refused with, by code. */
+  /** Failed requests, counted by error code. */
   readonly codes: Readonly<Record<string, number>>
 }
 
-/** Nearly all of it is the time in which the dishonest two send their hundreds of messages. */
+/** The time allowed for removing the dishonest users. Their hundreds of messages take nearly all of it. */
 const removalMsMax = 600_000
 
 export async function simulateCluster(
@@ -91,7 +91,7 @@ class ClusterSimulation {
   private readonly schedule = new Schedule()
   private readonly digest = new EventDigest()
   private readonly history = new ClusterHistory()
-  /** What happened to machines, by name. */
+  /** Counts of server events, by name. */
   private readonly counts = new Map<string, number>()
   private readonly random: SeededRandom
   private readonly links: Links
@@ -99,7 +99,7 @@ class ClusterSimulation {
   private readonly oracles: Oracles
   private readonly ledger: Ledger
   private readonly audit = new AuditOracle()
-  /** Grows as nodes are admitted; everybody sees the same list. */
+  /** Grows as nodes are admitted. All parts of the simulation share this array. */
   private readonly servers: Server[]
   private readonly operator: Operator | null
   private readonly release: Release | null
@@ -140,7 +140,7 @@ class ClusterSimulation {
     this.oracles = new Oracles(disks, this.ledger)
     const isUpgraded = options.upgradeEveryMs > 0
     const build = isUpgraded ? 1 : featureLevelMax
-    // A stream of their own: without them a seed draws what it would draw anyway.
+    // The dishonest users have a separate stream, so that they do not shift the seed's other draws.
     const plot = new SeededRandom(options.seed ^ 0xbad)
     const sponsor = options.dishonest ? plot.pick([member, 'alice']) : null
     const founded = found(options.nodes, isUpgraded ? 1 : options.featureLevel, sponsor)
@@ -248,7 +248,7 @@ class ClusterSimulation {
     for (const side of sides) this.attend(side.work())
     for (const watcher of this.watchers) watcher.follow()
     const { faultyMs, electionTicksMax, tickMs } = this.options
-    // Two may be elected one after the other while nobody has led yet.
+    // At startup two leaders may be elected in a row, so let the cluster settle before counting.
     await this.runUntil(Math.min(3 * electionTicksMax * tickMs, faultyMs))
     const { leadersSeen } = this.oracles
     await this.runUntil(faultyMs)
@@ -276,7 +276,7 @@ class ClusterSimulation {
     throw new OracleViolation(removable, { removed: defenders.removed, states: this.states() })
   }
 
-  /** A random majority is healed, the rest stays dead: it must serve, and then be of one mind. */
+  /** The liveness phase: heals a random majority and leaves the rest down. The cluster must serve and then converge. */
   private async live(): Promise<void> {
     const { schedule, random, servers, options } = this
     const electionMs = options.electionTicksMax * options.tickMs
@@ -288,7 +288,7 @@ class ClusterSimulation {
     })
     this.faults.heal(frozen)
     this.rare.isOver = true
-    // Asked each time: a node may be admitted after the healing.
+    // A function, because a node may still be admitted after the healing.
     const core = (): readonly Server[] =>
       servers.filter(({ id }) => !frozen.has(id) && !lost.has(id))
 
@@ -299,7 +299,7 @@ class ClusterSimulation {
     const serve = async (): Promise<void> => {
       while (!isLive && schedule.nowMs < healedAtMs + 30 * electionMs) {
         isLive = (await visitor?.change('/prod/healed')) === true
-        // Who finds nobody there is told at once: without a pause time would stand still.
+        // A request to a dead node fails immediately, so without a pause virtual time would not advance.
         if (!isLive) await this.requests.sleep(random.between(10, 300))
       }
     }
@@ -327,8 +327,8 @@ class ClusterSimulation {
   }
 
   /**
-   * A replaced disk at a node that has heard of its id. One that has not, since it is behind and hears
-   * no leader, lets it in (src/node/membership/members.ts).
+   * Returns true if `one` has a replaced disk and `at` knows its id. A node that does not know the id, because it is
+   * behind and has no leader, admits it (src/node/membership/members.ts).
    */
   private isStranger(one: PeerHello, at: PeerHello): boolean {
     if (one.incarnation === incarnationOf(one.nodeId, 1)) return false
@@ -338,10 +338,10 @@ class ClusterSimulation {
   }
 
   private isOfOneMind(core: readonly Server[], withCheckpoint = true): boolean {
-    // It may be one that was being repaired when the others were healed.
+    // Searches all servers, because the leader may have been under repair when the others were healed.
     const leader = this.servers.find((server) => server.isLeader)
     if (leader === undefined) return false
-    // Who was removed need not hear of anything any more.
+    // Removed nodes need not catch up.
     const members = leader.configurations.flatMap(membersOf)
     const living = core.filter(({ id }) => members.includes(id))
     const certifies = withCheckpoint && canCertify(living)
@@ -355,7 +355,7 @@ class ClusterSimulation {
     )
   }
 
-  /** Whoever led when the cluster had settled leads still, if nothing went wrong. */
+  /** Checks that, in a run without faults, no leader is elected after the cluster has settled. */
   private checkCalm(leadersWhenSettled: number): void {
     const { options, faults, links, oracles } = this
     if (faults.counts.size > 0 || links.faults > 0 || options.membershipEveryMs > 0) return
@@ -368,7 +368,7 @@ class ClusterSimulation {
     }
   }
 
-  /** What clients did and saw so far. */
+  /** Returns the clients' history so far. */
   operations(): readonly Operation[] {
     const values = new Set<number>()
     for (const { written } of this.ledger.activations) {
@@ -447,15 +447,15 @@ class ClusterSimulation {
 }
 
 /**
- * Who took its state from the only other node alive signs nothing until a third one has told the same
- * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md), and two are no majority without it.
+ * A node that took its state from the only other live node signs nothing until a third confirms it
+ * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md). The other node alone is not a majority.
  */
 function canCertify(living: readonly Server[]): boolean {
   const isLiving = (id: NodeId | null): boolean => living.some((server) => server.id === id)
   return living.length > 2 || !living.some(({ disk }) => isLiving(disk.reliesOn))
 }
 
-/** The newest leaves too: only that of the checkpoint itself comes after them. */
+/** Returns true if every leaf is certified, except that of the checkpoint itself. */
 function isCertified(audit: NodeStatus['audit']): boolean {
   return audit === null || audit.certified?.size === audit.size - 1
 }

@@ -1,7 +1,7 @@
 /**
- * The log of a simulated disk as the bytes that the real store writes, so that it can rot: bits
- * flip, values are cut short, records and whole files vanish, a store falls back to an older one.
- * What a start makes of it is the real judgement (storage/check-log.ts).
+ * Encodes a simulated log to the bytes that the real store writes, so that it can be corrupted: flipped bits, truncated
+ * values, missing records or files, or a store rolled back to an older state. The real check (storage/check-log.ts)
+ * then examines it.
  */
 import type { Damage, DamageReport, Identity } from '../../../../src/storage/index.js'
 import { checkLog, type StoredEntry, type SurveyedLog } from '../../../../src/storage/check-log.js'
@@ -19,7 +19,7 @@ import type {
 } from '../../../../src/storage/snapshots/snapshot-store.js'
 import type { SeededRandom } from '../../../support/random.js'
 
-/** Any number does: the guard is as new as the store, until the store falls back. */
+/** An arbitrary number. The guard and the store share it until the store is rolled back. */
 const generation = 2
 
 export const rots = [
@@ -41,7 +41,7 @@ export interface StoredLog {
   readonly identity: Identity
 }
 
-/** `newest`: the snapshot that covers what was cut off. */
+/** `newest` is the snapshot that covers the compacted entries. */
 export function storedLogOf(
   log: MemoryLogDisk,
   identity: Identity,
@@ -75,7 +75,7 @@ export function storedLogOf(
   }
 }
 
-/** Null when there is nothing that could rot in this way. */
+/** Returns a corrupted copy, or null if the log has nothing to corrupt in this way. */
 export function rotten(sound: StoredLog, rot: Rot, random: SeededRandom): StoredLog | null {
   const { surveyed } = sound
   const { entries } = surveyed
@@ -104,7 +104,7 @@ export function rotten(sound: StoredLog, rot: Rot, random: SeededRandom): Stored
     case 'the anchor rots':
       return { ...sound, surveyed: { ...surveyed, anchor: rottenRecord(surveyed.anchor) } }
     case 'the store falls back':
-      // Everything in it fits; only the guard remembers that there was more.
+      // The store is consistent in itself. Only the guard shows that it once had more.
       return withEntries(entries.slice(0, at)) && fallenBack(sound, at)
     case 'the store is missing':
       return {
@@ -124,7 +124,7 @@ export function rotten(sound: StoredLog, rot: Rot, random: SeededRandom): Stored
   }
 }
 
-/** What a start finds; null when nothing is wrong. `spoilt`: snapshot files that were found rotten. */
+/** Returns the damage that a start finds, or null. `spoilt` lists the snapshot files found corrupt. */
 export function examined(
   { surveyed, guard, identity }: StoredLog,
   snapshots: SnapshotStore,
@@ -145,7 +145,7 @@ export function examined(
   return { directory: 'simulated', identity, damages, guard, remains, sound, snapshots }
 }
 
-/** The store as it was when `count` entries stood in it, one generation ago. */
+/** Returns the store as it was one generation ago, with only `count` entries. */
 function fallenBack(sound: StoredLog, count: number): StoredLog {
   const { surveyed, guard } = sound
   const entries = surveyed.entries.slice(0, count)

@@ -1,4 +1,7 @@
-/** Everything that a dishonest person tries with a real key. No trick expects an answer: the oracles judge. */
+/**
+ * The attacks that a dishonest user tries with a valid key. They do not check the responses: the oracles check the
+ * outcome.
+ */
 import { featureLevelPath, type ProposeBody } from '../../../../../src/approval/index.js'
 import { sha256Hex, type Json, type JsonObject } from '../../../../../src/signing/index.js'
 import type { ChangeView } from '../../../../../src/state-machine/index.js'
@@ -6,21 +9,21 @@ import { approvers } from '../people.js'
 import { genesisHead, type Actor, type Draft, type Values } from './actor.js'
 import { agent, changeLimits, member } from './founding.js'
 
-/** Sends as one of the two, and counts what the cluster answers. */
+/** One of the two dishonest users. `send` counts the cluster's responses. */
 export interface Hand {
   readonly actor: Actor
-  /** True when it was accepted. */
+  /** Resolves to true if the message was accepted. */
   readonly send: (draft: Draft) => Promise<boolean>
 }
 
-/** `change`: the one that it is aimed at, their own or another's. */
+/** `change` is the target, which may be the attacker's own or another user's. */
 export type Trick = (hand: Hand, change: ChangeView) => Promise<unknown>
 
 const loot = 'unapproved'
 const someDigest = sha256Hex()
 const restoreId = '0'.repeat(32)
 
-/** What can be done to a change. */
+/** Attacks on an existing change. */
 export const tricksOnChanges: Readonly<Record<string, Trick>> = {
   approve: ({ actor, send }, change) => send(actor.decision('approve', change)),
   'approve twice, and revoke': async ({ actor, send }, change) => {
@@ -82,7 +85,7 @@ export const tricksOnChanges: Readonly<Record<string, Trick>> = {
   },
 }
 
-/** Changes of their own, which nobody else approves. */
+/** Attacks that use a change of the attacker's own, which no honest user approves. */
 export const tricksOfTheirOwn: Readonly<Record<string, (hand: Hand) => Promise<unknown>>> = {
   'an ordinary change': (hand) =>
     pushThrough(hand, { [hand.actor.random.pick(['/lab/own', '/prod/k1'])]: loot }),
@@ -107,7 +110,7 @@ export const tricksOfTheirOwn: Readonly<Record<string, (hand: Hand) => Promise<u
   'acknowledge again': ({ send }) => send({ word: 'ack', fields: { seen: genesisHead } }),
 }
 
-/** They use up the sender's own limits, which would hide what other tricks can do. So not every run has them. */
+/** Floods use up the sender's own limits, which would mask the other attacks, so only some runs include them. */
 export const floods: Readonly<Record<string, Trick>> = {
   'long comments': async ({ actor, send }, change) => {
     for (const bytes of [2_000, 20_000, 200_000]) {
@@ -123,14 +126,14 @@ export const floods: Readonly<Record<string, Trick>> = {
     send(over(actor.decision('reject', change), { seq: Number.MAX_SAFE_INTEGER - 1 })),
 }
 
-/** Opens changes until no more are taken. */
+/** Opens changes until one is refused. */
 export async function fillQuota({ actor, send }: Hand): Promise<void> {
   for (let opened = 0; opened <= changeLimits.openChanges; opened += 1) {
     if (!(await send(await proposal(actor, { [`/lab/filler/${actor.hex16()}`]: loot })))) return
   }
 }
 
-/** Proposes, and then says every word that could make it active. */
+/** Proposes a change, and then sends every message that could activate it. */
 async function pushThrough(
   { actor, send }: Hand,
   values: Values,
@@ -156,7 +159,7 @@ async function revise({ actor, send }: Hand, change: ChangeView, fields: JsonObj
   return send(await proposal(actor, { '/lab/own': loot }, next))
 }
 
-/** The agent names whoever it likes as its sponsor. */
+/** The agent names a random user as its sponsor. */
 function proposal(actor: Actor, values: Values, fields: JsonObject = {}): Promise<Draft> {
   if (actor.id !== agent) return actor.proposal(values, fields)
   const sponsor = actor.random.pick([member, ...approvers])
