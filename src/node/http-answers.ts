@@ -1,6 +1,5 @@
-/** Helpers for HTTP responses from external services: witnesses, Prometheus, webhooks. */
 
-/** Reads the body as text. Returns null if it exceeds `bytesMax`. */
+/** Returns null if the body exceeds `bytesMax`. */
 export async function readBounded(response: Response, bytesMax: number): Promise<string | null> {
   const parts: Uint8Array[] = []
   let length = 0
@@ -12,7 +11,7 @@ export async function readBounded(response: Response, bytesMax: number): Promise
   return Buffer.concat(parts).toString()
 }
 
-/** Returns why a request failed. `fetch` throws a generic error and puts the reason in its `cause`. */
+/** `fetch` throws a generic error and puts the reason in its `cause`. */
 export function reasonOf(thrown: unknown): string {
   const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
   return inner instanceof Error ? inner.message : String(inner)

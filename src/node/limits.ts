@@ -1,4 +1,4 @@
-/** Fixed limits of a node. docs/limits.md explains each. */
+/** docs/limits.md explains each limit. */
 
 /** Unknown nodes that may introduce themselves. More than a cluster has; further ones are dropped. */
 export const introducedMax = 16

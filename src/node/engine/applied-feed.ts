@@ -1,7 +1,4 @@
-/**
- * Reports applied entries to waiting callers, configuration watchers and live views. Reports come in log order, as soon
- * as the state machine has applied the entry.
- */
+/** Reports applied entries at once, in log order, to waiting callers, configuration watchers and live views. */
 import type { Logger } from 'pino'
 import type { Entry, SnapshotMeta } from '../../raft/index.js'
 import {
@@ -80,17 +77,14 @@ export class AppliedFeed {
     this.#parts.watches.restored(deliveredTo)
   }
 
-  /** Notifies the listeners. Must be the last step of a restore. */
+  /** Must be the last step of a restore. */
   notifyRestored({ index }: SnapshotMeta): void {
     for (const listener of [...this.#listeners]) listener({ index, events: [] })
     this.stored()
   }
 }
 
-/**
- * Logs an event of the state machine that an operator may search for later. Never logs a value, or a path, which can
- * reveal as much.
- */
+/** Logs an event that an operator may search for. Never logs a value, or a path, which can reveal as much. */
 export function logEvent(
   log: Logger,
   entry: {

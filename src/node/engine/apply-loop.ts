@@ -50,19 +50,15 @@ interface ApplyPorts extends StateWriterPorts {
   readonly auditLog: AuditLogStore
   readonly snapshotStore: SnapshotStore
   readonly verify: Verify
-  /** Decodes the payload of an entry. */
   readonly commandIn: (payload: Uint8Array) => Command
   /** The committed configuration at the applied index, at startup. */
   readonly configuration: ConfigurationInForce
   /** `command` is null for Raft's own entries. */
   readonly entryApplied: (entry: Entry, applied: Applied, command: Command | null) => void
-  /** Called after each batch, with its last index. */
   readonly batchApplied: (index: number) => void
-  /** Called when the leaves of a batch are in the audit log. */
   readonly leavesWritten: () => void
   /** Called before the state store is emptied. Resolves when the store has no readers. */
   readonly restoring: () => Promise<void>
-  /** Called when the snapshot has replaced the state. */
   readonly restored: (snapshot: SnapshotMeta) => Promise<void>
   readonly clock: Pick<Clock, 'after' | 'monotonicMs'>
   readonly defer: Defer
@@ -208,9 +204,7 @@ export class ApplyLoop {
     await hasRoom
   }
 
-  /**
-   * Returns null if the entry needs more reads than fit into one turn. It then stays queued and starts the next batch.
-   */
+  /** Returns null if the entry needs more reads than fit into one turn. It then starts the next batch. */
   #apply(entry: Entry): { readonly applied: Applied; readonly command: Command | null } | null {
     if (entry.kind !== 'command') return { applied: this.#skip(entry), command: null }
     const { machine, verify, commandIn } = this.#ports
@@ -267,7 +261,7 @@ export class ApplyLoop {
   }
 }
 
-/** Returns the audit log's tree according to the state. It is empty below the feature level that adds the audit log. */
+/** The tree is empty below the feature level that adds the audit log. */
 export function treeOf(machine: Pick<Machine, 'audit'>): TreePoint {
   const facts = machine.audit()
   return facts === null ? { size: 0, frontier: [] } : { size: facts.size, frontier: facts.frontier }

@@ -38,9 +38,7 @@ interface JumpGuardOptions {
   readonly report?: (event: ClockJumpEvent) => void
   /** The longest time a jump must last to be accepted. */
   readonly patienceMs?: number
-  /**
-   * Jumps within this time after boot are accepted at once, because the time service may still be setting the clock.
-   */
+  /** Jumps this soon after boot are accepted at once: the time service may still be setting the clock. */
   readonly settlesWithinMs?: number
 }
 
@@ -49,7 +47,7 @@ export const smallJumpMs = 10_000
 export const patienceMsDefault = 60 * 60 * 1000
 /** Smaller differences are ignored, because some machines report uptime in whole seconds. */
 const sameMs = 1000
-/** Interval between comparisons of wall clock and uptime. They are also compared whenever the wall clock jumps. */
+/** Wall clock and uptime are compared at this interval, and whenever the wall clock jumps. */
 export const sampleEveryMs = 1000
 /** The most that one sample adds to a jump's duration. A paused process cannot know what the clock showed meanwhile. */
 const seenMsMax = 5 * sampleEveryMs
@@ -59,7 +57,6 @@ interface PendingJump {
   readonly side: 1 | -1
   /** The offset closest to the accepted one that was seen since the jump. */
   readonly nearest: number
-  /** How long the jump has been observed. */
   readonly seenMs: number
 }
 
@@ -161,7 +158,6 @@ export class JumpGuardedClock implements Clock, ClockTrust {
     return now.wallMs - acceptedMs > smallJumpMs ? Math.floor(acceptedMs) : now.wallMs
   }
 
-  /** How far the wall clock is ahead of the accepted time. */
   get #aheadMs(): number {
     return offsetOf(this.#last) - this.#offset
   }
@@ -182,9 +178,7 @@ export class JumpGuardedClock implements Clock, ClockTrust {
     this.#noteJump(hasLasted)
   }
 
-  /**
-   * Reports the start or end of a jump. `isAccepted` is true if the accepted offset moved, false if the wall clock did.
-   */
+  /** `isAccepted` is true if the accepted offset moved, false if the wall clock did. */
   #noteJump(isAccepted: boolean): void {
     const isHeldBack = this.#aheadMs > smallJumpMs
     if (isHeldBack === (this.#heldBackSince !== null)) return

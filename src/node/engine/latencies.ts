@@ -116,7 +116,6 @@ export class Latencies {
 const writesKept = 7
 const writeCountsForMs = 120_000
 
-/** Tracks the typical duration of a log write on this node. */
 export class DiskLatency {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** Duration of the write in progress; 0 if there is none. */

@@ -1,4 +1,3 @@
-/** Tracks the current leader, holds requests during an election, and redirects clients. */
 import { CountersignError } from '../../base/errors.js'
 import type { Leadership, NodeId, Term } from '../../raft/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
@@ -107,10 +106,7 @@ export class LeaderWait {
     this.#wanted = options.wanted
   }
 
-  /**
-   * Resolves when a leader is known, or after a timeout. Rejects with NODE_STOPPING if the node is stopping before or
-   * after the wait.
-   */
+  /** Resolves when a leader is known, or after a timeout. Rejects with NODE_STOPPING, also after the wait. */
   async untilKnown(): Promise<void> {
     if (this.#isStopping()) throw nodeStopping()
     if (this.#leadership.leads) return
@@ -163,7 +159,6 @@ export class LeaderHint {
     return this.#refusal('NOT_LEADER', 'is not the leader')
   }
 
-  /** The error that an isolated node returns to every client. */
   isolated(): CountersignError {
     return this.#refusal('NODE_ISOLATED', 'is isolated and serves no clients')
   }

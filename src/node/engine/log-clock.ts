@@ -45,7 +45,6 @@ const stallMs = 30_000
 /** A stamp expires soon, because it is meant for one Tick only. */
 const stampLifeMs = 60_000
 
-/** The part of the state machine that {@link LogClock} reads. */
 export interface TimedMachine {
   readonly logTime: number
   readonly lastTickIndex: number
@@ -62,7 +61,6 @@ interface LogClockPorts {
   readonly nodeKeys: () => ReadonlyMap<NodeId, Uint8Array>
   readonly requestStamp: (to: NodeId, request: { id: number; lastIndex: number }) => void
   readonly sendStamp: (to: NodeId, stamp: { id: number; envelope: Envelope }) => void
-  /** Index of the last entry of this node's log. */
   readonly lastIndex: () => number
   /** True if this node has applied everything it knows to be committed. */
   readonly isCaughtUp: () => boolean
@@ -136,7 +134,6 @@ export class LogClock {
     this.#hasChanged = false
   }
 
-  /** Called after each applied batch. */
   applied(): void {
     const { machine, clock, attested } = this.#ports
     const { lastTickIndex } = machine
@@ -258,7 +255,6 @@ export class LogClock {
     this.#arm()
   }
 
-  /** Asks the other voters for stamps later than `logTime`. */
   #requestStamps(logTime: number): StampRound {
     const { nodeId, clusterId, requestStamp, machine } = this.#ports
     const nodeKeys = this.#ports.nodeKeys()

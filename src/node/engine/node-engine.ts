@@ -123,8 +123,7 @@ export class NodeEngine {
       },
       push: (event) => {
         push(event)
-        // Request a checkpoint. Without one, a node that fetches the snapshot needs a second node to confirm its
-        // leaves.
+        // Without a checkpoint, a node that fetches the snapshot needs a second node to confirm its leaves.
         if (event.kind === 'snapshotSaved') this.audit.checkpointWait.ask()
       },
       fed: () => raft.status().peers.flatMap(({ fedIndex }) => fedIndex ?? []),
@@ -146,7 +145,6 @@ export class NodeEngine {
   readonly leads = (): boolean =>
     this.leadership.leads && this.feed.appliedIndex >= this.leadership.termStart
 
-  /** The audit log as it is served to peers. */
   get servedAuditLog(): ServedAuditLog {
     const { auditLog, machine, raft, identity } = this.#options
     return {

@@ -1,4 +1,3 @@
-/** Assembles the status of a node from its parts. Nothing is cached. */
 import type { AuditView } from '../certification/audit-view.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
 import type { ClockWatch } from '../health/clock-watch.js'

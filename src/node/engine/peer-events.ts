@@ -1,4 +1,3 @@
-/** Routes events from peers to the parts of the node that handle them. */
 import type { Message, NodeId } from '../../raft/index.js'
 import type { Consumers } from '../analysis/consumers.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
@@ -74,10 +73,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
   }
 }
 
-/**
- * Passes messages to Raft, except those that the identity watch drops. Fails the node if one would overwrite committed
- * entries.
- */
+/** Drops what the identity watch rejects. Fails the node if a message would overwrite committed entries. */
 function receiveMessages(
   { options, engine, health, identities }: PeerEventsParts,
   from: NodeId,

@@ -45,7 +45,6 @@ export class PeerSender {
     for (const [peer, queue] of byPeer) this.#ports.peers.send(peer, queue)
   }
 
-  /** Sends all delayed commit notices. */
   readonly announceCommit = (): void => {
     const delayed = [...this.#delayed.values()]
     this.stop()
@@ -55,7 +54,6 @@ export class PeerSender {
     }
   }
 
-  /** Drops the delayed notices. */
   stop(): void {
     this.#delayed.clear()
     this.#stopWaiting()

@@ -34,7 +34,6 @@ import { PeerSender } from './peer-sender.js'
 import type { FaultPoint } from './rare-sites.js'
 
 interface RaftLoopPorts {
-  /** `Raft`, or a test double. */
   readonly core: Pick<Raft, 'step' | 'takeOutput'>
   readonly logStore: Pick<LogStore, 'write'>
   /** Sends the messages of one drain to one peer, in order. */
@@ -194,7 +193,6 @@ class LogWriter {
     this.#run = this.#writeAll()
   }
 
-  /** Resolves when nothing is left to write. */
   async idle(): Promise<void> {
     await this.#run
   }
@@ -267,19 +265,15 @@ function merge(group: readonly PersistEffect[]): LogBatch {
   }
 }
 
-/**
- * Checks that no write truncates an entry that was passed to `apply`. The core has the same invariant; this check is
- * independent of the core's state.
- */
+/** Checks that no write truncates an entry passed to `apply`, independently of the core's own check. */
 export class AppliedGuard {
   #applied: number
 
-  /** `applied` is the index of the last entry applied so far. */
   constructor(applied: number) {
     this.#applied = applied
   }
 
-  /** Throws RAFT_SAFETY_VIOLATION if the output would truncate an applied entry. */
+  /** Throws RAFT_SAFETY_VIOLATION. */
   check({ persist, apply, restore }: Pick<Output, 'persist' | 'apply' | 'restore'>): void {
     const after = persist?.truncateAfter ?? null
     if (after !== null && after < this.#applied) {

@@ -18,7 +18,6 @@ export const rareSites = [
   'apply-loop: a portion is stored late',
   /** The state store is written without waiting for more batches. */
   'state-writer: a portion is stored at once',
-  /** A snapshot is made before it is due. */
   'snapshot-maker: a snapshot is due early',
   /** A finished snapshot is reported to the core late, when the log may have moved on. */
   'snapshot-maker: a snapshot is told late',

@@ -1,4 +1,3 @@
-/** Serves reads and watches on this node, or refuses them. */
 import { CountersignError } from '../../base/errors.js'
 import type { Event, ReadOutcome } from '../../raft/index.js'
 import type { MachineReads } from '../../state-machine/index.js'
@@ -60,7 +59,6 @@ export class Reads {
     }
   }
 
-  /** Implements {@link NodePort.read}. */
   readonly read = async <T>(
     consistency: Consistency,
     query: (reads: ConfigReads) => T,
@@ -75,7 +73,6 @@ export class Reads {
     return { value: query(options.machine.reads), revision: appliedIndex() }
   }
 
-  /** Implements {@link NodePort.watch}. */
   readonly watch: NodePort['watch'] = (request, next) => {
     const { options, watches, isStopping } = this.#parts
     if (isStopping()) throw nodeStopping()
@@ -83,7 +80,6 @@ export class Reads {
     return watches.watch(request, next)
   }
 
-  /** Implements {@link NodePort.refuseClients}. */
   readonly refuseClients = (): void => {
     const { options, hint } = this.#parts
     if (options.machine.reads.isolated().includes(options.identity.nodeId)) throw hint.isolated()

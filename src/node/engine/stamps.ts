@@ -1,4 +1,3 @@
-/** Collects signed stamps for a Tick, and reads the time of the oldest Tick in the log. */
 import { decodeBody, type StampBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type Raft } from '../../raft/index.js'
@@ -40,7 +39,6 @@ export class StampRound {
     return this.#stamps.size >= this.#needed
   }
 
-  /** Returns the stamps of the other nodes. */
   stamps(): readonly Envelope[] {
     return [...this.#stamps.values()]
   }

@@ -76,7 +76,6 @@ export class Submissions {
     this.#budgets = new KeyBudgets(() => options.clock.monotonicMs(), options.limits.keyBytesPerDay)
   }
 
-  /** Implements {@link NodePort.submit}. */
   readonly submit = async (command: Command): Promise<CommandResult> => {
     const { options, leadership, leaderWait, logClock, latencies, hint } = this.#parts
     const arrivedMs = options.clock.monotonicMs()
@@ -154,7 +153,6 @@ export class Submissions {
     this.#gate.recheck()
   }
 
-  /** Handles the core's answer to a proposal. */
   outcome(outcome: ProposalOutcome): void {
     const waiting = this.#proposed.get(outcome.id)
     if (waiting === undefined) return
@@ -199,7 +197,6 @@ export class Submissions {
     this.#gate.recheck()
   }
 
-  /** The number of unanswered commands. */
   get size(): number {
     return this.#proposed.size + this.#appended.size + this.#gate.size
   }
@@ -271,10 +268,7 @@ export class Submissions {
     })
   }
 
-  /**
-   * Returns null if the command must go through the log, and `too early` if this leader has not yet applied the entries
-   * of earlier terms.
-   */
+  /** Returns null if the command must go through the log, or `too early` until earlier terms are applied. */
   #precheck(command: Command): CommandResult | 'too early' | null {
     const { options, leadership, appliedIndex, hint } = this.#parts
     const found = options.machine.check(command, options.verify, this.#builds())
@@ -337,7 +331,6 @@ class AppendGate {
     })
   }
 
-  /** Runs the queued commands that have become ready. */
   recheck(): void {
     while (this.#queue[0]?.isReady() === true) this.#queue.shift()?.start()
   }

@@ -65,7 +65,6 @@ export class WatchHub {
     return this.#watchers.size
   }
 
-  /** Returns the name and prefix of each watcher that gave a consumer name. */
   consumers(): readonly Consumer[] {
     const found = new Map<string, Consumer>()
     for (const { consumer: name, prefix } of this.#watchers) {
@@ -114,10 +113,7 @@ export class WatchHub {
     }
   }
 
-  /**
-   * Called when a snapshot has replaced the state. Live watchers catch up from `deliveredTo`, the applied index before
-   * the snapshot.
-   */
+  /** Called after a snapshot is restored. Live watchers catch up from `deliveredTo`, the index applied before. */
   restored(deliveredTo: number): void {
     for (const watcher of this.#watchers) if (watcher.isLive) this.#fallBack(watcher, deliveredTo)
   }
@@ -193,10 +189,7 @@ export class WatchHub {
     void this.#runCatchUp(watcher)
   }
 
-  /**
-   * Catches a watcher up. Reads nothing ahead, because a slow reader closes its watch after a few batches and opens
-   * another.
-   */
+  /** Reads nothing ahead, because a slow reader closes its watch after a few batches and opens another. */
   async #runCatchUp(watcher: Watcher): Promise<void> {
     await this.#turns.next()
     const steps = this.#catchUp(watcher.from, watcher.prefix, watcher.reader)

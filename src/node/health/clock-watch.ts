@@ -18,10 +18,7 @@ import {
 import type { NodeId } from '../../raft/index.js'
 import type { Clock, ClockFacts } from '../ports/index.js'
 
-/**
- * Consecutive checks, one per second, before a problem or its end is logged. At first not all clocks are known, and a
- * clock near the limit flaps.
- */
+/** Checks in a row, one a second, before a problem or its end is logged. Clocks are unknown at first, and may flap. */
 const logAfterChecks = 3
 const clearAfterChecks = 10
 /** A larger difference between `clock` and `guarded` means that a jump is being ignored. */

@@ -19,7 +19,6 @@ const doublingsMax = 7
 interface HandoverOptions {
   readonly nodeId: NodeId
   readonly raft: () => Pick<RaftStatus, 'leader' | 'voters' | 'peers' | 'commitIndex'>
-  /** Nodes that the cluster has isolated. */
   readonly isolated: () => readonly NodeId[]
   readonly nowMs: () => number
   readonly push: (event: Event) => void
@@ -111,7 +110,6 @@ export interface Measured {
   readonly gapMs: number | null
   /** Like `gapMs`, without rare faults that ended a leadership. */
   readonly usualGapMs: number | null
-  /** Round-trip time to a majority. */
   readonly roundTripMs: number | null
   readonly diskMs: number | null
   /** Total of this node's recent event loop pauses. */
@@ -125,7 +123,6 @@ export interface TimingBounds {
   readonly electionTicksMax: number
   readonly refusalTicksMax: number
   readonly restTicks: number
-  /** Bounds for the adapted minimum election timeout. */
   readonly electionTicksFloor: number
   readonly electionTicksCeiling: number
 }

@@ -54,7 +54,6 @@ export class HealthWatch implements HealthPort {
   readonly #pace: AdaptiveTiming | null
   readonly #records = new Map<NodeId, HealthRecord>()
   #vitals: ReadonlyMap<NodeId, Vitals> = new Map()
-  /** The last known leader. */
   #leader: NodeId | null = null
   #cancel: () => void = () => undefined
 
@@ -286,7 +285,6 @@ export class LinkWatch {
   }
 }
 
-/** A commit index announced by a leader. */
 interface AnnouncedCommit {
   readonly from: NodeId
   readonly term: Term

@@ -28,7 +28,6 @@ interface Detection {
   readonly node: string
   readonly bad: BadSignal
   readonly samples: ReadonlyMap<string, readonly Sample[]>
-  /** All live changes. */
   readonly changes: readonly LiveChange[]
   readonly culprit: Culprit
   readonly change: LiveChange

@@ -1,4 +1,4 @@
-/** Limits for detector reports and their relay. docs/limits.md explains each. */
+/** docs/limits.md explains each limit. */
 
 /** The most that log time lags when a command is applied. */
 export const logTimeBehindMaxMs = 10_000
@@ -7,9 +7,7 @@ export const statementBytesMax = 128 * 1024
 /** Per node and window. A node repeats each statement every second until it is in the log. */
 export const statementsInWindowMax = 50
 export const statementWindowMs = 10_000
-/** Samples per source in the evidence. */
 export const evidenceSamplesMax = 60
-/** Ranked changes in the evidence. */
 export const evidenceChangesMax = 10
 /** Past values that one check may process to start unit comparisons. Further comparisons start in later checks. */
 export const valuesBegunMax = 200_000

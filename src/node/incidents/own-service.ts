@@ -36,7 +36,6 @@ type SignedCommand = Extract<Command, { kind: 'submit' }>
 
 export class OwnService {
   readonly #options: OwnServiceOptions
-  /** The feature level that this service's messages need. */
   readonly #level: number
   #hasWarned = false
 

@@ -77,7 +77,6 @@ export class Responder implements ResponsePort {
   /** Keyed by signal name. */
   readonly #findings = new Map<string, SignalFinding>()
   #signedCount = 0
-  /** Time of the latest rollback. */
   #rolledBackAt = Number.NEGATIVE_INFINITY
   readonly #subscriptions: Subscription[] = []
   #liveAttempts: Steps<ReturnType<Machine['reads']['live']>> | null = null

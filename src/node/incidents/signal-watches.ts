@@ -1,4 +1,3 @@
-/** Evaluates the samples of each source, and finds the signals that are bad. */
 import { durationMs, havingOf, type Hex16, type Id, type Signal } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import {
@@ -130,7 +129,6 @@ interface Compared {
   seenTo: number
 }
 
-/** The comparisons of the previous check, and the current time. */
 interface LastCheck {
   readonly before: ReadonlyMap<string, Compared>
   readonly nowMs: number

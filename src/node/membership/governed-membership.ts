@@ -73,7 +73,6 @@ export class GovernedMembership {
     return this.#wasRemoved || this.#members.isRemoved
   }
 
-  /** Returns the members of the current Raft configuration. */
   facts(): readonly MemberFacts[] {
     return this.#members.facts()
   }
@@ -88,7 +87,6 @@ export class GovernedMembership {
     return this.#misplaced.nodes
   }
 
-  /** Runs the periodic checks. */
   ticked(): void {
     this.#misplaced.check()
     if (!this.#wasLost && this.isLost) {

@@ -227,7 +227,6 @@ interface Acknowledged {
 interface SetBackPorts {
   readonly log: Pick<Logger, 'error'>
   readonly wallMs: () => number
-  /** The current members. */
   readonly members: () => readonly { readonly id: NodeId; readonly incarnation: string }[]
   /** The reports saved before this start. */
   readonly setBackBefore?: readonly SetBackReport[]
@@ -242,7 +241,6 @@ interface SetBackPorts {
  */
 export class SetBackMembers {
   readonly #ports: SetBackPorts
-  /** What each member has acknowledged to this node. */
   readonly #acknowledged = new Map<NodeId, Acknowledged>()
   readonly #disks: PeerDisks
   /** Losses that this process observed itself. Reports from peers are not verified. */
