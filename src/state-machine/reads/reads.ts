@@ -1,4 +1,4 @@
-/** Reads of the applied state. Views are plain data that expose nothing mutable. */
+/** Reads of the applied state. They return plain data, never the tables themselves. */
 import {
   isAtOrBelow,
   later,

@@ -55,7 +55,7 @@ export function findRollback(context: ReadContext, change: ChangeRow): FoundRoll
   return { kind: 'open', rollback: { activation, grant, restored } }
 }
 
-/** Returns what blocks these writes, whoever requests them. */
+/** Returns what blocks these writes, regardless of the requester. */
 export function checkRestored(
   context: ReadContext,
   { kind }: ChangeRow,
