@@ -4,6 +4,7 @@ export type * from './documents/types.js'
 export type { Autopilot, IsolatedNode, LearnedAction } from './documents/autopilot.js'
 export type { FederatedCluster } from './documents/federation.js'
 export type { Freeze } from './documents/freeze.js'
+export { isOpen, openStates } from './change-state.js'
 export { limits, defaultChangeLimits } from './limits.js'
 
 // Signed bodies.

@@ -3,6 +3,7 @@ import {
   decodeDocuments,
   featureLevelMax,
   governedBy,
+  openStates,
   overlay,
   type Freeze,
   type Genesis,
@@ -87,7 +88,7 @@ export async function openChangeOf(
   id: string,
 ): Promise<ChangeSummary | undefined> {
   const { value: changes } = await client.listChanges({
-    states: ['OPEN', 'APPROVED'],
+    states: openStates,
     prefix: nodePath(id),
     limit: 1,
   })

@@ -5,6 +5,7 @@
 import {
   featureLevelPath,
   hasFeature,
+  isOpen,
   kindWritten,
   later,
   nodeKeyFields,
@@ -26,7 +27,6 @@ import { compareCodeUnits } from '../signing/index.js'
 import { isWeakening, setsClock } from './after-state.js'
 import type { ApplyContext } from './apply-context.js'
 import { closeKeys, openKeys } from './audit/log-keys.js'
-import { isOpen } from './state/change-index.js'
 import { setBack } from './set-log-time.js'
 import { changesGovernance, contentAfter, writeOp, type Write } from './state/config-tree.js'
 import type { Activation, WrittenPath } from './events.js'

@@ -4,12 +4,13 @@ import {
   decodeBody,
   durationMs,
   featureLevelMax,
+  isOpen,
   limits,
   matchPolicies,
   matchPolicy,
+  requiredGroups,
   rulesDigest,
   rulesThatBind,
-  requiredGroups,
   termsOf,
   type ChangeScope,
   type EffectiveRule,
@@ -28,7 +29,7 @@ import type { Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits, type Json, type Verify } from '../signing/index.js'
 import { decodePart } from './decode-part.js'
-import { isRollingOut, isOpen } from './state/change-index.js'
+import { isRollingOut } from './state/change-index.js'
 import type { Parts } from './state/config-tree.js'
 import type { MachineEvent } from './events.js'
 import { revisionRowId, type ChangeRow, type RevisionRow } from './state/records.js'

@@ -4,6 +4,7 @@
  */
 import {
   evaluateQuorum,
+  isOpen,
   ratifiersMinOf,
   ratifyingRules,
   requiredGroups,
@@ -17,7 +18,7 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { oneWayAmong } from './after-state.js'
 import type { ApplyContext, BindingRules, ReadContext } from './apply-context.js'
-import { isOpen, isUnderReview } from './state/change-index.js'
+import { isUnderReview } from './state/change-index.js'
 import { findChange, finish, record, touch } from './decide.js'
 import { checkMayWrite } from './epoch/earlier-changes.js'
 import type { Admitted } from './admit.js'

@@ -6,7 +6,7 @@ import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import type { ChangeState } from '../approval/index.js'
-import { later } from '../approval/index.js'
+import { isOpen, later } from '../approval/index.js'
 import { deadlineOf, earliestActivation } from './guard.js'
 import {
   checkAuthor,
@@ -158,7 +158,7 @@ function atTopTierForGood({ state }: ApplyContext, change: ChangeRow): ChangeRow
 }
 
 function isClosed(state: ChangeState): boolean {
-  return state !== 'OPEN' && state !== 'APPROVED' && state !== 'ACTIVE'
+  return !isOpen(state) && state !== 'ACTIVE'
 }
 
 type Writable<Row> = { -readonly [Name in keyof Row]: Row[Name] }

@@ -3,7 +3,14 @@
  * smallest of exactly a majority of signed stamps, so f dishonest nodes of 2f+1 cannot push it past an honest clock. A
  * stamp names the log index at which it was made, so it cannot be saved for later.
  */
-import { decodeBody, later, type GenesisNode, type Ms, type StampBody } from '../approval/index.js'
+import {
+  decodeBody,
+  isOpen,
+  later,
+  type GenesisNode,
+  type Ms,
+  type StampBody,
+} from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
 import {
@@ -15,7 +22,7 @@ import {
 } from '../signing/index.js'
 import { activateReady } from './activation.js'
 import { notAfterAheadMs, type ApplyContext, type ClusterConstants } from './apply-context.js'
-import { isRollingOut, isOpen } from './state/change-index.js'
+import { isRollingOut } from './state/change-index.js'
 import { endReviews } from './emergency.js'
 import { deadlineOf } from './guard.js'
 import { votersOf } from './membership.js'

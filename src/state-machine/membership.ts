@@ -2,6 +2,7 @@
 import {
   featureLevelMax,
   featureLevelPath,
+  isOpen,
   type GenesisNode,
   type Hex16,
   type Id,
@@ -11,7 +12,6 @@ import { refusal, type Refusal } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import { compareCodeUnits, decodePublicKey } from '../signing/index.js'
 import type { ChangeReader } from './apply-context.js'
-import { isOpen } from './state/change-index.js'
 import type { Message } from './admit.js'
 import { writeRowId } from './state/records.js'
 import type { State } from './state/state.js'

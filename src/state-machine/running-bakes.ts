@@ -2,8 +2,7 @@
  * Finds the running bakes on a change's paths. The result is cached, because it is needed for each open change after
  * each batch of entries.
  */
-import type { Hex16, Ms, Path } from '../approval/index.js'
-import { isOpen } from './state/change-index.js'
+import { isOpen, type Hex16, type Ms, type Path } from '../approval/index.js'
 import { lastWriter } from './state/config-tree.js'
 import type { ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'

@@ -3,10 +3,10 @@
  * now, so no wait is longer than the policies require. Closed changes stay closed. Historical records keep their times,
  * as the audit log has them.
  */
-import { durationMs, later, type Ms } from '../approval/index.js'
+import { durationMs, isOpen, later, type Ms } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import type { ApplyContext } from './apply-context.js'
-import { isRollingOut, isOpen, stageOf } from './state/change-index.js'
+import { isRollingOut, stageOf } from './state/change-index.js'
 import { reevaluate, withOpenDeadline } from './lifecycle.js'
 import { dayOf, writeRowId, type ChangeRow } from './state/records.js'
 import { stagedActivationOf, bakeOf } from './stages/rollout.js'

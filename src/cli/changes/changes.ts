@@ -11,7 +11,7 @@ import { countOption, gather } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { rolloutText } from '../present/rollout.js'
 import { distanceText } from '../../base/time-text.js'
-import type { ChangeState } from '../../approval/index.js'
+import { openStates, type ChangeState } from '../../approval/index.js'
 
 /** SUPERSEDED applies only to revisions. A change never ends in that state. */
 const listedStates = changeStates.filter((state) => state !== 'SUPERSEDED')
@@ -75,7 +75,7 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 function statesOf(options: Options): ChangeState[] {
-  const wanted = options.open === true ? ['OPEN', 'APPROVED'] : (options.state ?? [])
+  const wanted = options.open === true ? openStates : (options.state ?? [])
   return wanted.map((text) => {
     const state = listedStates.find((each) => each === text.toUpperCase())
     if (state === undefined)

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { isOpen } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { readChange } from '../../client/changes/index.js'
 import { countOption } from '../shared-options.js'
@@ -6,7 +7,6 @@ import { movedText } from '../present/change-sheet.js'
 import { changeLines } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { shortCode } from '../../signing/index.js'
-import { isOpenState } from '../../client/review/index.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -21,9 +21,9 @@ export function define(command: Command, open: OpenSession): void {
       const { output } = session
       const found = await readChange(session, await session.client(), text, options)
       const { reviewed, change, moved, revision } = found
-      const isOpen = isOpenState(change.state)
+      const isStillOpen = isOpen(change)
       // An earlier revision was never written, whatever the final state of the change.
-      const isPassed = !isOpen && reviewed.body.revision < change.revision
+      const isPassed = !isStillOpen && reviewed.body.revision < change.revision
       output.result(
         {
           changeId: change.changeId,

@@ -1,4 +1,5 @@
 import type { Command } from 'commander'
+import { isOpen } from '../../approval/index.js'
 import { nextRevisionOf, requestOf } from '../../client/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
@@ -12,7 +13,6 @@ import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import { proposeChange } from './propose-change.js'
-import { isOpenState } from '../../client/review/index.js'
 import { proposeAgainText } from '../present/state.js'
 
 type Options = ChangeOptions & { readonly auto?: true; readonly code?: readonly string[] }
@@ -36,7 +36,7 @@ export function define(command: Command, open: OpenSession): void {
           showsDiff: false,
         })
         const { change, opened } = found
-        if (!isOpenState(change.state)) {
+        if (!isOpen(change)) {
           throw new CountersignError(
             'NOT_OPEN',
             `The change is ${change.state}. Only an open change can be revised.`,

@@ -2,7 +2,7 @@
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Argument, Command, Option } from 'commander'
-import type { ChangeState } from '../../approval/index.js'
+import { openStates, type ChangeState } from '../../approval/index.js'
 import { defineCommand } from '../command-module.js'
 import type { Session } from '../session.js'
 
@@ -153,9 +153,9 @@ export async function knownValues(session: Session, typing: Typing): Promise<rea
 /** The states of a change in which each command is accepted. */
 const states: Readonly<Record<string, readonly ChangeState[]>> = {
   approve: ['OPEN'],
-  reject: ['OPEN', 'APPROVED'],
-  revoke: ['OPEN', 'APPROVED'],
-  withdraw: ['OPEN', 'APPROVED'],
+  reject: openStates,
+  revoke: openStates,
+  withdraw: openStates,
   activate: ['APPROVED'],
   rollback: ['ACTIVE'],
   ratify: ['ACTIVE'],

@@ -1,8 +1,9 @@
 /**
  * Progress output of a waiting gate. It prints whole lines and only what is new, because a CI log cannot redraw a line.
  */
+import { isOpen } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
-import { commentLine, isOpenState, plainWords } from '../../client/review/index.js'
+import { commentLine, plainWords } from '../../client/review/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
@@ -53,7 +54,7 @@ export class Progress {
       this.#event(`${decision.person} ${did[decision.decision]}${why}`)
       this.#decided = decision.index
     }
-    if (!isOpenState(state)) return
+    if (!isOpen(state)) return
     const obstacles = explanation.blocked.map(({ message }) => message)
     const situation = JSON.stringify([state, revision, this.#decided, obstacles])
     if (situation === this.#situation) {

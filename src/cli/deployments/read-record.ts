@@ -1,5 +1,5 @@
 /** The latest approvals of deployments, read from the history of their paths. */
-import type { Hex16, Path, Revision } from '../../approval/index.js'
+import { openStates, type Hex16, type Path, type Revision } from '../../approval/index.js'
 import {
   approvedBy,
   deploymentAt,
@@ -30,7 +30,7 @@ export async function readRecord(
   query: Query,
 ): Promise<DeploymentRecord> {
   const { prefix, limit, onlyActive, local } = query
-  const open = await client.listChanges({ prefix, local, limit, states: ['OPEN', 'APPROVED'] })
+  const open = await client.listChanges({ prefix, local, limit, states: openStates })
   const paths = await (onlyActive ? activePaths : writtenPaths)(client, query)
   const deployments: RecordedDeployment[] = []
   for (let from = 0; from < paths.length; from += pathsAtOnce) {

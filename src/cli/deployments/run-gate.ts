@@ -1,12 +1,11 @@
 /** The gate: find or propose the change for a deployment, wait for it, and verify its receipt. */
 import { setTimeout as delay } from 'node:timers/promises'
-import type { Hex16 } from '../../approval/index.js'
+import { isOpen, type Hex16 } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   isClosedAsTwin,
-  isOpenState,
   plainWords,
   revocationIn,
   type Objection,
@@ -107,7 +106,7 @@ export class Gate {
     }
     const { value: change } = await client.getChange(this.#followed.changeId)
     this.#progress.seen(change)
-    if (isOpenState(change.state) && asksFor(change, clusterId, deployment)) return change
+    if (isOpen(change) && asksFor(change, clusterId, deployment)) return change
     // Check the stored value: another change may have approved the same digest, or this one may already be revoked.
     const standing = await standingOf(this.#around, deployment)
     if (standing.kind === 'approved') return this.#verify(standing.changeId)

@@ -2,7 +2,7 @@
  * Determines the status of a deployment: approved, requested, refused, or none of these. Everything is read from the
  * cluster, so the gate keeps no state and every attempt of a job gets the same answer.
  */
-import type { Hex16, Hex32, Id, Revision } from '../../approval/index.js'
+import { isOpen, type Hex16, type Hex32, type Id, type Revision } from '../../approval/index.js'
 import {
   deploymentPath,
   checkDeployment,
@@ -12,7 +12,6 @@ import {
 import { openRevision, type CountersignClient, type OpenedRevision } from '../../client/index.js'
 import {
   isClosedAsTwin,
-  isOpenState,
   objectionIn,
   revocationIn,
   setsPath,
@@ -59,7 +58,7 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
   const changes: ChangeView[] = []
   for (const { changeId, updatedIndex, state } of summaries) {
     // The last write of the path supersedes all changes that were closed before it.
-    if (!isOpenState(state) && updatedIndex <= (write?.modRevision ?? 0)) continue
+    if (!isOpen(state) && updatedIndex <= (write?.modRevision ?? 0)) continue
     const { value: change } = await client.getChange(changeId)
     if (setsPath(change, clusterId, path) && !isClosedAsTwin(change)) changes.push(change)
   }
@@ -68,7 +67,7 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
   // Take the oldest, so that all jobs wait for the same change.
   const asked = changes.findLast(
     (change) =>
-      isOpenState(change.state) &&
+      isOpen(change) &&
       asksFor(change, clusterId, deployment) &&
       (veto === undefined || isAskedAgain(change, veto, clusterId)),
   )

@@ -3,13 +3,14 @@
  * sees its effect on open changes and on who can approve.
  */
 import {
+  checkAfterState,
   decodeDocuments,
   durationMs,
   effectiveRules,
   featureLevelMax,
   findApprovalGaps,
   isWeakening,
-  checkAfterState,
+  openStates,
   overlay,
   pathOf,
   type Duration,
@@ -215,7 +216,7 @@ async function affectedBy(
     }
   }
   const then = { genesis, governed: overlay(found.governed, documents), standings }
-  const open = await readChanges(session, client, { states: ['OPEN', 'APPROVED'], limit: openMax })
+  const open = await readChanges(session, client, { states: openStates, limit: openMax })
   return open
     .map((change): AffectedChange => ({ change, ...evaluateOpenChange(change, then) }))
     .filter(({ effect }) => effect !== 'none')

@@ -1,5 +1,12 @@
 import type { Command } from 'commander'
-import { isFrozenBy, isId, parseGlob, type Freeze, type RuleKind } from '../../approval/index.js'
+import {
+  isFrozenBy,
+  isId,
+  openStates,
+  parseGlob,
+  type Freeze,
+  type RuleKind,
+} from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { listIn } from '../../base/text.js'
 import type { CountersignClient } from '../../client/index.js'
@@ -159,7 +166,7 @@ function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly str
 
 /** Open changes that would have to wait until the freeze is over. */
 async function heldChanges(client: CountersignClient, freeze: Freeze): Promise<readonly string[]> {
-  const { value } = await client.listChanges({ states: ['OPEN', 'APPROVED'], limit: 100 })
+  const { value } = await client.listChanges({ states: openStates, limit: 100 })
   return value
     .filter((change) => isFrozenBy(freeze, change, freeze.from))
     .map(({ changeId, title }) => `${shortId(changeId)} ${title}`)

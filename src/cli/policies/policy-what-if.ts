@@ -1,7 +1,8 @@
 import type { Command } from 'commander'
 import {
-  featureLevelMax,
   checkAfterState,
+  featureLevelMax,
+  openStates,
   overlay,
   type Governed,
   type GovernedDocument,
@@ -56,7 +57,7 @@ export function define(command: Command, open: OpenSession): void {
         featureLevelMax,
       )
 
-      const waiting = await readChanges(session, client, { states: ['OPEN', 'APPROVED'] })
+      const waiting = await readChanges(session, client, { states: openStates })
       const passed = await readChanges(session, client, { states: ['ACTIVE'], limit: options.past })
       const openChanges = waiting
         .map((change): AffectedChange => ({ change, ...evaluateOpenChange(change, then) }))

@@ -1,11 +1,10 @@
 /** Renders a change for review before a decision is signed, and for `show`. */
-import { restoreId } from '../../approval/index.js'
+import { isOpen, restoreId } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { openComment, openRevision } from '../../client/index.js'
 import {
   compareRevisions,
   earlierDecision,
-  isOpenState,
   isSameContent,
   rulesText,
   whyNotCounted,
@@ -73,7 +72,7 @@ export function wholeChangeLines(
   since?: SinceDecision,
 ): string[] {
   const { change, reviewed } = found
-  const open = isOpenState(change.state)
+  const open = isOpen(change)
   const lines = [
     ...fact('state', stateText(change.state, style)),
     ...fact('proposed', `${timeText(change.openedAt)} (${distanceText(change.openedAt, nowMs)})`),
@@ -141,7 +140,7 @@ function explanationSection(found: OpenChange, style: Style, nowMs: number): str
   })
   if (moved.length > 0) lines.push(movedText(moved))
   const { mayWithdraw } = change.explanation
-  if (isOpenState(change.state) && mayWithdraw.length > 0) {
+  if (isOpen(change) && mayWithdraw.length > 0) {
     lines.push(style.dim(`Can withdraw it: ${mayWithdraw.map(escapeLine).join(', ')}`))
   }
   return lines.length === 0 ? [] : ['', ...lines]
@@ -263,8 +262,8 @@ export function sinceDecision(
   { change, opened }: Pick<OpenChange, 'change' | 'opened'>,
   person: string | undefined,
 ): SinceDecision | undefined {
-  const isOpen = isOpenState(change.state)
-  const said = person === undefined || !isOpen ? undefined : earlierDecision(change, person)
+  const isStillOpen = isOpen(change)
+  const said = person === undefined || !isStillOpen ? undefined : earlierDecision(change, person)
   if (said === undefined) return undefined
   const { revision } = said
   if (!change.revisions.some((kept) => kept.revision === revision)) return undefined

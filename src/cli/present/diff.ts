@@ -1,11 +1,10 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
 import stringWidth from 'string-width'
-import type { ChangeKind, ChangeState } from '../../approval/index.js'
+import { isOpen, type ChangeKind, type ChangeState } from '../../approval/index.js'
 import {
   compareContents,
   compareLines,
   exactLine,
-  isOpenState,
   isSameWritten,
   isShownAsDiff,
   keyFacts,
@@ -31,7 +30,7 @@ export function changeLines(
   state: ChangeState,
   kind?: ChangeKind,
 ): string[] {
-  if (isOpenState(state)) return diffLines(diff, style)
+  if (isOpen(state)) return diffLines(diff, style)
   const hasWritten = state === 'ACTIVE' || state === 'ROLLED_BACK'
   const heading = hasWritten ? 'What it wrote:' : 'What it would have written:'
   const lines = isShownAsDiff(state, kind) ? diffLines : writtenLines

@@ -1,7 +1,12 @@
 /** Renders the review shown before signing: everything that the signature will cover. */
-import { clockPath, kindOfPath, type ChangeState, type ProposeBody } from '../../approval/index.js'
 import {
-  isOpenState,
+  clockPath,
+  isOpen,
+  kindOfPath,
+  type ChangeState,
+  type ProposeBody,
+} from '../../approval/index.js'
+import {
   newKeyCheck,
   newNodeCheck,
   requestersText,
@@ -45,7 +50,7 @@ export function reviewLines(
             `Large values that are not available and not shown: ${reviewed.missing.length}`,
           ),
         ]),
-    ...(isOpenState(state) ? reviewed.diff.flatMap(newKeyLines) : []),
+    ...(isOpen(state) ? reviewed.diff.flatMap(newKeyLines) : []),
     '',
     ...fact('fingerprint', contentDigest),
     ...fact('short code', style.bold(shortCode(contentDigest))),

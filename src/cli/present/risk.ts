@@ -1,16 +1,17 @@
 /** Renders a risk report: the tier, the findings with advice, and what a rollback would restore. */
+import { isOpen } from '../../approval/index.js'
 import { openReport } from '../../client/index.js'
-import { isOpenState, shownReport } from '../../client/review/index.js'
+import { shownReport } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { readReport, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
 export function riskLines(change: ChangeView, style: Style): string[] {
-  const isOpen = isOpenState(change.state)
+  const isStillOpen = isOpen(change)
   const view = shownReport(change)
   if (view === undefined) {
-    if (!isOpen || change.tier === 'none') return []
+    if (!isStillOpen || change.tier === 'none') return []
     return [
       'Risk: no report yet. Wait a moment: an approval signed before the report will not count.',
     ]

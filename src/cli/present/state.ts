@@ -1,9 +1,8 @@
-import { asksForDeviceBound, type ChangeState } from '../../approval/index.js'
+import { asksForDeviceBound, isOpen, type ChangeState } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   groupApprovals,
-  isOpenState,
   lacksApprovals,
   plainWords,
   rejectersOf,
@@ -40,7 +39,7 @@ export function explanationLines(
   const { style, closedText } = options
   const { changeId, explanation, state } = change
   if (state === 'ACTIVE') return []
-  if (!isOpenState(state)) {
+  if (!isOpen(state)) {
     const reason = change.closed?.reason
     return [
       ...(reason === undefined ? [] : [`closed: ${reasonText(reason, style, closedText)}`]),

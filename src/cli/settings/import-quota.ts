@@ -1,4 +1,5 @@
 /** An import that needs more changes than its author may have open is proposed in several runs. */
+import { openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { Session } from '../session.js'
@@ -18,7 +19,7 @@ export async function readQuota(
 ): Promise<Quota> {
   const { genesis } = await session.cluster()
   const { person } = await session.author()
-  const { value: open } = await client.listChanges({ author: person, states: ['OPEN', 'APPROVED'] })
+  const { value: open } = await client.listChanges({ author: person, states: openStates })
   const most = genesis.limits.openChangesPerPerson
   return { most, room: Math.max(0, most - open.length + withdrawing) }
 }

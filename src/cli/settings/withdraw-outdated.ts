@@ -1,8 +1,8 @@
 /** Withdraws a change of an earlier import that no longer matches the files. */
+import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { composeAction, signAsync, type CountersignClient } from '../../client/index.js'
-import { isOpenState } from '../../client/review/index.js'
 import { isDrillFolder, refuseProductionChange } from '../../client/changes/index.js'
 import type { Session } from '../session.js'
 import { isUntouched, type EarlierChange } from '../../client/import/index.js'
@@ -13,7 +13,7 @@ export async function withdrawOutdated(
   { change, opened }: EarlierChange,
 ): Promise<void> {
   const { value: now } = await client.getChange(change.changeId)
-  if (isOpenState(now.state) && !isUntouched(now)) {
+  if (isOpen(now) && !isUntouched(now)) {
     throw new CountersignError(
       'WRONG_REVISION',
       `Change ${shortId(change.changeId)} has approvals now.`,

@@ -3,6 +3,7 @@
  * from any node that answers.
  */
 import { setTimeout as pause } from 'node:timers/promises'
+import { openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, StatusView } from '../../client/index.js'
 import type { ChangeSummary, ChangeView, IncidentSummary } from '../../state-machine/index.js'
@@ -109,7 +110,7 @@ export class ClusterWatch {
   async #askCluster(): Promise<void> {
     const how = { local: true, deadlineMs: answerMsMax, signal: this.#signal }
     try {
-      const states = ['OPEN', 'APPROVED'] as const
+      const states = openStates
       const changes = await this.#client.listChanges({ ...how, states, limit: changesMax })
       const incidents = await this.#client.listIncidents({ ...how, limit: incidentsMax })
       this.#changes = changes.value

@@ -2,6 +2,7 @@
 import {
   durationMs,
   federationPath,
+  isOpen,
   type ChangeState,
   type FederatedCluster,
   type Hex16,
@@ -11,7 +12,6 @@ import { readCurrent, type CountersignClient } from '../index.js'
 import { sha256Hex } from '../../signing/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import { badInput } from '../../base/failures.js'
-import { isOpenState } from '../review/index.js'
 
 export interface Surveyed {
   readonly there: ChangeSummary
@@ -133,7 +133,7 @@ function mayProposeAgain(state: ChangeState | undefined): boolean {
 export function nextStep({ there, here, back }: ChangeStates): NextStep {
   if (there === 'ACTIVE') return mayProposeAgain(here) ? 'propose' : 'none'
   if (there !== 'ROLLED_BACK') return 'none'
-  if (here !== undefined && isOpenState(here)) return 'withdraw'
+  if (here !== undefined && isOpen(here)) return 'withdraw'
   return here === 'ACTIVE' && mayProposeAgain(back) ? 'take-back' : 'none'
 }
 

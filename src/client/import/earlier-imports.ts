@@ -5,12 +5,13 @@
  */
 import path from 'node:path'
 import { existsSync } from 'node:fs'
+import { isOpen, openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
 import type { ChangeView, DiffView } from '../../state-machine/index.js'
-import { contentLine, isOpenState } from '../review/index.js'
+import { contentLine } from '../review/index.js'
 
 /** Identifies an import: the same prefix and source mean the same import. */
 export interface ImportOrigin {
@@ -46,12 +47,12 @@ export async function earlierChanges(
   client: CountersignClient,
   { clusterId, person, ...origin }: ImportOrigin & Record<'clusterId' | 'person', string>,
 ): Promise<readonly EarlierChange[]> {
-  const query = { author: person, states: ['OPEN', 'APPROVED'], prefix: origin.below } as const
+  const query = { author: person, states: openStates, prefix: origin.below } as const
   const { value } = await client.listChanges(query)
   const found: EarlierChange[] = []
   for (const { changeId } of value) {
     const change = (await client.getChange(changeId, { asker: person })).value
-    if (!isOpenState(change.state)) continue
+    if (!isOpen(change)) continue
     const opened = openRevision(change, { clusterId })
     const { body, values } = opened
     const base = new Map(body.base.map((each) => [each.path, each.modRevision]))
@@ -121,7 +122,7 @@ export async function nextIdOf(
     )
     if (found === null) return changeId
     // Another person may import the same file, and a revised change has different content. Neither is a duplicate.
-    if (isOpenState(found.state) && found.author === person && found.revision === 1) {
+    if (isOpen(found) && found.author === person && found.revision === 1) {
       throw new CountersignError(
         'WRONG_REVISION',
         `Change ${shortId(changeId)} already has the same content.`,

@@ -1,16 +1,10 @@
 /** Finds earlier objections to the deployments that a proposal would approve, for the terminal and the page. */
-import type { Hex16, Path, ProposeBody } from '../../approval/index.js'
+import { isOpen, type Hex16, type Path, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { approvedBy, deploymentAt, shortDigest } from '../deployments/index.js'
-import {
-  isOpenState,
-  objectionIn,
-  revocationIn,
-  setsPath,
-  type Objection,
-} from '../review/index.js'
+import { objectionIn, revocationIn, setsPath, type Objection } from '../review/index.js'
 import type { ChangesQuery, CountersignClient, ReadOptions } from '../types.js'
 
 /** The fields of a listed change that gRPC and HTTP have in common. */
@@ -38,7 +32,7 @@ export async function earlierObjections(
   body: Pick<ProposeBody, 'ops' | 'changeId' | 'clusterId'>,
   read: Pick<ReadOptions, 'local'> = {},
 ): Promise<readonly Objection[]> {
-  if (!isOpenState(change.state) && (change.review?.seats.length ?? 0) === 0) return []
+  if (!isOpen(change) && (change.review?.seats.length ?? 0) === 0) return []
   const wanted = body.ops.flatMap(({ action, path }) => {
     const key = action === 'put' ? deploymentAt(path) : null
     return key === null ? [] : [{ path, name: `${shortDigest(key.digest)} for ${key.target}` }]

@@ -1,5 +1,5 @@
 /** The states of a change. */
-import type { ChangeKind, ChangeState } from '../../approval/index.js'
+import { isOpen, type ChangeKind, type ChangeState } from '../../approval/index.js'
 
 /** Every state of the life cycle, in its order. `satisfies` keeps the list complete. */
 const inOrder = {
@@ -17,12 +17,7 @@ const inOrder = {
 
 export const changeStates = Object.keys(inOrder) as readonly ChangeState[]
 
-/** Reports whether a change still awaits approval or activation. */
-export function isOpenState(state: ChangeState): boolean {
-  return state === 'OPEN' || state === 'APPROVED'
-}
-
 /** Reports whether the change still needs review. An emergency change is ratified after it took effect. */
 export function isShownAsDiff(state: ChangeState, kind?: ChangeKind): boolean {
-  return isOpenState(state) || (kind === 'emergency' && state === 'ACTIVE')
+  return isOpen(state) || (kind === 'emergency' && state === 'ACTIVE')
 }

@@ -68,7 +68,7 @@ export {
   setsPath,
   type Objection,
 } from './objections.js'
-export { changeStates, isOpenState, isShownAsDiff } from './change-state.js'
+export { changeStates, isShownAsDiff } from './change-state.js'
 export {
   evaluateOpenChange,
   whyNotPassed,

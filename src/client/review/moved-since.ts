@@ -2,7 +2,7 @@
  * Detects what happened to a change between showing it and signing. A person must sign what they have read, so every
  * such difference is shown first.
  */
-import type { Hex32 } from '../../approval/index.js'
+import { isOpen, type Hex32 } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import {
   compareRevisions,
@@ -87,7 +87,7 @@ function isPossible(action: Action, { state, review, rollout }: ChangeView): boo
     case 'reject':
     case 'revoke':
     case 'withdraw':
-      return state === 'OPEN' || state === 'APPROVED'
+      return isOpen(state)
     case 'activate':
       return state === 'APPROVED'
     case 'ratify':

@@ -2,7 +2,7 @@
  * Opens a change for review, the same way for the terminal, the page and MCP. The node sends the signed bytes and its
  * own summary of them. What a person sees and signs is computed from the bytes, and a summary that differs is refused.
  */
-import type { Hex16, Hex32, Path } from '../../approval/index.js'
+import { isOpen, type Hex16, type Hex32, type Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ChangeView, EntryView } from '../../state-machine/index.js'
 import {
@@ -15,7 +15,6 @@ import {
 } from '../raw.js'
 import type { ClaimedDiff } from '../shown-diff.js'
 import { shownReport } from './shown-report.js'
-import { isOpenState } from './change-state.js'
 
 export interface CheckedChange {
   readonly change: ChangeView
@@ -70,6 +69,6 @@ export function compareWithCurrent(
   )
   return {
     claimed: { diff: diffOps({ ops, values }, { entries }), base, writers },
-    moved: isOpenState(change.state) ? moved.map(({ path }) => path) : [],
+    moved: isOpen(change) ? moved.map(({ path }) => path) : [],
   }
 }

@@ -1,10 +1,9 @@
 /** The actions that a person can sign for a change in its current state. Those that nodes would refuse are left out. */
-import type { Id, ProposeBody } from '../../approval/index.js'
+import { isOpen, type Id, type ProposeBody } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import { listOf } from '../../base/unknown-json.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import type { questions } from './moved-since.js'
-import { isOpenState } from './change-state.js'
 
 export type ChangeAction = keyof typeof questions
 
@@ -24,7 +23,7 @@ export function possibleActions(
   const { state, explanation, author, review, wayBack } = change
   const offered = (action: ChangeAction, isPossible: boolean): readonly ChangeAction[] =>
     isPossible ? [action] : []
-  if (isOpenState(state)) {
+  if (isOpen(state)) {
     const isReady = state === 'APPROVED' && explanation.blocked.length === 0
     return [
       ...offered('activate', isReady && opened.body.activate === 'manual'),

@@ -2,7 +2,7 @@
  * The tools that sign, always as an agent. There is no tool to approve or reject: the nodes would refuse it, and a
  * model does not try a tool that is not offered.
  */
-import type { Person } from '../../approval/index.js'
+import { openStates, type Person } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -311,6 +311,6 @@ async function adviceOn(
 }
 
 async function waitingChanges(client: CountersignClient, author: string) {
-  const { value } = await client.listChanges({ author, states: ['OPEN', 'APPROVED'], limit: 100 })
+  const { value } = await client.listChanges({ author, states: openStates, limit: 100 })
   return value
 }

@@ -1,5 +1,5 @@
 /** The tools that read the configuration, changes and history. */
-import { isSystemPath, type ChangeState } from '../../approval/index.js'
+import { isSystemPath, openStates, type ChangeState } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { openEvidence, type CountersignClient } from '../../client/index.js'
@@ -82,7 +82,7 @@ export function readingTools(
         limit: limitArgument(20),
       },
       async run({ state, author, path, limit }) {
-        const states = state === 'WAITING' ? (['OPEN', 'APPROVED'] as const) : state && [state]
+        const states = state === 'WAITING' ? openStates : state && [state]
         const { value, revision } = await client.listChanges({
           limit,
           ...definedFields({ states, author, prefix: path }),

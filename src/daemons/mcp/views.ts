@@ -2,14 +2,13 @@
  * Shapes data for a model: few fields, whole sentences, readable times. Digests and diffs are computed locally from the
  * signed bytes, as they are for people.
  */
-import type { PathRevision, ProposeBody } from '../../approval/index.js'
+import { isOpen, type PathRevision, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { openComment, openReport } from '../../client/index.js'
 import {
   groupApprovals,
-  isOpenState,
   isShownAsDiff,
   plainWords,
   shownReport,
@@ -90,7 +89,7 @@ export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>):
 export function changeOf(found: OpenChange, wording: Wording): JsonObject {
   const { change, opened, reviewed, moved } = found
   const { explanation, closed, decisions } = change
-  const isWaiting = isOpenState(change.state)
+  const isWaiting = isOpen(change)
   return {
     ...summaryOf(change),
     revision: change.revision,

@@ -6,7 +6,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
-import { features } from '../../approval/index.js'
+import { features, isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
 import type { Command, CommandResult, Machine, MachineEvent } from '../../state-machine/index.js'
@@ -70,7 +70,7 @@ export class Analyser {
     }
     for (const event of events) {
       if (event.kind === 'proposed') this.#enqueue(event.changeId)
-      if (event.kind === 'stateChanged' && event.to !== 'OPEN' && event.to !== 'APPROVED') {
+      if (event.kind === 'stateChanged' && !isOpen(event.to)) {
         this.#queue.delete(event.changeId)
       }
     }

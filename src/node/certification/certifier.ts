@@ -4,6 +4,7 @@
  * many leaves.
  */
 import type { Logger } from 'pino'
+import { isOpen } from '../../approval/index.js'
 import { renderCheckpoint } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
@@ -197,7 +198,7 @@ function mayWaitMs(event: MachineEvent): number {
     case 'decided':
       return openStepsMs
     case 'stateChanged':
-      return event.to === 'OPEN' || event.to === 'APPROVED' ? openStepsMs : soonMs
+      return isOpen(event.to) ? openStepsMs : soonMs
     case 'activated':
       // A node that is being removed must cosign before it leaves.
       return event.written.some(({ path }) => path.startsWith('/sys/nodes/')) ? 0 : soonMs

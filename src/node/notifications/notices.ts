@@ -1,5 +1,5 @@
 /** Derives webhook notices from the applied state, so that every leader sends the same ones. */
-import type { ChangeState } from '../../approval/index.js'
+import { openStates, type ChangeState } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type { Json } from '../../signing/index.js'
 import type {
@@ -178,7 +178,7 @@ const endings: Readonly<Partial<Record<ChangeState, string>>> = {
  */
 function changeNotices(reads: ConfigReads, scan: NoticeScan): readonly Notice[] {
   const latest = reads.changes({ limit: scannedMax })
-  const open = reads.changes({ states: ['OPEN', 'APPROVED'], limit: scannedMax })
+  const open = reads.changes({ states: openStates, limit: scannedMax })
   const summaries = new Map([...latest, ...open].map((change) => [change.changeId, change]))
   const older = [...scan.touched].flatMap((changeId) =>
     summaries.has(changeId) ? [] : (reads.change(changeId) ?? []),

@@ -2,6 +2,7 @@
  * The list of recent changes: author, state, approvals given and approvals missing. It contains titles, paths and
  * names, but never a value.
  */
+import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
 import type {
@@ -142,9 +143,9 @@ function rowIfVisible(reads: ConfigReads, changeId: string): ChangeRow | undefin
 }
 
 function changeRow(summary: ChangeSummary, change: ChangeView | undefined): ChangeRow {
-  const isOpen = summary.state === 'OPEN' || summary.state === 'APPROVED'
+  const isStillOpen = isOpen(summary)
   const review = change?.review
-  const reason = isOpen ? change?.explanation.blocked[0] : change?.closed?.reason
+  const reason = isStillOpen ? change?.explanation.blocked[0] : change?.closed?.reason
   return {
     changeId: summary.changeId,
     kind: summary.kind,
@@ -165,7 +166,7 @@ function changeRow(summary: ChangeSummary, change: ChangeView | undefined): Chan
     rollout: rolloutRow(summary, change),
     approvedBy: change === undefined ? [] : approvers(change),
     rejectedBy: change === undefined ? [] : latestOf(change, 'reject'),
-    missing: isOpen && change !== undefined ? missingApprovals(change.explanation) : [],
+    missing: isStillOpen && change !== undefined ? missingApprovals(change.explanation) : [],
     ratification:
       review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review) },
     risk: change === undefined ? null : riskRow(change),

@@ -1,5 +1,5 @@
 /** Lists changes by state, path, author or id prefix, newest first. */
-import { isAtOrBelow } from '../../approval/index.js'
+import { isAtOrBelow, isOpen } from '../../approval/index.js'
 import type { ChangeState, Hex16, Path, Revision } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
 import { mayTouch, type ListedChange } from '../state/change-list.js'
@@ -101,5 +101,4 @@ function newestFirst({ changes }: State, ids: Iterable<Hex16>): readonly ChangeR
   return rows.sort((a, b) => b.openedIndex - a.openedIndex)
 }
 
-const isOnlyOpen = ({ states }: ChangeQuery): boolean =>
-  states?.every((one) => one === 'OPEN' || one === 'APPROVED') === true
+const isOnlyOpen = ({ states }: ChangeQuery): boolean => states?.every(isOpen) === true

@@ -1,5 +1,5 @@
 /** The views of a change: a summary for lists, and the full view with all its messages. */
-import { limits, type Id, type Path } from '../../approval/index.js'
+import { isOpen, limits, type Id, type Path } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
 import {
@@ -15,7 +15,7 @@ import { evaluateApprovals, whyDecisionFails, type Approvals } from '../counted-
 import { lastSeqOf } from '../replay-protection.js'
 import { rollbackView } from '../rollback/view.js'
 import { rolloutSummary, rolloutView } from '../stages/view.js'
-import { isOpen, isUnderReview } from '../state/change-index.js'
+import { isUnderReview } from '../state/change-index.js'
 import { isAction, type ChangeRow, type DecisionRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import type {

@@ -8,6 +8,7 @@ import {
   isActiveHuman,
   isKeyAdmitted,
   isMember,
+  isOpen,
   later,
   linesAt,
   matchRules,
@@ -31,7 +32,7 @@ import { mayActivateAt } from '../deadlines.js'
 import { eligible, evaluateApprovals, personWithoutVeto } from '../counted-approvals.js'
 import { checkWithdrawer } from '../ownership.js'
 import { holdsOn, nextStageAt } from '../stages/next-stage.js'
-import { isRollingOut, isOpen } from '../state/change-index.js'
+import { isRollingOut } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
 import type { Explanation, SeatView } from './views.js'
 

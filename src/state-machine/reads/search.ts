@@ -2,7 +2,13 @@
  * Searches changes by words, people, ids and dates. Each call does a bounded amount of work and returns where it
  * stopped, so a long history neither blocks a node nor hides an old change.
  */
-import { isAtOrBelow, type ChangeState, type Hex16, type Id } from '../../approval/index.js'
+import {
+  isAtOrBelow,
+  openStates,
+  type ChangeState,
+  type Hex16,
+  type Id,
+} from '../../approval/index.js'
 import type { Ms, Path } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
 import {
@@ -79,7 +85,7 @@ export function searchChanges(context: ReadContext, query: ChangeSearch): FoundC
 function listFor({ order = 'opened', states }: ChangeSearch): ListOrder {
   const isOnly = (...some: readonly ChangeState[]): boolean =>
     states?.every((state) => some.includes(state)) === true
-  if (order === 'opened') return isOnly('OPEN', 'APPROVED') ? 'moving' : order
+  if (order === 'opened') return isOnly(...openStates) ? 'moving' : order
   return isOnly('ROLLED_BACK') ? 'rolledBack' : order
 }
 

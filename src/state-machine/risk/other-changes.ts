@@ -1,9 +1,8 @@
 /** Finds the open and baking changes that overlap a change. They are looked up by path, not by scanning all changes. */
-import type { Hex16, Path } from '../../approval/index.js'
+import { isOpen, type Hex16, type Path } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
 import type { ReadContext } from '../apply-context.js'
-import { isOpen } from '../state/change-index.js'
 import { contentAfter, lastWriter, valueIn } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'

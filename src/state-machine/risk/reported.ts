@@ -1,6 +1,5 @@
 /** What an analyser needs to choose its next change. It is far cheaper than the full view. */
-import type { Hex16, Hex32 } from '../../approval/index.js'
-import { isOpen } from '../state/change-index.js'
+import { isOpen, type Hex16, type Hex32 } from '../../approval/index.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 

@@ -1,8 +1,7 @@
 /** The view of a change's rollback: what approvers sign with it, and later who may still use it. */
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
-import { isMember, possibleApprovers } from '../../approval/index.js'
+import { isMember, isOpen, possibleApprovers } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
-import { isOpen } from '../state/change-index.js'
 import type { Grant } from '../events.js'
 import { indexOfActivationRowId, type ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'

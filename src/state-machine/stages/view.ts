@@ -1,5 +1,5 @@
 /** The views of staged rollouts, and the value that each reader gets during one. */
-import { isReached, type Path } from '../../approval/index.js'
+import { isOpen, isReached, type Path } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import type {
@@ -11,7 +11,7 @@ import type {
   Viewer,
 } from '../reads/views.js'
 import { requestersOf } from '../rollback/roll-back.js'
-import { isRollingOut, isOpen, isUnfinished, stageOf } from '../state/change-index.js'
+import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import {
   writeRowId,
   type ChangeRow,

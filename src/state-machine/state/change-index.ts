@@ -1,5 +1,12 @@
 /** Indexes over the rows about changes. Unfinished changes are indexed in memory, all others in the record index. */
-import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
+import {
+  isOpen,
+  type Hex16,
+  type Id,
+  type Ms,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
 import type { RecordIndex } from './record-index.js'
 import {
   changeOfRowId,
@@ -14,10 +21,6 @@ import {
   type Staged,
 } from './records.js'
 import type { Table } from './table.js'
-
-export function isOpen(change: ChangeRow): boolean {
-  return change.state === 'OPEN' || change.state === 'APPROVED'
-}
 
 /** Reports whether this is an active emergency change that has not been ratified. */
 export function isUnderReview(

@@ -2,7 +2,7 @@
  * The replicated state: typed tables, and the indexes derived from them. Every read and write of a command goes through
  * it. On a node, most of it is in the state store (docs/decisions/075-history-lies-on-the-disk.md).
  */
-import { epochPath, type Hex32, type Path } from '../../approval/index.js'
+import { epochPath, isOpen, type Hex32, type Path } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'
@@ -11,7 +11,6 @@ import {
   ChangeIndex,
   DecisionIndex,
   IncidentIndex,
-  isOpen,
   RowsByChange,
   StageIndex,
 } from './change-index.js'

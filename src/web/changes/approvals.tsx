@@ -1,12 +1,11 @@
 /** The approval status of a change: who has signed, who still has to, what blocks it, and what happens next. */
 import type { ComponentChildren } from 'preact'
-import { asksForDeviceBound } from '../../approval/index.js'
+import { asksForDeviceBound, isOpen } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
 import {
   awaitedChanges,
   escapeLine,
   groupApprovals,
-  isOpenState,
   lackingText,
   lacksApprovals,
   obstacleText,
@@ -21,7 +20,7 @@ import { ChangeLinks } from './conditions.js'
 
 export function Approvals({ change }: { readonly change: ChangeView }) {
   const { explanation, activation, review } = change
-  if (isOpenState(change.state)) {
+  if (isOpen(change)) {
     const isLacking = explanation.blocked.some(lacksApprovals)
     const rejecters = rejectersOf(change)
     return (

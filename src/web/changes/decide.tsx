@@ -1,11 +1,7 @@
 /** The buttons for the actions that the user can sign, and the result of signing. */
 import { useEffect, useState } from 'preact/hooks'
-import {
-  consequenceOf,
-  isOpenState,
-  possibleActions,
-  type ChangeAction,
-} from '../../client/review/index.js'
+import { isOpen } from '../../approval/index.js'
+import { consequenceOf, possibleActions, type ChangeAction } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { useSigner, type Submitted } from '../keys/signer.js'
 import { momentText } from '../parts/moments.js'
@@ -41,7 +37,7 @@ export function Decide({ shown, latest, onReview }: DecideProps) {
   useEffect(() => {
     setDone(null)
   }, [opened.contentDigest])
-  const awaitsPeople = isOpenState(change.state) || (change.review?.seats.length ?? 0) > 0
+  const awaitsPeople = isOpen(change) || (change.review?.seats.length ?? 0) > 0
   if (signer === null) {
     return (
       <div class="decide">
@@ -108,9 +104,8 @@ const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text
 function whyNoApproval({ change, opened }: OpenedChange, person: string): string {
   const { explanation, review, revisions, state } = change
   if (review?.floor.by.includes(person) === true) return 'You have ratified it.'
-  if (isOpenState(change.state) && explanation.floor.by.includes(person))
-    return 'You have approved it.'
-  const verb = isOpenState(change.state) ? 'approve' : 'ratify'
+  if (isOpen(change) && explanation.floor.by.includes(person)) return 'You have approved it.'
+  const verb = isOpen(change) ? 'approve' : 'ratify'
   if (revisions.some(({ author }) => author === person))
     return `You cannot ${verb} your own change.`
   if (opened.body.sponsor === person) return `You cannot ${verb} a change of your agent.`

@@ -1,11 +1,11 @@
 /** The events and comments of a change, in log order. */
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
+import { isOpen } from '../../approval/index.js'
 import { openComment } from '../../client/in-browser.js'
 import {
   differenceText,
   escapeLine,
-  isOpenState,
   isSameContent,
   plainWords,
   stageText,
@@ -48,7 +48,7 @@ export function Discussion({ shown }: { readonly shown: OpenedChange }) {
           </li>
         ))}
       </ol>
-      {isOpenState(shown.change.state) && (
+      {isOpen(shown.change.state) && (
         <p class="said-hint quiet small">
           A comment travels with a decision. Add yours when you approve or reject.
         </p>

@@ -1,8 +1,8 @@
 /** Shows how the latest revision differs from an earlier one. */
 import { useMemo } from 'preact/hooks'
+import { isOpen } from '../../approval/index.js'
 import {
   earlierDecision,
-  isOpenState,
   isSameContent,
   type TermDifference,
   type WriteDifference,
@@ -15,8 +15,7 @@ import { betweenRevisions, type OpenedChange } from './open-answer.js'
 export function SinceRevision({ shown }: { readonly shown: OpenedChange }) {
   const person = useSigner()?.person
   const { change } = shown
-  const own =
-    person === undefined || !isOpenState(change.state) ? undefined : earlierDecision(change, person)
+  const own = person === undefined || !isOpen(change) ? undefined : earlierDecision(change, person)
   const before = own?.revision ?? change.revision - 1
   const difference = useMemo(
     () => (before === 0 ? null : betweenRevisions(shown, before, change.revision)),

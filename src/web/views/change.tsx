@@ -1,6 +1,7 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { contentMove, escapeLine, isOpenState, shownReport } from '../../client/review/index.js'
+import { isOpen } from '../../approval/index.js'
+import { contentMove, escapeLine, shownReport } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -50,7 +51,7 @@ function FetchedChange({ id }: { readonly id: string }) {
     path,
     [updated, snapshot, followed.current.logTimeMs].join(),
   )
-  followed.current.isOpen = answer.kind !== 'ready' || isOpenState(answer.value.change.state)
+  followed.current.isOpen = answer.kind !== 'ready' || isOpen(answer.value.change.state)
   if (clusterId === undefined) return null
   if (answer.kind === 'failed') return <NotFound given={id} failure={answer.failure} />
   const asked = { changeId: id, clusterId: signer?.clusterId ?? clusterId }
@@ -183,7 +184,7 @@ function About({ opened: { body, rationale } }: Pick<OpenedChange, 'opened'>) {
 function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
   const signed = shownReport(change)
   if (signed === undefined) {
-    if (!isOpenState(change.state) || change.tier === 'none') return null
+    if (!isOpen(change) || change.tier === 'none') return null
     return (
       <Panel title="Risk">
         <p>No risk report yet. If you approve now, you have to approve again when it arrives.</p>
@@ -233,6 +234,6 @@ function Values({ shown }: { readonly shown: OpenedChange }) {
 }
 
 function titleOf(change: ChangeView): string {
-  if (isOpenState(change.state)) return 'What it changes'
+  if (isOpen(change)) return 'What it changes'
   return change.activation === undefined ? 'What it would have changed' : 'What it changed'
 }

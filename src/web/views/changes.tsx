@@ -2,6 +2,7 @@
  * The list of changes, newest first. It uses pages and not a virtual list, so that text search, screen readers and the
  * back button work. Every filter is kept in the URL.
  */
+import { openStates } from '../../approval/index.js'
 import { ChangeTable, decided, opened } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
 import { Filter, SearchField } from '../find/search-field.js'
@@ -27,7 +28,7 @@ const all: Tab = { name: '', order: 'opened' }
 
 const tabs: readonly Tab[] = [
   all,
-  { name: 'Open', states: ['OPEN', 'APPROVED'], order: 'opened' },
+  { name: 'Open', states: openStates, order: 'opened' },
   { name: 'Decided', states: ['ACTIVE', 'ROLLED_BACK', ...ended], order: 'decided' },
   { name: 'Active', states: ['ACTIVE'], order: 'decided' },
   { name: 'Rolled back', states: ['ROLLED_BACK'], order: 'decided' },
