@@ -1,4 +1,3 @@
-/** A node's identity and keys: read from genesis, its configuration and its key files. */
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Logger } from 'pino'
@@ -60,7 +59,6 @@ export async function readNodeKey(file: string, self: Self): Promise<Signer> {
   })
 }
 
-/** Returns the members named by genesis and by the node's configuration. */
 export function knownMembers(genesis: Genesis, config: NodeConfig): readonly PeerMember[] {
   const all = [...genesis.nodes, ...config.members].map(({ id, address, incarnation }) => ({
     id,
@@ -70,7 +68,7 @@ export function knownMembers(genesis: Genesis, config: NodeConfig): readonly Pee
   return [...new Map(all.map((member) => [member.id, member])).values()]
 }
 
-/** Reads the genesis file. Throws CONFIG_INVALID or GENESIS_INVALID. */
+/** Throws CONFIG_INVALID or GENESIS_INVALID. */
 export async function readGenesis(
   file: string,
 ): Promise<{ readonly genesis: Genesis; readonly clusterId: string }> {
@@ -107,7 +105,6 @@ async function readConfigured(file: string, key: string): Promise<Buffer> {
   }
 }
 
-/** This node's two keys for the audit log. */
 export interface AuditKeys {
   /** Signs checkpoints in the name of the log. */
   readonly log: Signer
@@ -233,7 +230,6 @@ export class OwnCertificates {
     this.#cancel()
   }
 
-  /** Reloads the files at once. */
   reload(): Promise<ReloadResult> {
     return this.#followed.reload()
   }

@@ -81,7 +81,6 @@ function leaderInfo({ leadership, membership }: LeadingNode['engine'], asked: bo
   return { leader, term, address: leader === null ? null : membership.addressOf(leader), asked }
 }
 
-/** A node and its peer address. */
 export interface PeerTarget {
   readonly id: string
   readonly address: string
@@ -131,7 +130,6 @@ export async function transferBy(
   throw last ?? notLed(config.nodeId)
 }
 
-/** True for errors after which another node is worth trying. */
 function isTransient({ code }: CountersignError): boolean {
   return code === 'UNREACHABLE' || code === 'NODE_STARTING' || code === 'NODE_STOPPING'
 }
@@ -152,7 +150,6 @@ function notLed(id: string): CountersignError {
   )
 }
 
-/** The identity that the transport needs to call peers as the configured node. */
 interface CallerIdentity {
   readonly clusterId: string
   readonly nodeId: string

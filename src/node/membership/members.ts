@@ -28,7 +28,6 @@ interface MembersOptions {
   /** Addresses that this node dials instead of those recorded in the cluster. */
   readonly addresses: Readonly<Record<NodeId, string>>
   readonly membership: () => Membership
-  /** The current Raft configuration. */
   readonly configuration: () => Configuration
   /** True if no leader has been known for two election timeouts. */
   readonly isLost: () => boolean
@@ -48,8 +47,8 @@ export class Members {
   }
 
   /**
-   * True if this node's id is removed, which is permanent, and is no longer in the Raft configuration. Until then the
-   * node is needed, because its replacements may still be catching up.
+   * True once this node's id is removed, which is permanent, and has left the Raft configuration. Until then its
+   * replacements may still be catching up.
    */
   get isRemoved(): boolean {
     const { membership, configuration, nodeId } = this.#options
@@ -96,7 +95,6 @@ export class Members {
     return this.#addressBook.get(id) ?? this.#introduced.get(id)
   }
 
-  /** Returns the members of the current Raft configuration, for status. */
   facts(): readonly MemberFacts[] {
     const { configuration } = this.#options
     const { voters, outgoing, learners } = configuration()
@@ -155,7 +153,6 @@ export class Misplaced {
     return this.#nodes
   }
 
-  /** Called periodically. */
   check(): void {
     const { nodeId, log, clock } = this.#parts
     const now = clock.monotonicMs()

@@ -1,4 +1,3 @@
-/** Detects a leader whose log conflicts with this node's committed entries, and explains the cause. */
 import { CountersignError } from '../../base/errors.js'
 import { logIndex, type Message, type NodeId, type Raft } from '../../raft/index.js'
 import type { LogEnd } from './identity-watch.js'

@@ -20,7 +20,6 @@ export const approvalPatienceMs = 5000
 /** The number of newest incidents, and of newest changes, that are scanned for notices. */
 export const scannedMax = 100
 
-/** Paths of a change listed in a notice. */
 export const pathsListedMax = 20
 
 /** The expiry notice is sent this long before a change expires, or later if its lifetime is under four days. */

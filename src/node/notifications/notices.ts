@@ -172,10 +172,7 @@ const endings: Readonly<Partial<Record<ChangeState, string>>> = {
   VOIDED: 'cannot take effect, because people or policies have changed. Propose it again.',
 }
 
-/**
- * Notices for a change's author: approved, active, rejected, about to expire, or closed. Covers the newest changes and
- * recently updated older ones.
- */
+/** Notifies authors of the newest and of recently updated changes: approved, active, rejected, expiring, closed. */
 function changeNotices(reads: ConfigReads, scan: NoticeScan): readonly Notice[] {
   const latest = reads.changes({ limit: scannedMax })
   const open = reads.changes({ states: openStates, limit: scannedMax })
@@ -306,7 +303,6 @@ function named(changeId: string, title: string): string {
   return `The change ${shortId(changeId)} "${title}"`
 }
 
-/** Returns the people who could approve the change now. */
 function candidatesOf(explanation: ChangeView['explanation'] | undefined): string[] {
   const required = explanation?.seats ?? []
   return [...new Set(required.flatMap(({ candidates }) => candidates))].sort()

@@ -139,7 +139,6 @@ export class Notifier {
   }
 }
 
-/** True for events that should not wait for the next poll. */
 function isUrgent(event: MachineEvent): boolean {
   if (event.kind === 'staged' || event.kind === 'paused') return true
   if (event.kind !== 'activated') return false
@@ -163,10 +162,7 @@ interface Waiting {
   readonly dueMs: number
 }
 
-/**
- * The queue of one webhook. It sends one request at a time, so a slow or dead receiver costs one connection. New
- * notices go before retries.
- */
+/** One webhook's queue. It sends one request at a time, so a dead receiver costs one connection. Retries go last. */
 export class Delivery {
   readonly #options: DeliveryOptions
   readonly #waiting = new Map<string, Waiting>()
@@ -208,7 +204,6 @@ export class Delivery {
     this.#next()
   }
 
-  /** Drops notices that are too old. */
   age(): void {
     const before = this.#options.clock.wallMs() - noticeLifeMs
     for (const [id, at] of this.#done) if (at < before) this.#done.delete(id)

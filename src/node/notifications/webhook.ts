@@ -70,7 +70,6 @@ export function signedHeaders(
   }
 }
 
-/** A webhook from the node's configuration, with its secret loaded. */
 export interface ConfiguredWebhook {
   readonly webhook: Webhook
   /** Null means all types. */

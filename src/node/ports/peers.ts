@@ -1,4 +1,3 @@
-/** Types only: the clock, randomness and peer transport that a node depends on. */
 import type { CertificateSummary } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { Message, NodeId, Term } from '../../raft/index.js'
@@ -15,7 +14,6 @@ import type {
 } from '../../wire/index.js'
 
 export interface Clock {
-  /** Monotonic milliseconds, for ticks and timeouts. */
   monotonicMs(): number
   /** Milliseconds since the epoch, for stamps, samples and comparisons with log time. May ignore a recent jump. */
   wallMs(): number
@@ -103,7 +101,6 @@ export interface NodeCopy extends CopySeen {
 
 /** A node's root of the audit log at one size, signed with its two audit keys. */
 export interface SignedRoot {
-  /** The number of leaves. */
   readonly size: number
   readonly root: Uint8Array
   /** Timestamp and signature: the part of a C2SP cosignature after the key id. */
@@ -118,7 +115,6 @@ export interface Statement {
   readonly detached: readonly Uint8Array[]
 }
 
-/** The answer to a request for leadership transfer. */
 export interface LeaderInfo {
   /** True if this node was the leader and handled the request. If false, ask `leader`. */
   readonly asked: boolean

@@ -1,4 +1,3 @@
-/** Types only: reading and watching the configuration and the audit log, on a node or an edge. */
 import type { ChangeState, Reader } from '../../approval/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type {
@@ -141,7 +140,6 @@ export interface DifferingNode {
   readonly size: number
 }
 
-/** The status of this node's copy of the audit log. */
 export interface AuditLogFacts {
   /** Leaves in the tree at the applied index. */
   readonly size: number
@@ -172,7 +170,6 @@ export interface WitnessAlarm {
   readonly seen: string | null
 }
 
-/** The status of an external witness. */
 export interface WitnessFacts {
   /** The name in the witness's key. */
   readonly name: string
@@ -185,7 +182,6 @@ export interface WitnessFacts {
   readonly alarm: WitnessAlarm | null
 }
 
-/** Read access to the audit log. */
 export interface AuditPort {
   /** Returns the latest certified checkpoint as a signed note, with any witness cosignatures; null before the first. */
   checkpoint(): string | null

@@ -1,4 +1,3 @@
-/** Types only: the status that a node reports. */
 import type { Reader, Signal, SignalSource } from '../../approval/index.js'
 import type { KnownCertificate } from '../../base/certificates.js'
 import type {
@@ -14,7 +13,7 @@ import type { MachineStatus } from '../../state-machine/index.js'
 import type { NodeCopy, OwnClockFacts, PeerLink } from './peers.js'
 import type { AuditLogFacts, WitnessFacts } from './reading.js'
 
-/** The status of a webhook. Counts are since the process started. */
+/** Counts are since the process started. */
 export interface WebhookFacts {
   /** The host of its URL. */
   readonly name: string
@@ -29,7 +28,6 @@ export interface WebhookFacts {
   readonly isGone: boolean
 }
 
-/** Progress of the current snapshot fetch. */
 export interface FetchProgress {
   readonly from: NodeId
   readonly index: number
@@ -63,7 +61,6 @@ export interface LogFacts {
 
 /** Counts of commands that this node did not append, since the process started. */
 export interface ProposalsRefused {
-  /** The node was not the leader. */
   readonly notLeader: number
   /** Too many bytes were uncommitted, or leadership was being transferred. */
   readonly bytesWaiting: number
@@ -73,7 +70,6 @@ export interface ProposalsRefused {
 
 export type LatencyStage = 'persist' | 'commit' | 'apply'
 
-/** Called with the duration of a stage, in milliseconds. */
 export type LatencyListener = (stage: LatencyStage, ms: number) => void
 
 /** The status of a node that is repairing its log: the damage, and the entries that no peer has supplied yet. */
@@ -96,12 +92,8 @@ export interface MemberFacts {
   readonly address: string
 }
 
-/** The result of comparing the nodes' clocks. */
 export interface ClockFacts {
-  /**
-   * The offset of each known clock, including this node's, from the majority's. If no majority agrees, offsets are from
-   * this node's clock.
-   */
+  /** Each known clock's offset, this node's too, from the majority's, or from this node's if no majority agrees. */
   readonly clocks: readonly CheckedClock[]
   /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly problem: string | null
@@ -147,7 +139,7 @@ export interface NodeStatus {
   readonly members: readonly MemberFacts[]
   /** True if this node was removed from the cluster and waits to be stopped. */
   readonly removed: boolean
-  /** Members that are not at their registered address, possibly including this node. */
+  /** Members that are not at their registered address. This node may be one. */
   readonly misplaced: readonly MisplacedNode[]
   readonly snapshot: SnapshotFacts
   readonly log: LogFacts
@@ -189,16 +181,14 @@ export interface MeasuredLink {
   readonly silentMs: number
 }
 
-/** The health of the nodes, as this node sees it. */
 export interface HealthPort {
   /** Returns one row per member, sorted by id. */
   all(): readonly NodeHealth[]
   measuredLinks(): readonly MeasuredLink[]
-  /** See {@link NodeStatus.handovers}. */
+  /** Handovers because this node was unhealthy or isolated, since it started. */
   readonly handovers: number
 }
 
-/** The status of one source of a signal. */
 export interface SourceFacts {
   readonly id: string
   readonly kind: SignalSource['kind']
@@ -278,7 +268,6 @@ export interface SignalFinding {
   readonly action: 'rollback' | 'freeze' | null
 }
 
-/** A comparison of units with and without a staged change. */
 export interface ComparisonFacts extends UnitsVerdict {
   readonly changeId: string
   readonly signal: string

@@ -1,7 +1,4 @@
-/**
- * Answers a peer's fetch: snapshots, durable entries, whether an entry was ever held, and the audit log. Only locally
- * verified data is sent, and the peer verifies it again.
- */
+/** Answers a peer's fetch. Only locally verified data is sent, and the peer verifies it again. */
 import {
   decodeBundle,
   hashBytes,
@@ -136,7 +133,6 @@ function gone(what: string): CountersignError {
   return new CountersignError('FETCH_GONE', `This node no longer has ${what}.`)
 }
 
-/** The audit log as served to peers: leaves that they lack, and evidence for the tree of a snapshot. */
 export interface ServedAuditLog {
   readonly store: AuditLogStore
   /** The latest certified checkpoint; null before the first. */

@@ -209,7 +209,7 @@ async function leavesIn(log: AuditLogStore, size: number): Promise<AuditLeaf[] |
   return leaves
 }
 
-/** Reads a {@link Survivor}, and closes the stores. */
+/** Closes the stores after reading. */
 export async function readSurvivor(parts: SurvivorParts): Promise<Survivor> {
   const { genesis, clusterId, nodeId, dataDirectory, stores } = parts
   const { logStore, recovered, stateStore, auditLog, signedTrees, snapshots } = stores

@@ -25,7 +25,6 @@ interface RecoveredState {
   readonly appliedIndex: number
   /** Why the stored state was discarded; null if it was used, or there was none. */
   readonly rebuilt: string | null
-  /** Why the stored audit log was set aside; null if it was kept. */
   readonly setAside: string | null
 }
 

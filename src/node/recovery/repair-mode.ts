@@ -32,7 +32,6 @@ import { answerFetch, type ServedLog } from './peer-answers.js'
 /** Delay after a round in which no peer could help. */
 const roundGapMs = 1000
 
-/** The storage operations that a repair needs, passed in by server/start/. */
 export interface RepairStorage {
   repair(report: DamageReport, sources: RepairSources): Promise<RepairOutcome>
   heldLog(report: DamageReport): ServedLog
@@ -192,12 +191,10 @@ function configurationBefore(
 interface RepairPeers {
   readonly peers: Pick<Peers, 'fetch'>
   readonly nodeId: NodeId
-  /** The other members. */
   readonly others: readonly NodeId[]
   /** Returns the configuration whose majority could have committed an entry at this index; null if unknown. */
   readonly configurationBefore: (index: LogIndex) => Configuration | null
   readonly clusterId: string
-  /** Returns the check for a snapshot from this peer. */
   readonly stateCheck: (peer: NodeId) => StateCheck
   /** Called when a peer could not help. It is asked again in the next round. */
   readonly noHelp: (peer: NodeId, why: CountersignError) => void

@@ -1,4 +1,3 @@
-/** Reads the signal sources in this node's configuration, with their secrets. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { definedFields } from '../../base/defined-fields.js'

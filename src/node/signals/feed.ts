@@ -86,7 +86,6 @@ export class Feed {
   }
 }
 
-/** A signal's document, with a feed for each source. */
 export interface WatchedSignal {
   readonly signal: Signal
   readonly feeds: ReadonlyMap<string, Feed>
@@ -215,7 +214,6 @@ export class UnitRounds {
     this.#intervalMs = intervalMs
   }
 
-  /** The number of units in the latest round. */
   get count(): number {
     const latest = this.#rounds - 1
     return [...this.#kept.values()].filter(({ last }) => last === latest).length

@@ -1,4 +1,4 @@
-/** Limits for the signals that one node collects. docs/limits.md explains each. */
+/** These limits apply to each node. docs/limits.md explains them. */
 
 /** Far more than a cluster needs. With eight sources each, full buffers take 24 MB. */
 export const signalsMax = 256

@@ -13,7 +13,6 @@ import type { UnitRound, UnitValue } from './feed.js'
 
 export type PulledValue =
   | { readonly kind: 'sample'; readonly sample: Sample }
-  /** The result of a query with a value for each unit. */
   | { readonly kind: 'round'; readonly round: UnitRound }
   /** The value comes from a scrape that was already sampled. */
   | { readonly kind: 'same' }
@@ -160,10 +159,7 @@ type Series = {
   readonly value?: unknown
 } | null
 
-/**
- * Each series is a unit. Its other labels are kept, because a stage may select by them. Series without a number are
- * skipped.
- */
+/** Each series with a number is a unit. Its other labels are kept, because a stage may select by them. */
 function roundIn(result: readonly Series[], by: string): PulledValue {
   const units = new Map<string, UnitValue>()
   let at = 0

@@ -172,7 +172,6 @@ export class Signals implements SignalsPort {
     this.#follow()
   }
 
-  /** Starts collecting for new feeds, and stops for removed ones. */
   #follow(): void {
     const feeds = new Set<Feed>()
     for (const { signal, feeds: all } of this.#watched.values()) {

@@ -35,7 +35,6 @@ export interface SnapshotThresholds {
   readonly snapshotBytes: number
 }
 
-/** The amount applied since the last snapshot. */
 export interface AppliedSince {
   readonly entries: number
   /** Total size of the entries' payloads. */

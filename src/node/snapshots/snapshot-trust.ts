@@ -186,7 +186,6 @@ export class SnapshotTrust {
   }
 }
 
-/** The audit tree of an offered state, and its epoch. */
 interface OfferedTree {
   readonly tree: StatedTree
   readonly epoch: Json
