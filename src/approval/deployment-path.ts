@@ -3,7 +3,6 @@ import type { Path } from './types.js'
 
 export const deploymentsPrefix = '/deployments/'
 
-/** The last segment of an approval's path starts with this. */
 export const digestSegmentStart = 'sha256-'
 
 export function isDeploymentPath(path: Path): boolean {

@@ -44,7 +44,6 @@ export function governedBy(genesis: Genesis): Governed {
   })
 }
 
-/** The documents, by kind and name. */
 interface Tables {
   readonly person: Map<Id, Person>
   readonly key: Map<Hex32, PersonKey>
@@ -94,7 +93,6 @@ export function isDeviceBound({ authenticator }: Pick<PersonKey, 'authenticator'
   return authenticator?.deviceBound === 'yes'
 }
 
-/** Active humans with a `propose` key that is not revoked. */
 export function possibleAuthors(governed: Governed): ReadonlySet<Id> {
   return activeHumansWith(governed, 'propose')
 }
@@ -116,7 +114,6 @@ export function isActiveHuman(person: Person | undefined): person is Person {
   return person?.kind === 'human' && person.status === 'active'
 }
 
-/** The people who have one of these accounts. */
 export function ownersOf(governed: Pick<Governed, 'people'>, accounts: readonly string[]): Id[] {
   if (accounts.length === 0) return []
   const owners = [...governed.people()].filter((person) =>

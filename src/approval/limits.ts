@@ -1,7 +1,4 @@
-/**
- * All limits on signed content. Docs and tests read this table too. A cluster chooses some limits in its genesis, and
- * the values here bound that choice.
- */
+/** All limits on signed content. Where a cluster chooses a limit in its genesis, the value here bounds that choice. */
 export const limits = {
   /** One signed body. In base64 it fits a log leaf of at most 65,535 bytes (C2SP tlog-tiles). */
   bodyBytesMax: 40 * 1024,
@@ -13,7 +10,6 @@ export const limits = {
   dependsOnMax: 64,
   triggersMax: 32,
   titleBytesMax: 200,
-  /** The comment of a decision or an action. */
   commentBytesMax: 4096,
   /** Messages of one kind by one person about one revision. */
   decisionsPerRevisionMax: 16,
@@ -72,7 +68,6 @@ export const limits = {
   groupPurposeBytesMax: 200,
   displayNameBytesMax: 100,
   accountBytesMax: 128,
-  /** Accounts of one person. */
   accountsMax: 16,
   scopeGlobsMax: 64,
   /** The largest daily quota of an agent. */
@@ -88,7 +83,6 @@ export const limits = {
   schemaGlobsInClusterMax: 1000,
   /** Nesting of schemas, including references. It bounds the recursion. */
   schemaDepthMax: 64,
-  /** Names in one `required`. */
   schemaNamesMax: 1000,
   schemaReplacedByBytesMax: 200,
   /** Validation steps per log entry (see {@link Work}), about 50 ms. */
@@ -96,9 +90,7 @@ export const limits = {
   signalUnitBytesMax: 20,
   signalSourcesMax: 8,
   signalQueryBytesMax: 500,
-  /** The label name in `units.by`. */
   signalLabelBytesMax: 64,
-  /** The unit name of a sample. */
   unitBytesMax: 200,
   /** Exporters are not scraped faster than the minimum, and a bake could not use the maximum. */
   signalIntervalMsMin: 1000,
@@ -115,7 +107,6 @@ export const limits = {
   /** Each of `people` and `carry` in the document of another cluster. */
   federatedPeopleMax: 64,
   federatedPrefixesMax: 32,
-  /** Origins per rule. */
   ruleOriginsMax: 8,
   freezeGlobsMax: 32,
   freezeReasonBytesMax: 500,
@@ -123,7 +114,6 @@ export const limits = {
   featureLevelNumberMax: 1_000_000,
 
   nodesMax: 64,
-  /** The reason for a restore. */
   recoveryReasonBytesMax: 1000,
   nodeOwnerBytesMax: 100,
   /** A DNS name has at most 253 characters. */

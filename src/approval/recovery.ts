@@ -185,10 +185,7 @@ export function checkRecoveryByGenesis(
  */
 export const epochPath: Path = '/sys/cluster/epoch'
 
-/**
- * The change id of values that a restore wrote itself. Below feature level 11 an ordinary change can have it too, so
- * the id alone does not identify a restore.
- */
+/** The change id of a restore's own writes. Below feature level 11 an ordinary change can have it too. */
 export const restoreId: Hex16 = '0'.repeat(32)
 
 /** The id that requests the proof of a restore's own writes, even if an ordinary change has {@link restoreId}. */
@@ -278,10 +275,7 @@ export function isDrill({ reason }: Pick<RecoverBody, 'reason'>): boolean {
 
 const drillPrefix = 'drill:'
 
-/**
- * Returns the name that an operator configures to trust this restore: the digest of the document. A drill's name has a
- * prefix, so that it is not added to production by mistake.
- */
+/** The name that an operator configures to trust a restore. A prefix keeps a drill's name out of production. */
 export function restoreName(signed: JointEnvelope, body: RecoverBody): string {
   return `${isDrill(body) ? drillPrefix : ''}${messageDigest(signed.type, signed.body)}`
 }
@@ -294,5 +288,4 @@ export function isRestoreName(text: unknown): text is string {
   return typeof text === 'string' && /^(drill:)?[0-9a-f]{64}$/.test(text)
 }
 
-/** Describes the format of a restore name, for error messages. */
 export const restoreNameForm = '64 hex digits, as `countersign restore finish` prints them'

@@ -9,13 +9,11 @@ import { approvalText } from '../../base/refusals/approval-texts.js'
 import type { Json, JsonObject, PayloadWord, SignatureForms } from '../../signing/index.js'
 import type { ChangeKind } from '../types.js'
 
-/** The path that holds the committed feature level. */
 export const featureLevelPath = '/sys/cluster/featureLevel'
 
 /** The path written when log time is set back. It holds the new time. */
 export const clockPath = '/sys/cluster/clock'
 
-/** The highest feature level that this build knows. */
 export const featureLevelMax = 11
 
 /** The level that introduces each feature. A released level never changes. */
@@ -64,7 +62,6 @@ export const features = {
 
 export type Feature = keyof typeof features
 
-/** Checks a level, or anything that has one, for a feature. */
 export function hasFeature(
   at: number | { readonly featureLevel: number },
   feature: Feature,

@@ -1,4 +1,3 @@
-/** The body of a change's revision, type `propose`. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { compareCodeUnits, depthOf, valueDepthMax, type Json } from '../../signing/index.js'
@@ -31,7 +30,6 @@ import { federationPath } from '../documents/federation.js'
 import { checkStages } from '../stages.js'
 import type { Op, PathRevision, ProposeBody } from '../types.js'
 
-/** The fields that every signed body has. */
 export const head = {
   v: required(integer({ min: 1, max: 1 })),
   clusterId: required(hex32),
@@ -198,7 +196,6 @@ const fields: FieldsOf<ProposeBody> = {
 
 export const proposeBody: Check = object<ProposeBody>(fields, checkWhole)
 
-/** Checks the constraints between fields. */
 function checkWhole(body: ProposeBody): Refusal | null {
   if (body.revision > 1 !== (body.previousDigest !== undefined)) {
     return invalid('previousDigest', fieldText.requiredWhen({ text: 'revision is above 1' }))
@@ -218,7 +215,7 @@ function checkWhole(body: ProposeBody): Refusal | null {
   return checkBase(body) ?? checkRollbackOps(body) ?? checkStages(body) ?? checkOrigin(body)
 }
 
-/** The proposal must assert the federation document that verifies its proof, so that it goes STALE if that changes. */
+/** The proposal must assert the federation document behind its proof, so that it goes STALE if that changes. */
 function checkOrigin(body: ProposeBody): Refusal | null {
   const { origin, kind, asserts = [] } = body
   if (origin === undefined) return null

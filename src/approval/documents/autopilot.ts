@@ -1,6 +1,4 @@
-/**
- * The documents for handling unhealthy nodes: `/sys/cluster/autopilot` and `/sys/cluster/isolated` (docs/rollback.md).
- */
+/** The documents for handling unhealthy nodes (docs/rollback.md). */
 import type { Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { features, hasFeature } from '../bodies/features.js'

@@ -1,4 +1,3 @@
-/** The cluster-wide settings under `/sys/cluster/`. */
 import { clockPath, featureLevelPath, features } from '../bodies/features.js'
 import { integer, invalid, oneOf, type Check } from '../forms/shape.js'
 import { limits } from '../limits.js'
@@ -31,10 +30,7 @@ export const auditFromRow: DocumentKind<number> = {
   check: () => integer({ min: 1, max: Number.MAX_SAFE_INTEGER }),
 }
 
-/**
- * With `off`, detectors still report but trigger no action. Like revoking a key, this only removes power, so it is not
- * delayed and faulty automation can be stopped at once.
- */
+/** With `off`, detectors still report but trigger no action. That only removes power, so it is never delayed. */
 export const automationRow: DocumentKind<'on' | 'off'> = {
   ...setting,
   path: '/sys/cluster/automation',

@@ -61,10 +61,7 @@ export interface WeakeningContext {
 export interface Deadlines {
   readonly open: Duration
   readonly use: Duration
-  /**
-   * The longest deadlines that could apply if a rule drops its own: the default, or a longer one from another rule. If
-   * absent, the default applies.
-   */
+  /** The longest deadlines that could apply if a rule drops its own. If absent, the defaults apply. */
   readonly loosest?: { readonly open: Duration; readonly use: Duration }
 }
 

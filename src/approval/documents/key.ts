@@ -129,8 +129,8 @@ function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | n
 }
 
 /**
- * One private key can have many ids, one per algorithm and origin. It may be registered only once, so that it cannot
- * count as two people or return after a revocation.
+ * One private key has an id per algorithm and origin. Registered twice, it could count as two people or outlive a
+ * revocation.
  */
 function checkUnused(one: PersonKey, at: string, input: Succession): Refusal | null {
   if (!hasFeature(input, 'authenticators')) return null

@@ -116,10 +116,7 @@ function checkAddress(node: GenesisNode, after: Governed): Refusal | null {
   return null
 }
 
-/**
- * Existing members must form a majority of the new voters. Log time needs time stamps from a majority, so it would stop
- * forever if a majority of new nodes never started.
- */
+/** Log time needs stamps from a majority, so existing members must form one in case the new voters never start. */
 function checkVoters({ before, after }: MembershipInput): Refusal | null {
   const voters = [...after.nodes()].filter(({ role }) => role === 'voter')
   const most = limits.votersMax

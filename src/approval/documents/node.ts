@@ -108,21 +108,17 @@ export const nodeRow: DocumentKind<GenesisNode | 'deleted'> = {
   mayDelete: true,
   // `checkMembership` checks all nodes of a change together.
   mayFollow: followsAny,
-  // Nodes cannot approve changes. Also, a delay runs in log time, which may be stopped until this very change replaces
-  // the dead voters.
+  // Nodes cannot approve changes. Also, delays run in log time, which may be stopped until dead voters are replaced.
   weakens: neverWeakens,
 }
 
-/** Reports whether one of the nodes has this public key (SPKI in base64). */
+/** `publicKey` is SPKI in base64. */
 export function holdsKey(nodes: Iterable<GenesisNode>, publicKey: string): boolean {
   for (const one of nodes) if (nodeKeyFields.some((field) => one[field] === publicKey)) return true
   return false
 }
 
-/**
- * Returns a digest of all members. The leaf of each membership change has it, so a verifier that follows the membership
- * from genesis notices an omitted change.
- */
+/** Each membership change's leaf has this digest, so a verifier notices an omitted change. */
 export function nodesDigest(nodes: Iterable<GenesisNode>): Hex32 {
   const documents = [...nodes].sort((a, b) => compareCodeUnits(a.id, b.id))
   return sha256Hex(encodeCanonical(documents as unknown as Json))

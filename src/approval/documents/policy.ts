@@ -36,10 +36,7 @@ type DecodedPolicy =
   | { readonly kind: 'ok'; readonly policy: PolicyDocument }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/**
- * Fails with BODY_INVALID and the field, such as `rules[0].need[1].count`. `level` is the committed feature level.
- * Without it, every field that this build knows is accepted.
- */
+/** Fails with BODY_INVALID and the field. Without `level`, every field that this build knows is accepted. */
 export function decodePolicy(value: Json, level = Number.POSITIVE_INFINITY): DecodedPolicy {
   if (depthOf(value) > valueDepthMax) {
     const message = `a policy is nested at most ${valueDepthMax} deep`

@@ -56,7 +56,6 @@ const rows = {
 type Rows = typeof rows
 export type DocumentName = keyof Rows
 
-/** The value type of a document kind. */
 export type HeldBy<Name extends DocumentName> =
   Rows[Name] extends DocumentKind<infer Held> ? Held : never
 
@@ -83,7 +82,7 @@ const kindsByPath = new Map(
   (Object.keys(rows) as DocumentName[]).map((kind) => [rows[kind].path, kind]),
 )
 
-/** Returns the kind and name of the document at a path, or null if no kind owns the path. */
+/** Returns null if no kind of document owns the path. */
 export function placeOf(path: Path): { readonly kind: DocumentName; readonly name: string } | null {
   const start = path.lastIndexOf('/') + 1
   const name = path.slice(start)
@@ -98,7 +97,7 @@ export function pathOf({ kind, name }: Pick<GovernedDocument, 'kind' | 'name'>):
   return path.endsWith('/') ? `${path}${name}` : path
 }
 
-/** Returns the kind of change that may write the path, or null for an unknown path under `/sys`. */
+/** Returns null for an unknown path under `/sys`. */
 export function kindOfPath(path: Path): ChangeKind | null {
   if (!isSystemPath(path)) return 'config'
   const place = placeOf(path)
@@ -144,10 +143,7 @@ type DecodedDocument =
   | { readonly kind: 'ok'; readonly document: GovernedDocument }
   | { readonly kind: 'refused'; readonly refusal: Refusal }
 
-/**
- * Checks only the shape; transition.ts checks the transition. `level` is the committed feature level. Without it, every
- * field that this build knows is accepted.
- */
+/** Checks only the shape (see transition.ts). Without `level`, every field that this build knows is accepted. */
 export function decodeDocument(op: Op, level = Number.POSITIVE_INFINITY): DecodedDocument {
   const place = placeOf(op.path)
   if (place === null) return refused(invalid(op.path, fieldText.unknownDocument))
@@ -184,7 +180,6 @@ function refused(fault: Refusal): DecodedDocument {
   return { kind: 'refused', refusal: fault }
 }
 
-/** Decodes a change's documents in the order of its ops, and stops at the first error. */
 export function decodeDocuments(
   ops: readonly Op[],
   level?: number,

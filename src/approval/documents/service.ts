@@ -1,7 +1,4 @@
-/**
- * Describes a service at `/sys/services/<name>`: the paths that it reads, the services that it calls, and its capacity.
- * It restricts nothing, and is input to the risk analysis (docs/risk.md).
- */
+/** A service, at `/sys/services/<name>`. It restricts nothing, and is input to the risk analysis (docs/risk.md). */
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { glob, isPath } from '../forms/path.js'
@@ -67,7 +64,6 @@ export const serviceRow: DocumentKind<Service | 'deleted'> = {
   nameField: 'name',
   change: 'policy',
   level: features.services,
-  // Below the feature level for sealing, `recipient` is an unknown field.
   check: (level) => (hasFeature(level, 'sealing') ? service : serviceWithoutRecipient),
   mayDelete: true,
   mayFollow: followsAny,

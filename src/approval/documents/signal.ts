@@ -105,7 +105,6 @@ export const signalRow: DocumentKind<Signal | 'deleted'> = {
   nameField: 'name',
   change: 'policy',
   level: features.signals,
-  // Below the feature level for units, `units` is an unknown field.
   check: (level) => (hasFeature(level, 'signalUnits') ? signal : signalWithoutUnits),
   mayDelete: true,
   mayFollow: (after, _name, input) =>

@@ -1,7 +1,4 @@
-/**
- * Applies a change's documents to a state, checks their transitions, and decides whether they weaken anything. The
- * rules for each kind of document are in that kind's file.
- */
+/** Applies a change's documents to a state and checks them. The rules for each kind are in that kind's file. */
 import type { Refusal } from '../../base/errors.js'
 import { decodeBody } from '../bodies/decode-body.js'
 import { durationMs } from '../forms/duration.js'
@@ -74,7 +71,6 @@ export function isWeakening({ before, documents, ...input }: WeakeningInput): bo
   return documents.some(({ kind, name, value }) => rowOf(kind).weakens(value, name, context))
 }
 
-/** Returns the longest deadlines that could apply if a rule drops its own. */
 function loosestOf(
   current: readonly Rule[],
   documents: readonly GovernedDocument[],

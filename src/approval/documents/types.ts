@@ -1,7 +1,4 @@
-/**
- * Types of genesis and of the documents under `/sys/` that approval depends on. Other documents have their types in
- * their own files.
- */
+/** Types of genesis and of the documents under `/sys/` that approval depends on. */
 import type { Authenticator, Json, KeyAlgorithm } from '../../signing/index.js'
 import type { Duration, Glob, Hex16, Hex32, Id, Ms, Path } from '../types.js'
 
@@ -100,7 +97,6 @@ export interface PolicyDocument {
   readonly rules: readonly Rule[]
 }
 
-/** A schema for the values at the paths that match these globs. */
 export interface SchemaDocument {
   readonly paths: readonly Glob[]
   readonly schema: ValueSchema
@@ -169,7 +165,6 @@ export interface ServiceCall {
   readonly pool?: Amount
 }
 
-/** A service's description for the risk analysis. */
 export interface Service {
   readonly name: Id
   readonly reads: readonly Glob[]
@@ -217,7 +212,6 @@ export interface Signal {
   readonly direction: 'up' | 'down' | 'either'
   /** With `yes`, missing data counts as a failure. */
   readonly critical: 'yes' | 'no'
-  /** The time between two samples. */
   readonly interval: Duration
   readonly sources: readonly SignalSource[]
   /** Fires if at least `of` of the last `samples` values are beyond `milli` thousandths of the unit. */
@@ -273,7 +267,6 @@ export interface Genesis {
   }
 }
 
-/** A rule that applies to a change, with the name of its policy. */
 export interface EffectiveRule {
   readonly policy: Id
   readonly rule: Rule

@@ -50,10 +50,7 @@ export function durationText(ms: Ms): Duration {
   return text === '' ? '0s' : text
 }
 
-/**
- * Adds a duration to a time, capped at the largest safe integer. Otherwise a distant schedule or a delay of 99,999 days
- * could give a deadline that no record can store.
- */
+/** Capped at the largest safe integer, so that a delay of 99,999 days still gives a deadline that can be stored. */
 export function later(at: Ms, ms: Ms): Ms {
   return Math.min(at + ms, Number.MAX_SAFE_INTEGER)
 }

@@ -5,10 +5,7 @@ import { limits } from '../limits.js'
 import type { Glob, Path } from '../types.js'
 import { every, invalid, isDigit, isLower, type Check } from './shape.js'
 
-/**
- * One or more segments, each `/` and 1 to 128 of `[A-Za-z0-9._~-]`, none of them `.` or `..`; at
- * most 512 bytes and 32 segments.
- */
+/** Up to 512 bytes and 32 segments, each `/` and 1 to 128 of `[A-Za-z0-9._~-]`, but not `.` or `..`. */
 export function isPath(text: string): text is Path {
   const segments = segmentsOf(text)
   return segments !== null && segments.every(isSegment)
@@ -19,7 +16,6 @@ export const path: Check = (value, at) =>
     ? null
     : invalid(at, 'must be a path such as /prod/payments/timeout_ms')
 
-/** Returns null if the text lacks the leading slash, is too long, or has too many segments. */
 function segmentsOf(text: string): readonly string[] | null {
   if (!text.startsWith('/') || text.length > limits.pathBytesMax) return null
   const segments = text.slice(1).split('/')
@@ -65,7 +61,6 @@ type Segment =
  */
 export type ParsedGlob = readonly Segment[]
 
-/** Returns null for an invalid glob. */
 export function parseGlob(text: string): ParsedGlob | null {
   const parts = segmentsOf(text)
   if (parts === null) return null
@@ -109,7 +104,7 @@ export function globMatches(pattern: Glob | ParsedGlob, candidate: Path): boolea
   return globMatchesSegments(globSegments, namesOf(candidate))
 }
 
-/** Splits a path into segments. Do this once if the path is matched against many globs. */
+/** Split a path once if it is matched against many globs. */
 export function namesOf(candidate: Path): readonly string[] {
   return candidate.slice(1).split('/')
 }
@@ -173,10 +168,7 @@ export function globsOverlap(a: ParsedGlob, b: ParsedGlob): boolean {
   return below[0] === true
 }
 
-/**
- * Reports whether `outer` matches everything that `inner` matches. It may give a false negative, because a wildcard
- * counts as covered only by a wider wildcard.
- */
+/** May give a false negative, because a wildcard counts as covered only by a wider wildcard. */
 export function globCovers(outer: ParsedGlob, inner: ParsedGlob): boolean {
   return decide(outer, inner, coversSegment, (segment) => segment.kind === 'deep')
 }

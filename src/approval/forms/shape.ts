@@ -89,7 +89,6 @@ interface CountBounds {
   readonly max: number
 }
 
-/** A list in any order. */
 export function listOf(check: Check, { min = 0, max }: CountBounds): Check {
   return madeOf([['[]', check]], (value, at) => {
     if (!isList(value)) return invalid(at, 'must be an array')
@@ -113,7 +112,6 @@ export function by(field: string): KeyOf {
   return (element) => (element as JsonObject)[field] as string
 }
 
-/** A list in which no two elements have the same key. */
 export function uniqueListOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   const list = listOf(check, bounds)
   return madeOf([['', list]], (value, at) => {
@@ -146,7 +144,6 @@ export function setOf(check: Check, keyOf: KeyOf, bounds: CountBounds): Check {
   })
 }
 
-/** A set of plain strings. */
 export const setOfStrings = (check: Check, bounds: CountBounds): Check =>
   setOf(check, itself, bounds)
 

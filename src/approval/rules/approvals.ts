@@ -33,7 +33,6 @@ export interface ApprovalInput {
   readonly openedAt: Ms
   readonly coolOffMs: Ms
   readonly authorSet: ReadonlySet<Id>
-  /** The rules that apply to the change. */
   readonly rules: readonly EffectiveRule[]
 }
 

@@ -11,7 +11,6 @@ interface AuthorInput {
   readonly rules: readonly EffectiveRule[]
   readonly paths: readonly Path[]
   readonly author: Person
-  /** The sponsor named in the body. */
   readonly sponsor?: Id
   /** The proposal carries proof from another cluster. */
   readonly isProven?: boolean

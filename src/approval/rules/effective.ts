@@ -111,7 +111,6 @@ export function rulesDigest(effective: readonly EffectiveRule[]): Hex32 {
   return messageDigest(payloadType('rules'), new TextEncoder().encode(rulesText(effective)))
 }
 
-/** Returns the text that {@link rulesDigest} hashes. */
 export function rulesText(effective: readonly EffectiveRule[]): string {
   const parts = effective.map(
     ({ policy, rule }) => `{"policy":${canonicalText(policy)},"rule":${signedText(rule)}}`,
@@ -156,10 +155,7 @@ export function ruleByOrigin(rule: Rule, origin: RuleOrigin): Rule {
   return bound
 }
 
-/**
- * Reports whether the freeze, which covers [from, until), blocks the change at log time `at`. Changes of kind `freeze`
- * are never blocked, so that a freeze can be lifted.
- */
+/** A freeze covers [from, until) in log time. It never blocks a `freeze` change, so that it can be lifted. */
 export function isFrozenBy(freeze: Freeze, change: ChangeScope, at: Ms): boolean {
   if (change.kind === 'freeze' || at < freeze.from || at >= freeze.until) return false
   if (!(freeze.stops ?? ['ordinary']).includes(ruleKindFor(change.kind))) return false

@@ -128,7 +128,6 @@ export function refuse(
   return refusal(code, `rule ${policy}/${rule.id} ${why}`, { policy, rule: rule.id, ...details })
 }
 
-/** Returns the possible approvers in a group, sorted. */
 type CandidatesOf = (group: Id) => readonly Id[]
 
 /**
@@ -151,7 +150,6 @@ export class TrialMatching {
     this.empty = seats[unfilled] ?? null
   }
 
-  /** The assigned people, in no particular order. */
   get persons(): Iterable<Id> {
     return this.seatOf.keys()
   }

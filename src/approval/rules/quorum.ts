@@ -94,10 +94,7 @@ export function requiredGroups(rules: readonly EffectiveRule[], tier: Tier): rea
   return sortedIds(groups)
 }
 
-/**
- * Reports whether any rule's veto line is met, which ends the revision. `rejecters` are the people whose rejection
- * counts.
- */
+/** A veto ends the revision. `rejecters` are the people whose rejection counts. */
 export function isVetoed(
   rules: readonly EffectiveRule[],
   governed: Pick<Governed, 'group'>,
@@ -193,10 +190,7 @@ const tiersUpTo: Readonly<Record<Tier, readonly ('medium' | 'high')[]>> = {
   high: ['medium', 'high'],
 }
 
-/**
- * Returns each group's largest count among `need` and the `risk` lines up to `tier`. The groups of `need` come first,
- * as written.
- */
+/** Each group's largest count among `need` and the `risk` lines up to `tier`. The groups of `need` come first. */
 export function linesAt(rule: Rule, tier: Tier): readonly Line[] {
   const known = linesByTier.get(rule)
   const lines = known?.[tier] ?? mergeLines(rule, tier)
@@ -245,7 +239,6 @@ export function ratifyingRules(rules: readonly EffectiveRule[]): readonly Effect
   )
 }
 
-/** Returns the shortest ratification deadline of the rules. */
 export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
   return Math.min(
     ...rules.flatMap(({ rule: { ratify } }) =>
@@ -254,15 +247,12 @@ export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
   )
 }
 
-/** Returns the minimum number of ratifiers. An emergency's author is always human. */
+/** An emergency's author is always human. */
 export function ratifiersMinOf(floor: Floor, paths: readonly Path[]): number {
   return approvalsMinOf(floor, { kind: 'config', paths }, 'human')
 }
 
-/**
- * Returns the fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs
- * say.
- */
+/** The fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs say. */
 export function ratifiersMinOfRule(floor: Floor, { id, paths }: Rule): number {
   return approvalsMinOfRule({ ...floor, sys: 0 }, { id, paths })
 }

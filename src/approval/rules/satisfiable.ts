@@ -67,10 +67,7 @@ export function checkAfterState(
   return checkDeviceBound(inspection) ?? checkSystemPaths(inspection)
 }
 
-/**
- * If one rule requires device-bound keys, all approvers of its changes need them. Each overlapping rule must therefore
- * be satisfiable by people with such a key.
- */
+/** If one rule requires device-bound keys, each overlapping rule must be satisfiable by people who have one. */
 function checkDeviceBound(inspection: Inspection): Refusal | null {
   const asking = inspection.rules.filter(asksForDeviceBound)
   if (asking.length === 0) return null

@@ -1,7 +1,4 @@
-/**
- * Combines the timing of a change's rules: deadlines, delay, bake time, windows and the rollback grant. All are pure
- * functions of log time, in milliseconds.
- */
+/** Combines the timing of a change's rules: deadlines, delay, bake time, windows and the rollback grant. */
 import { durationMs, later } from '../forms/duration.js'
 import { sortedIds } from '../governed.js'
 import type { EffectiveRule, Genesis, Line, Window } from '../documents/types.js'
@@ -162,10 +159,7 @@ export interface GrantRule {
   readonly lines: readonly Line[]
 }
 
-/**
- * The rollback that approvers grant with a change, as set by its rules and its author. The state machine adds the paths
- * and their previous values.
- */
+/** The rollback that approvers grant with a change. The state machine adds the paths and their previous values. */
 export interface GrantTerms {
   /** `inverse` restores the previous values. `ops` writes the values that the change names. */
   readonly plan: 'inverse' | 'ops'

@@ -1,7 +1,4 @@
-/**
- * Decides whether a policy is at least as strict as the previous one. Anything not provably so counts as weakening, and
- * the previous rules' `weakeningDelay` applies.
- */
+/** A policy that is not provably as strict as the previous one weakens it, and the old `weakeningDelay` applies. */
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { Deadlines } from '../documents/document-kind.js'
 import { durationMs } from '../forms/duration.js'
@@ -78,7 +75,6 @@ function tightensPropose(before: Rule['propose'], after: Rule['propose']): boole
   return !opensToAgents && isSubset(after.groups, before.groups)
 }
 
-/** Checks that every old line remains, with the same or a larger count. */
 function keepsLines(before: readonly Line[] = [], after: readonly Line[] = []): boolean {
   return before.every((line) => countOf(after, line.group) >= line.count)
 }
@@ -107,7 +103,6 @@ const alwaysOpen: readonly Window[] = [
   { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'], from: '0h', to: '24h' },
 ]
 
-/** Checks that each new window is inside an old one. */
 function tightensWindows(before = alwaysOpen, after = alwaysOpen): boolean {
   return after.every((inner) =>
     before.some(

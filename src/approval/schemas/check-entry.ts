@@ -10,7 +10,6 @@ import { validateAgainst, type Work } from './check-value.js'
 
 type Schemas = ReadonlyMap<Id, SchemaDocument>
 
-/** Returns the validation budget of one log entry. */
 export const workOfEntry = (): Work => ({ left: limits.schemaStepsMax })
 
 /** Returns the sorted names of the schemas for a path. Documents under `/sys/` have built-in shapes instead. */
