@@ -1,4 +1,3 @@
-/** The commit rule, and the hand-over of committed entries to the state machine. */
 import { invariant } from '../base/invariant.js'
 import { trace, type Core } from './core.js'
 import { quorumValue } from './majority.js'
@@ -65,7 +64,6 @@ export function takeApply(core: Core): readonly Entry[] {
   return last < first ? [] : core.log.range(first, last)
 }
 
-/** Records that the state machine has applied up to `index`. */
 export function applied(core: Core, index: LogIndex): void {
   invariant(index <= core.applyingIndex, 'only what was handed out can be applied', {
     index,

@@ -71,7 +71,6 @@ export interface LeaderState {
 
 /** Progress of a learner towards promotion (membership/in-force.ts). */
 export interface CatchUp {
-  /** Number of completed rounds. */
   readonly rounds: number
   readonly caughtUp: boolean
   readonly roundEnd: LogIndex

@@ -1,4 +1,3 @@
-/** Tells the caller when the core next needs a tick, so that it can sleep until then. */
 import type { Core } from './core.js'
 import { heartbeatIntervalTicks, heartbeatDeadlineTicks } from './rest.js'
 

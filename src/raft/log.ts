@@ -355,10 +355,7 @@ interface TermRun {
   readonly first: LogIndex
 }
 
-/**
- * The first index of each term in the log. This stays small however long the log is. The first run starts at the
- * anchor.
- */
+/** The first index of each term, starting at the anchor. This stays small however long the log is. */
 class TermRuns {
   /** Ascending in term and in first index; never empty. */
   private readonly runs: TermRun[] = []

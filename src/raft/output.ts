@@ -118,7 +118,6 @@ export class OutputBuffer {
     return current
   }
 
-  /** True if `takeQueues` has nothing to return. */
   get hasEmptyQueues(): boolean {
     return (
       this.fetchSnapshot === null &&

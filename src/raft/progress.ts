@@ -70,7 +70,6 @@ export class Progress {
     return { index: snapshot.index, sinceTicks }
   }
 
-  /** Reports whether an append should be sent now. */
   wantsAppend(lastIndex: LogIndex, commit: LogIndex): boolean {
     if (this.state.kind === 'probe') return !this.state.awaiting
     if (this.state.kind === 'snapshot') return false
@@ -259,7 +258,6 @@ export class Inflights {
     this.bytes += bytes
   }
 
-  /** Frees the appends that are acknowledged up to `index`. */
   freeTo(index: LogIndex): void {
     let freed = 0
     for (const message of this.sent) {

@@ -197,7 +197,6 @@ export class Raft {
     return this.core.log.termAt(index)
   }
 
-  /** Returns the state that invariants.ts checks. */
   facts(): RaftFacts {
     return factsOf(this.core)
   }
@@ -303,10 +302,7 @@ function isReplyFromNonMember(core: Core, message: Message): boolean {
   }
 }
 
-/**
- * Reports whether a higher term in the message must be adopted. A pre-vote and its grant carry the term of an election
- * that has not started.
- */
+/** A pre-vote and its grant carry the term of an election that has not started, so that term is not adopted. */
 function movesTerm(core: Core, message: Message): boolean {
   switch (message.kind) {
     case 'preVote':

@@ -71,7 +71,6 @@ export class ReadQueue {
     this.acked.set(peer, token)
   }
 
-  /** Drops the acknowledgement of a removed member. */
   forget(peer: NodeId): void {
     this.acked.delete(peer)
   }

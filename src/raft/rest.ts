@@ -12,7 +12,6 @@ import { answer, type Core, type LeaderState } from './core.js'
 import { mayCampaign } from './membership/in-force.js'
 import type { Heartbeat, NodeId } from './types.js'
 
-/** Returns the leader's current heartbeat interval. */
 export function heartbeatIntervalTicks(core: Core, leader: LeaderState): number {
   let ticks = core.timing.restTicks
   for (const [peer, progress] of leader.peers) {

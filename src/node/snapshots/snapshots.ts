@@ -1,4 +1,3 @@
-/** Makes, fetches and serves a node's snapshots, and reports them to Raft. */
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'

@@ -267,10 +267,7 @@ interface TransferServiceParts {
   readonly identified: () => void
 }
 
-/**
- * Serves a transfer request from a caller with a current member's certificate. Resolves when the call is answered, with
- * its error or null.
- */
+/** Requires a current member's certificate. Resolves when the call is answered, with its error or null. */
 export async function serveTransfer(
   call: TransferCall,
   reply: TransferReply,

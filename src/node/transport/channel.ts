@@ -1,7 +1,4 @@
-/**
- * Opens a gRPC client for one peer. It has its own subchannel pool, because a shared subchannel that has failed returns
- * its cached error for a while without dialling.
- */
+/** Each client has its own subchannel pool, because a shared one that failed keeps returning its cached error. */
 import {
   Client,
   credentials,
@@ -93,7 +90,6 @@ export function asBytes(bytes: Buffer): Uint8Array {
   return bytes
 }
 
-/** The grpc-js options for both ends of a peer connection. */
 export const channelOptions: ChannelOptions = {
   'grpc.max_receive_message_length': messageBytesMax,
   'grpc.max_send_message_length': messageBytesMax,

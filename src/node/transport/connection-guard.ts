@@ -68,7 +68,6 @@ export class ConnectionGuard {
     return this.#cut
   }
 
-  /** Marks the connection from this address as authenticated. */
   admit(remote: string): void {
     const connection = this.#connections.get(remote)
     if (connection === undefined || connection.timer === null) return

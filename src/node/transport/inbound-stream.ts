@@ -1,4 +1,3 @@
-/** A stream that another node dialled. Authenticates the peer, passes on its frames, and closes on a fault. */
 import type { ServerDuplexStream } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type { PeerEvents } from '../ports/index.js'
@@ -18,7 +17,6 @@ import {
 export type Call = ServerDuplexStream<Uint8Array, Uint8Array>
 
 interface InboundEvents {
-  /** Receives the frames of the authenticated peer. */
   readonly node: Pick<PeerEvents, 'frame'>
   /** Decides on admission. Meanwhile the peer waits for this node's Hello and sends nothing. */
   arrives(peer: KnownPeer): Promise<Admission>

@@ -1,4 +1,4 @@
-/** Limits of the peer port and the send queues. docs/limits.md says what happens above each. */
+/** docs/limits.md says what happens above each limit. */
 
 /** Connections without a valid Hello yet. Far more than all nodes of a cluster need. */
 export const strangersMax = 64

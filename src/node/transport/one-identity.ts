@@ -13,7 +13,6 @@ import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { Run } from '../../wire/index.js'
 
-/** A process with an open stream. */
 interface ConnectedProcess extends PeerProcess {
   /** Checks whether the process is still alive, now that `other` claims to be the same node. */
   presence(other: PeerProcess, withinMs: number): Promise<Presence>
@@ -86,7 +85,6 @@ export interface PeerProcess {
 /** The result of a roll call. `leaving` means that the process is shutting down. */
 export type Presence = 'present' | 'leaving' | 'silent'
 
-/** The decision on an authenticated stream. */
 export type Admission =
   | { readonly kind: 'admitted' }
   /** The stream gets a Hello back, but its further frames are not accepted. */
@@ -139,7 +137,6 @@ export class OwnRun {
 /** Shared by the whole process, because a node that first repairs its log starts two transports. */
 export const ownRun = new OwnRun(() => performance.now())
 
-/** This process's identity, and whether it is shutting down. */
 export class OwnPresence {
   readonly run: OwnRun
   #isLeaving = false

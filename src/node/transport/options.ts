@@ -1,4 +1,3 @@
-/** The transport's options and default timing. */
 import type { PeerMember } from '../ports/index.js'
 import type { NodeId } from '../../raft/index.js'
 import type { OwnRun } from './one-identity.js'
@@ -40,13 +39,11 @@ export interface PeerIdentity {
   readonly onRenewed?: (listener: () => void) => () => void
 }
 
-/** The options needed to send a Hello and authenticate. */
 export type CallerIdentity = Pick<
   PeersOptions,
   'clusterId' | 'nodeId' | 'incarnation' | 'featureLevelMax' | 'clientAddress' | 'pageUrl' | 'tls'
 >
 
-/** The part of a pino logger that the transport uses. */
 interface TransportLog {
   info(facts: Readonly<Record<string, unknown>>, message: string): void
   warn(facts: Readonly<Record<string, unknown>>, message: string): void

@@ -1,4 +1,3 @@
-/** One outbound stream with its gRPC client, from dialling to its end, and its send queue. */
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
 import type { HostPort } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
@@ -185,10 +184,7 @@ export class Outbox {
     this.#watchQueue()
   }
 
-  /**
-   * Sends a frame other than Raft messages. These are small, rare and retried, so they are dropped while the stream is
-   * full.
-   */
+  /** Frames other than Raft messages are small, rare and retried, so they are dropped while the stream is full. */
   sendFrame(frame: Frame): void {
     if (this.#closed || !this.#streamHasRoom()) return
     this.#write(encodeFrame(frame))

@@ -31,7 +31,6 @@ interface ClaimedIdentity {
   readonly certificateNames: readonly string[]
 }
 
-/** The nodes that may be at the other end. */
 export interface IdentityRules {
   readonly clusterId: string
   readonly peers: readonly KnownPeer[]
@@ -170,10 +169,7 @@ export class MemberList {
     return this.#known.removed.includes(id)
   }
 
-  /**
-   * Authenticates a current member, including this node, for operator calls. Unlike `identify`, it never accepts an
-   * unknown node.
-   */
+  /** Authenticates a member or this node, for operator calls. Unlike `identify`, it never accepts an unknown node. */
   identifyMember(claimed: ClaimedIdentity): Identified {
     const { members, removed, joins } = this.#known
     const { nodeId: id, incarnation } = this.#options

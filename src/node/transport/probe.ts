@@ -91,7 +91,6 @@ export class PeerCertificate {
     return this.#latest
   }
 
-  /** Records the certificate of a new stream. */
   seen(der: Uint8Array | undefined): void {
     if (der !== undefined) this.#take(summaryOf(new X509Certificate(der)))
   }
@@ -176,7 +175,6 @@ export function tlsFailure(
   })
 }
 
-/** Says whether the CA or the node's certificate has expired, and how to renew it. */
 function expiredText(node: string, ca: string): string {
   const isCa = certificatesIn(ca).every(({ validTo }) => Date.parse(validTo) <= Date.now())
   return isCa

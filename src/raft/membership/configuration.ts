@@ -1,4 +1,3 @@
-/** Configurations: their members, their validity, their history in the log and their encoding. */
 import { invariant } from '../../base/invariant.js'
 import {
   logIndex,
@@ -47,7 +46,7 @@ export const membersOf = memoized((configuration) =>
   union(votersOf(configuration), configuration.learners),
 )
 
-/** Reports whether the node is a voter, including an outgoing one. */
+/** An outgoing voter counts. */
 export function votesIn(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.outgoing.includes(id)
 }
@@ -98,7 +97,7 @@ function memoized<T>(
   }
 }
 
-/** Checks for strictly ascending order, which also rules out duplicates. */
+/** The order must be strict, which also rules out duplicates. */
 function isSorted(ids: readonly NodeId[]): boolean {
   return ids.every((id, at) => at === 0 || (ids[at - 1] ?? '') < id)
 }
@@ -136,7 +135,6 @@ export class ConfigurationHistory {
     return votersOf(this.inForce.configuration)
   }
 
-  /** All nodes that receive the log in the current configuration. */
   get members(): readonly NodeId[] {
     return membersOf(this.inForce.configuration)
   }
@@ -185,10 +183,7 @@ function ofSnapshot(snapshot: SnapshotMeta): ConfigurationInForce {
   return { configuration: snapshot.configuration, index: snapshot.configurationIndex }
 }
 
-/**
- * Encodes a configuration as UTF-8 JSON with sorted keys and no white space, so that equal configurations have equal
- * bytes.
- */
+/** Encodes as UTF-8 JSON with sorted keys and no white space, so that equal configurations have equal bytes. */
 export function encodeConfiguration(configuration: Configuration): Uint8Array {
   return new TextEncoder().encode(textOf(configuration))
 }

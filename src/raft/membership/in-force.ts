@@ -25,7 +25,6 @@ export function truncateLog(core: Core, index: LogIndex): void {
   if (core.configurations.truncatedAfter(index)) onConfigurationChange(core)
 }
 
-/** Adopts the configuration of a snapshot that replaced the log. */
 export function restoreConfiguration(core: Core, snapshot: SnapshotMeta): void {
   if (core.configurations.restored(snapshot)) onConfigurationChange(core)
 }
