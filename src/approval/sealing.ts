@@ -77,8 +77,8 @@ const scheme = 'age:'
 const isForServices = (keyReference: string): boolean => keyReference.startsWith(scheme)
 
 /**
- * Parses a `keyReference` such as `age:payments/ql3z7hjy,shop/x0d8pfqw`: each service with the start of its recipient.
- * Returns null if it is malformed, or names an external key such as `kms/payments`.
+ * Parses `age:payments/ql3z7hjy,shop/x0d8pfqw`: each service with the start of its recipient. Returns null if the
+ * reference is malformed, or names an external key such as `kms/payments`.
  */
 export function readSealedFor(keyReference: string): readonly SealedFor[] | null {
   if (!isForServices(keyReference)) return null

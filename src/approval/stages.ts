@@ -6,10 +6,7 @@ import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
 import type { Hex16, Label, ProposeBody, Reader, Stage } from './types.js'
 
-/**
- * Reports whether the stages 0 to `upTo` include the reader. A reader stays included once reached. An anonymous reader
- * is reached only by the last stage.
- */
+/** Reports whether the stages 0 to `upTo` include the reader. Only the last stage reaches an anonymous one. */
 export function isReached(
   stages: readonly Stage[],
   upTo: number,
@@ -73,7 +70,6 @@ export function havingOf(
   }
 }
 
-/** Checks the constraints across a proposal's stages. */
 export function checkStages({
   kind,
   stages,

@@ -19,7 +19,6 @@ export type Glob = string
 /** A duration as written, with the units d, h, m, s in that order: `15m`, `8h30m`. */
 export type Duration = string
 
-// ---- signed bodies ------------------------------------------------------------------------
 
 export type ChangeKind =
   'config' | 'policy' | 'identity' | 'schema' | 'node' | 'freeze' | 'rollback' | 'emergency'
@@ -197,7 +196,6 @@ export interface DetectBody extends Head {
   readonly evidenceDigest: Hex32
 }
 
-/** The actions that a detector can request for a node. */
 export type NodeAction = 'isolate' | 'release' | 'replace' | 'review'
 
 /** Also of type `detect`: a detector's report about a node. It names the change that set the autopilot. */

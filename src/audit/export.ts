@@ -21,7 +21,6 @@ export interface ExportedLeaf {
   readonly time: string
 }
 
-/** The chain value before the first leaf. */
 export const chainStart = toHex(new Uint8Array(hashBytes))
 
 /** Returns SHA-256(previous chain value || leaf hash), in hex. */
@@ -29,7 +28,6 @@ export function chained(before: string, leafHash: Uint8Array): string {
   return toHex(sha256(fromHex(before) ?? new Uint8Array(), leafHash))
 }
 
-/** Summarizes a leaf for people. */
 function sentenceOf({ type, subj, actor, body }: LeafFields): string {
   const what = [body['title'], body['decision'], body['to'], body['message']]
   const said = what.find((text): text is string => typeof text === 'string')
@@ -42,7 +40,6 @@ function jsonLine({ fields, index, leafHash: hash, chain }: ExportedLeaf): strin
   return JSON.stringify({ index, leafHash: hash, chain, ...fields })
 }
 
-/** The last line that was checked. */
 export interface LineBefore {
   readonly index: number
   readonly chain: string

@@ -1,9 +1,5 @@
-/**
- * The Merkle audit log and its C2SP formats: trees, proofs, checkpoints, cosignatures, tiles and trust policies. This
- * folder is pure.
- */
+/** The Merkle audit log and its C2SP formats. This folder is pure. */
 
-// Verification of proofs, checkpoints and received states.
 export {
   checkCheckpoint,
   checkProof,
@@ -35,7 +31,6 @@ export {
   type TreeVerdict,
 } from './checkpoint/check-tree.js'
 
-// Witnesses.
 export {
   answerSubmission,
   parseSubmission,
@@ -63,7 +58,6 @@ export {
   type ParsedCheckpoint,
 } from './checkpoint/checkpoint.js'
 
-// Building and storing trees.
 export {
   concatenated,
   emptyRoot,
@@ -125,7 +119,6 @@ export {
 } from './tiles.js'
 export { bundleBytesMax, inclusionPathMax } from './limits.js'
 
-// The state map, whose root is in each leaf.
 export { mapHeadName, StateMap, type MapBatch, type MapLimits } from './state-map.js'
 export { MapBuilder } from './state-map-builder.js'
 export type { MapWrite, ReadPage } from './state-map-tree.js'
@@ -137,7 +130,6 @@ export {
   type MapProof,
 } from './state-map-proof.js'
 
-// Export to other systems.
 export {
   chained,
   chainStart,
@@ -148,7 +140,6 @@ export {
   type LineBefore,
 } from './export.js'
 
-// Leaves of a cluster's own log.
 export {
   decodeLeaf,
   encodeLeaf,

@@ -206,10 +206,7 @@ export function isInReceipts(bytes: Uint8Array): boolean {
 
 const mark = Buffer.from('"parts":["')
 
-/**
- * Returns the digests of the detached parts that a leaf refers to, which are stored beside the log. Returns none for an
- * entry that is not a Countersign leaf.
- */
+/** Returns the digests of a leaf's detached parts, or none for an entry that is not a Countersign leaf. */
 export function partsInLeaf(bytes: Uint8Array): readonly string[] {
   // Most leaves have no parts, and searching is cheaper than decoding.
   if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(mark)) return []
@@ -217,7 +214,6 @@ export function partsInLeaf(bytes: Uint8Array): readonly string[] {
   return decoded.kind === 'ok' ? partsIn(decoded.value.body) : []
 }
 
-/** Like {@link partsInLeaf}, for a decoded body. */
 export function partsIn({ parts }: { readonly [field: string]: unknown }): readonly string[] {
   if (!Array.isArray(parts)) return []
   return (parts as readonly unknown[]).filter(

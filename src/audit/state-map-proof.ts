@@ -28,7 +28,6 @@ export interface MapProof {
   readonly found?: { readonly keyHash: Uint8Array; readonly recordHash: Uint8Array }
 }
 
-/** Checks that the map with this root has this record at the key. */
 export function verifyPresence(
   root: Uint8Array,
   key: string,
@@ -41,7 +40,6 @@ export function verifyPresence(
   return leadsTo(root, kh, mapLeafHash(kh, recordHash), levels)
 }
 
-/** Checks that the map with this root has no record at the key. */
 export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): boolean {
   const kh = keyHash(key)
   const { levels, found } = proof
@@ -91,10 +89,7 @@ function isLevel({ bitmap, siblings }: MapLevel): boolean {
   )
 }
 
-/**
- * Proves several records at once, with the inner nodes on their paths. Separate proofs would repeat the upper nodes,
- * which are the large ones.
- */
+/** Proves several records at once. Separate proofs would repeat the upper nodes, which are the large ones. */
 export class MapExtract {
   readonly #root: string
   /** The nodes, by hash. */
@@ -156,7 +151,6 @@ function childCount(bitmap: number): number {
   return ones
 }
 
-/** Children per node, one for each value of a nibble. */
 export const fanOut = 16
 /** The number of nibbles in a key hash, which is the maximum depth. */
 const depthMax = 2 * hashBytes
@@ -179,7 +173,6 @@ function mapLeafHash(kh: Uint8Array, recordHash: Uint8Array): Uint8Array {
   return sha256(Uint8Array.of(leafPrefix), kh, recordHash)
 }
 
-/** Hashes a node's bitmap and the hashes of its children. */
 function innerHash(...node: readonly Uint8Array[]): Uint8Array {
   return sha256(Uint8Array.of(innerPrefix), ...node)
 }
@@ -190,7 +183,6 @@ function nibbleAt(kh: Uint8Array, depth: number): number {
   return (depth & 1) === 0 ? byte >> 4 : byte & 0x0f
 }
 
-/** The root of a map without records. */
 function emptyMapRoot(): Uint8Array {
   return new Uint8Array(hashBytes)
 }

@@ -18,7 +18,6 @@ export type MapLeaf = Bytes
 
 export const mapLeafBytes = 2 * hashBytes
 
-/** Reads a page from the store. */
 export type ReadPage = (name: string) => Uint8Array | undefined
 
 /** One write to the store. A null value deletes the key. */
@@ -104,7 +103,6 @@ export class MapTree {
   /** Null if there is no store. All nodes then stay in memory. */
   readonly #read: ReadPage | null
   readonly #limits: TreeLimits
-  /** Names of the pages to delete. */
   readonly #gone = new Set<string>()
   #nodesAdded = 0
   readonly #input = Buffer.alloc(innerHeadBytes + fanOut * hashBytes)

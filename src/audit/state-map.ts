@@ -53,7 +53,6 @@ export class StateMap {
   readonly #redoMax: number
   /** Pages returned by `takeWrites` that the store may not have yet. */
   readonly #pendingPages = new Map<string, MapWrite>()
-  /** The mark of the last batch. */
   #mark: string | null = null
   /** The changes since the last batch. Null if there is no head yet, or if they are too many for the redo log. */
   #changes: Bytes | null = null

@@ -66,7 +66,6 @@ export function tilesToWrite(before: bigint, after: bigint): readonly Tile[] {
   return tiles
 }
 
-/** Returns the number of hashes at this tile level: floor(size / 256^level). */
 function hashesAt(level: number, size: bigint): bigint {
   return size >> BigInt(tileHeight * level)
 }
@@ -113,10 +112,7 @@ function groupsOf(index: bigint): string {
 
 const lengthBytes = 2
 
-/**
- * Encodes a C2SP entry bundle: each entry follows its two-byte big-endian length. Throws RangeError unless there are 1
- * to 256 entries of at most 65,535 bytes.
- */
+/** Each entry follows its two-byte length. Throws RangeError unless there are 1 to 256, of at most 65,535 bytes. */
 export function encodeBundle(entries: readonly Uint8Array[]): Uint8Array {
   if (entries.length < 1 || entries.length > tileWidthMax) {
     throw new RangeError('a bundle has 1 to 256 entries')
@@ -135,10 +131,7 @@ export function encodeBundle(entries: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/**
- * Returns entry `at` of a bundle, or null if the bundle is too short. Nothing else is checked, because the leaf hash
- * verifies the entry.
- */
+/** Returns null if the bundle is too short. Nothing else is checked, because the leaf hash verifies the entry. */
 export function entryIn(bundle: Uint8Array, at: number): Uint8Array | null {
   const view = new DataView(bundle.buffer, bundle.byteOffset, bundle.length)
   let start = 0
@@ -194,10 +187,7 @@ export function placeOf({ level, index }: Subtree, size: bigint): SubtreeLocatio
   return { tile, at, count }
 }
 
-/**
- * Returns a HashReader over the tiles of a tree of `size` leaves, for the proofs of merkle/tree.ts. The reader throws
- * RangeError outside that tree.
- */
+/** The reader throws RangeError outside the tree of `size` leaves. */
 export function hashReaderOver(size: bigint, readTile: TileReader): HashReader {
   return (level, index) => {
     const { tile, at, count } = placeOf({ level, index }, size)
@@ -218,12 +208,11 @@ function hashesOf(bytes: Uint8Array, count: number): Uint8Array[] {
   return Array.from({ length: count }, (_, at) => hashIn(bytes, at))
 }
 
-/** Returns a copy of hash `at` of a tile. */
+/** Returns a copy. */
 export function hashIn(bytes: Uint8Array, at: number): Uint8Array {
   return new Uint8Array(bytes.subarray(at * hashBytes, (at + 1) * hashBytes))
 }
 
-/** A tile and its bytes: 32 for each of its `width` hashes. */
 export interface TileContent {
   readonly tile: Tile
   readonly bytes: Uint8Array

@@ -64,7 +64,6 @@ export function asIs(bytes: Buffer): Buffer {
   return bytes
 }
 
-/** A failed call: a refusal from the node's trailer, or a transport failure. */
 export type Failure =
   /** The node answered with an error. */
   | { readonly kind: 'refused'; readonly error: CountersignError }
@@ -97,7 +96,7 @@ export function failureOf(error: ServiceError, address: string): Failure {
   }
 }
 
-/** Returns the refusal in a call's trailer, or undefined if there is none or it cannot be decoded. */
+/** Returns undefined if the trailer has no refusal, or one that cannot be decoded. */
 export function refusalIn(metadata: Metadata | undefined): CountersignError | undefined {
   const [bytes] = metadata?.get(refusalTrailer) ?? []
   if (!(bytes instanceof Buffer)) return undefined
@@ -175,13 +174,10 @@ function mismatchIn(detail: string): string | null {
   return reasons.find(([pattern]) => pattern.test(detail))?.[1] ?? null
 }
 
-/**
- * Callbacks by signal, so that each signal has one listener. Adding or removing a listener takes time linear in their
- * number, and all pending calls of a client share a signal.
- */
+/** Each signal gets one listener, because pending calls share a signal and adding a listener takes linear time. */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>()
 
-/** Calls `aborted` when the signal aborts. Returns a function that unsubscribes. */
+/** Returns a function that unsubscribes. */
 export function onAbort(signal: AbortSignal, aborted: () => void): () => void {
   const callbacks = waiting.get(signal) ?? listenTo(signal)
   callbacks.add(aborted)

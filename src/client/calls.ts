@@ -113,8 +113,7 @@ export async function callUntilAnswered<Request, Response>(
       connections.drop(address, client)
       if (plan.target === 'leader') connections.warmOthers(search.addresses, address)
       search.failed(address)
-      // A single address may be a load balancer, so try a new connection. It may also be a slow node, so allow more
-      // time.
+      // One address may be a load balancer, so reconnect. It may also be a slow node, so allow more time.
       if (search.isOneAddress && performance.now() - beganAtMs > attemptMs / 2) attemptMs *= 2
       // Do not back off after the first failure: the next node holds the call until it knows a leader.
       if (isFirstFailure && !search.isOneAddress) continue
@@ -178,7 +177,7 @@ export function cancelled(): CountersignError {
   return new CountersignError('CANCELLED', 'The call was cancelled before it ended.')
 }
 
-/** Returns a backoff that grows with each round over the addresses. */
+/** The backoff grows with each round over the addresses. */
 export function backoffOf({ backoffMs, search }: Pick<Attempts, 'backoffMs' | 'search'>): Backoff {
   return new Backoff({
     minMs: backoffMs.min,
@@ -202,7 +201,7 @@ export class FailureLog {
     return this.#texts.size === 0
   }
 
-  /** Reports whether every address has a certificate that does not match the cluster, so that retrying is pointless. */
+  /** Retrying is pointless if no address has a certificate that matches the cluster. */
   allMismatch(addresses: readonly string[]): boolean {
     return this.#answer === null && addresses.every((address) => this.#mismatches.has(address))
   }
@@ -232,10 +231,7 @@ export class FailureLog {
     this.#texts.set(address, 'silent')
   }
 
-  /**
-   * Builds the error for a call that gives up. A node's answer is preferred to a certificate mismatch, and that to a
-   * connection failure, whatever their order.
-   */
+  /** A node's answer is preferred to a certificate mismatch, and that to a connection failure. */
   outOfTime(facts: {
     readonly isOutcomeOpen: boolean
     readonly deadlineMs: number

@@ -1,4 +1,3 @@
-/** Checks the writes that a node attributes to a change against the receipt of that change. */
 import type { Path } from '../approval/index.js'
 import type { EntryView } from '../state-machine/index.js'
 import type { ClaimedWrite } from './old-values.js'

@@ -73,7 +73,6 @@ export class Connections {
     return client
   }
 
-  /** Returns the sender of this channel's unary calls. */
   callerOn(client: Client): Caller {
     let caller = this.#callers.get(client)
     if (caller === undefined) {

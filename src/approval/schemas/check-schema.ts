@@ -1,4 +1,3 @@
-/** Validates a schema itself: its keywords and its references. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
@@ -28,10 +27,7 @@ import { limits } from '../limits.js'
 import type { SchemaDocument, ValueSchema } from '../documents/types.js'
 import type { Glob } from '../types.js'
 
-/**
- * The supported keywords. Any that could take more than linear time, or differ between libraries or builds, are left
- * out.
- */
+/** Keywords that could take more than linear time, or differ between libraries or builds, are left out. */
 export type SchemaKeywords = Exclude<ValueSchema, boolean>
 
 const note = text(limits.bodyBytesMax)
@@ -149,7 +145,6 @@ function referredName(text: string): string | null {
   return null
 }
 
-/** Resolves a `$ref`. */
 export function referred(root: ValueSchema, reference: string): ValueSchema | undefined {
   const name = referredName(reference)
   if (name === null || typeof root === 'boolean') return undefined
@@ -163,7 +158,6 @@ const holdsOne = ['items', 'additionalProperties', 'propertyNames', 'not', 'if',
 const holdsSeveral = ['allOf', 'anyOf', 'oneOf']
 const holdsNamed = ['properties', '$defs', 'definitions']
 
-/** Returns the schemas directly inside a valid keyword, each with its location. */
 function schemasIn(name: string, value: Json): readonly (readonly [string, Json])[] {
   if (holdsOne.includes(name)) return [[name, value]]
   if (holdsSeveral.includes(name)) {
@@ -220,10 +214,7 @@ function* keywordFaults(schema: Json, at: string): Iterable<Refusal> {
   }
 }
 
-/**
- * Checks that every `$ref` resolves, and bounds the depth of validation, so that no node overflows its stack where
- * another does not.
- */
+/** Every `$ref` must resolve, and depth is bounded, so that no node overflows its stack where another does not. */
 function checkReach(root: ValueSchema, at: string): Refusal | null {
   const heights = new Map<ValueSchema, number>()
   let missing: string | undefined

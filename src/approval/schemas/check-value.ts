@@ -323,7 +323,6 @@ function checkName(schema: ValueSchema, name: string, at: ValueLocation, checkin
     fail(checking, at, () => `has a name that does not fit: it ${fault.say()}`)
 }
 
-/** Applies the keywords that combine schemas. */
 const checkCombined: KeywordCheck = (schema, value, at, checking) => {
   if (schema.$ref !== undefined) {
     checkOne(referred(checking.root, schema.$ref) ?? false, value, at, checking)

@@ -40,7 +40,6 @@ import { displayName, isQuorum, type TrustPolicy } from './trust-policy.js'
 
 export interface ProofReport {
   readonly verdict: Verdict
-  /** One finding per step, in order. */
   readonly findings: readonly Finding[]
   readonly cosignatures: readonly SeenCosignature[]
 }
@@ -99,7 +98,6 @@ export interface SeenCosignature {
 
 interface SignedCheckpoint {
   readonly note: Note
-  /** The parsed text of `note`. */
   readonly checkpoint: Checkpoint
 }
 
@@ -193,10 +191,7 @@ function isBy(signature: NoteSignature, key: VerifierKey): boolean {
   return signature.name === key.name && signature.keyId === key.keyId
 }
 
-/**
- * A C2SP tlog-proof file (`.tlog-proof`): an entry's index and inclusion path, and the signed checkpoint that the path
- * leads to.
- */
+/** A C2SP tlog-proof file: an entry's index and inclusion path, and the signed checkpoint that it leads to. */
 export interface ProofFile {
   /** Opaque data. It is not authenticated, so it can only be a hint. */
   readonly extra?: Uint8Array
@@ -205,7 +200,6 @@ export interface ProofFile {
   /** At most 64 hashes, starting with the leaf's sibling. */
   readonly path: readonly Uint8Array[]
   readonly note: Note
-  /** The parsed text of `note`. */
   readonly checkpoint: ParsedCheckpoint
 }
 
@@ -237,7 +231,6 @@ export function renderProofFile(proof: Omit<ProofFile, 'checkpoint'>): string {
   ].join('\n')
 }
 
-/** Returns the offset of the first empty line. */
 function emptyLineAt(bytes: Uint8Array): number | null {
   for (let at = bytes.indexOf(newline); at >= 0; at = bytes.indexOf(newline, at + 1)) {
     if (bytes[at + 1] === newline) return at + 1

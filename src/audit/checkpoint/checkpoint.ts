@@ -26,10 +26,7 @@ export interface Checkpoint {
 }
 
 export interface ParsedCheckpoint extends Checkpoint {
-  /**
-   * The lines after the root. They may be signed but are not audited, so they are ignored. Our own checkpoints have
-   * none.
-   */
+  /** The lines after the root. They are not audited, so they are ignored. Our own checkpoints have none. */
   readonly extensions: readonly string[]
 }
 
@@ -54,10 +51,7 @@ export function renderCheckpoint({ origin, size, root }: Checkpoint): string {
   return `${origin}\n${size}\n${toBase64(root)}\n`
 }
 
-/**
- * An origin is one non-empty line. It must differ from the cosignature header, or a checkpoint of that log could pass
- * for a cosignature.
- */
+/** An origin must differ from the cosignature header, or a checkpoint of that log could pass for a cosignature. */
 export function isOrigin(text: string): boolean {
   return text !== '' && text !== cosignatureHeader && !/[\u0000-\u001f]/.test(text)
 }
@@ -71,7 +65,6 @@ export function shortOrigin(origin: string): string {
 const cosignatureHeader = 'cosignature/v1'
 
 const timeBytes = 8
-/** The largest time that a cosignature may carry. */
 const secondsMax = 2n ** 63n - 1n
 
 /**

@@ -231,7 +231,6 @@ function isUrl(word: string | undefined): boolean {
 
 const notUtf8: Malformed = malformed('the key is not UTF-8')
 
-/** The inverse of `parseTrustPolicy`. */
 export function renderTrustPolicy(policy: TrustPolicy): string {
   const { logs, witnesses, groups, quorum, restores = [] } = policy
   const at = (url: string | undefined): string => (url === undefined ? '' : ` ${url}`)

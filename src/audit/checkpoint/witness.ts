@@ -32,7 +32,6 @@ import {
   type Cosigner,
 } from './checkpoint.js'
 
-/** A log that the witness knows. */
 export interface WitnessedLog {
   readonly origin: string
   /** At least one key of type 0x01. Their names may differ from the origin. */
@@ -53,7 +52,6 @@ export interface Submission {
   /** Consistency path from `old` to the checkpoint, at most 63 hashes. */
   readonly path: readonly Uint8Array[]
   readonly note: Note
-  /** The parsed text of `note`. */
   readonly checkpoint: Checkpoint
 }
 
@@ -161,7 +159,6 @@ export interface WitnessRequest {
   readonly path: readonly Uint8Array[]
   readonly checkpoint: {
     readonly size: number
-    /** Text of the note. */
     readonly text: string
     /** The note with its signatures. */
     readonly note: string

@@ -1,18 +1,13 @@
-/**
- * Merkle tree hashes of RFC 9162, section 2.1.1, with SHA-256. The prefixes stop an interior node from being passed off
- * as a leaf.
- */
+/** Merkle tree hashes of RFC 9162, 2.1.1. The prefixes stop an interior node from passing for a leaf. */
 import { sha256 } from '../../signing/index.js'
 
 export const hashBytes = 32
 
-/** Indices and sizes are uint64. */
 export const uint64Max = 2n ** 64n - 1n
 
 const leafPrefix = Uint8Array.of(0x00)
 const nodePrefix = Uint8Array.of(0x01)
 
-/** Returns the Merkle Tree Hash (MTH) of a tree with this one entry. */
 export function leafHash(entry: Uint8Array): Uint8Array {
   return sha256(leafPrefix, entry)
 }
@@ -78,7 +73,6 @@ export function bitLength(value: bigint): number {
   return value === 0n ? 0 : value.toString(2).length
 }
 
-/** Counts the set bits. */
 export function onesOf(value: bigint): number {
   return value.toString(2).replaceAll('0', '').length
 }

@@ -42,7 +42,6 @@ export class TreeByProofs {
     this.#passingMax = passingMax
   }
 
-  /** The largest tree. */
   get tip(): SizedTree | null {
     return this.#steps.at(-1) ?? null
   }
@@ -116,13 +115,11 @@ export class TreeByProofs {
     return { written: [joined], gone: [oldest] }
   }
 
-  /** Returns the position of the step with this size, or -1. */
   #placeOf(size: bigint): number {
     const place = this.#firstFrom(size)
     return this.#steps[place]?.size === size ? place : -1
   }
 
-  /** Returns the position of the first step with at least this size. */
   #firstFrom(size: bigint): number {
     let [low, high] = [0, this.#steps.length]
     while (low < high) {

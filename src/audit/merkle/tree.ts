@@ -44,7 +44,6 @@ export function appendLeaf({ size, hashes }: Frontier, leaf: Uint8Array): Fronti
   return { size: size + 1n, hashes: [...hashes.slice(0, kept), hash] }
 }
 
-/** Returns the Merkle Tree Hash of the whole tree. */
 export function rootOf({ hashes }: Frontier): Uint8Array {
   return foldRight(hashes)
 }
@@ -89,10 +88,7 @@ export class GrowingTree {
   }
 }
 
-/**
- * Returns PATH of RFC 9162, section 2.1.3.1, from the leaf's sibling up to the child of the root. Throws RangeError if
- * `index` is not in the tree.
- */
+/** PATH of RFC 9162, 2.1.3.1, from the leaf's sibling upwards. Throws RangeError if `index` is not in the tree. */
 export function proveInclusion(
   index: bigint,
   size: bigint,
@@ -114,10 +110,7 @@ export function proveInclusion(
   return path.reverse()
 }
 
-/**
- * Returns SUBPROOF of RFC 9162, section 2.1.4.1, which is empty for equal sizes. Throws RangeError unless 0 < first <=
- * second.
- */
+/** SUBPROOF of RFC 9162, 2.1.4.1, which is empty for equal sizes. Throws RangeError unless 0 < first <= second. */
 export function proveConsistency(
   first: bigint,
   second: bigint,

@@ -22,7 +22,6 @@ export interface ConsistencyProof {
   readonly path: readonly Uint8Array[]
 }
 
-/** Checks that the leaf is at this index of the tree with this root. */
 export function isIncluded(proof: InclusionProof): boolean {
   return verifyInclusion(proof) && verifyInclusionByShape(proof)
 }
@@ -60,10 +59,7 @@ export const verifyInclusion: VerifyInclusion = (proof) => {
   return sn === 0n && isSameHash(r, root)
 }
 
-/**
- * Follows RFC 9162, 2.1.4.2. Returns false for malformed input, and for `first` = 0: an empty tree needs no proof, and
- * the witness handles that case itself.
- */
+/** Follows RFC 9162, 2.1.4.2. False for malformed input, and for `first` = 0, which the witness handles itself. */
 export const verifyConsistency: VerifyConsistency = (proof) => {
   const { first, second, firstRoot, secondRoot } = proof
   if (!isWellFormedConsistency(proof)) return false

@@ -30,7 +30,6 @@ import {
   type RestoreTrust,
 } from './restores.js'
 
-/** The documents in a file that identify its cluster. */
 export interface ClusterDocuments {
   readonly genesis: JsonObject
   /** The signed restore document, or null if the cluster was never restored. */

@@ -35,7 +35,6 @@ export type WrittenContent =
   | { readonly kind: 'sealed'; readonly ciphertext: string; readonly keyReference: string }
   | { readonly kind: 'deleted' }
 
-/** The value that the activation wrote at a path. */
 export interface WrittenValue {
   readonly path: Path
   readonly modRevision: number

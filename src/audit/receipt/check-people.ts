@@ -42,7 +42,6 @@ import type { Receipt } from './receipt.js'
 interface PeopleInput {
   readonly receipt: Pick<Receipt, 'revision' | 'approvals' | 'rules' | 'risk'>
   readonly facts: ActivationFacts
-  /** The revision's body. */
   readonly body: ProposeBody
   readonly genesis: Genesis
   /** The state just before the activation. */
@@ -165,7 +164,6 @@ function evaluateApprovals(
   return good('signatures', `proposed by ${body.person}, approved by ${names}`)
 }
 
-/** Decodes an approval, and checks that it is the one that the leaf counted. */
 function decodeApproval(
   envelope: Envelope,
   { person, keyId }: CountedApproval,

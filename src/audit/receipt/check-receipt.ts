@@ -62,7 +62,6 @@ const noWitnessAsked = missing(
   'the level witnessed needs a trust policy that requires an external witness',
 )
 
-/** The change that a valid receipt proves. */
 export interface ProvenChange {
   readonly changeId: Hex16
   readonly revision: number
@@ -186,10 +185,7 @@ function checkRollbackOf(
   return checkRollback(receipt, takenBack, content, rulesIn(rules) ?? [])
 }
 
-/**
- * Checks a rollback by another change: the record says ROLLED_BACK, but the receipt has no rollback leaf. Returns null
- * in all other cases.
- */
+/** Checks a rollback by another change: the record says ROLLED_BACK, but there is no rollback leaf. Otherwise null. */
 function checkUndoing(
   receipt: Receipt,
   content: ProvenContent,

@@ -1,7 +1,4 @@
-/**
- * Receipt verification for the web page, with plain data in and out. `npm run build` bundles this file with its
- * imports.
- */
+/** Receipt verification for the web page, with plain data in and out. `npm run build` bundles it. */
 import { decodeGenesis } from '../../approval/index.js'
 import { jsonBytes, textBytes } from '../../base/text.js'
 import { decodeReceiptFile } from './decode-receipt.js'

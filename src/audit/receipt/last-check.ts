@@ -1,7 +1,4 @@
-/**
- * Caches the last result of an expensive check, for as long as its reader object lives. The receipts of one watch
- * repeat the same genesis and the same membership changes.
- */
+/** Caches the last result for each reader. The receipts of one watch repeat the same genesis and membership. */
 export class LastCheck<Reader extends object, Outcome> {
   readonly #last = new WeakMap<Reader, { readonly text: string; readonly outcome: Outcome }>()
 

@@ -1,6 +1,6 @@
 /**
- * A receipt's lineage: the approved changes since genesis that introduced its people, keys, groups and rules
- * (docs/audit.md#lineage). It contains only what people have signed.
+ * The approved changes since genesis that introduced a receipt's people, keys, groups and rules
+ * (docs/audit.md#lineage). A lineage contains only what people have signed.
  */
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
 import { envelopeToJson, type Envelope, type JsonObject } from '../../signing/index.js'

@@ -1,7 +1,4 @@
-/**
- * Reconstructs the state before a log entry from the records of a later state. This works because each write record
- * names the previous write of its path.
- */
+/** Reconstructs the state before a log entry from later records, each of which names its path's previous write. */
 import {
   decodeDocument,
   type GovernedDocument,
@@ -93,7 +90,6 @@ export class PastState {
     return this.#record(`change/${changeId}`)?.['state'] === 'ROLLED_BACK'
   }
 
-  /** Returns the change that rolled this one back, if the records show one. */
   undoneBy(changeId: string): UndoingChange | undefined {
     const { takenBack } = this.#record(`change/${changeId}`) ?? {}
     if (typeof takenBack !== 'string') return undefined

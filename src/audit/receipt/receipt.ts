@@ -102,10 +102,7 @@ const indent = '  '
 /** Matches a JSON string (terminated or not), or white space. */
 const stringOrSpace = /("[^"\\]*(?:\\[^][^"\\]*)*"?)|[ \t\r\n]+/g
 
-/**
- * Removes the white space between JSON tokens. A receipt is written with white space for readability, and verified
- * without it as canonical JSON. The order of keys is left unchanged.
- */
+/** Removes the white space between JSON tokens, to get the canonical form back. Keys are not reordered. */
 export function dense(text: string): string {
   return text.replace(stringOrSpace, '$1')
 }

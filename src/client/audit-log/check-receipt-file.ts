@@ -24,7 +24,6 @@ import type { ClusterDirectory } from '../index.js'
 
 export interface FileCheck {
   readonly report: FileReport
-  /** The machine-readable result. */
   readonly result: object
   /** The findings for people, followed by what a valid receipt proves. */
   readonly lines: readonly string[]
@@ -52,7 +51,7 @@ export function withRestores(trust: Trust, names: readonly string[] = []): Trust
   return { namedIn: 'option', ...trust, restores }
 }
 
-/** Validates the values of `--restore`. Throws USAGE. */
+/** Throws USAGE. */
 export function restoreNames(names: readonly string[] = []): readonly string[] {
   if (names.every(isRestoreName)) return names
   throw new CountersignError('USAGE', `--restore takes the name of a restore: ${restoreNameForm}.`)
@@ -98,7 +97,6 @@ function resultOf(file: ReceiptFile, report: FileReport) {
   }
 }
 
-/** Returns a receipt's position in the log. The other kinds of file have none. */
 function placeOf(file: ReceiptFile) {
   if (file.kind !== 'receipt') return { origin: null, size: null, root: null, index: null }
   const { checkpoint, index } = file.receipt.proof
@@ -142,7 +140,6 @@ function failureOf(name: string, report: FileReport, result: object): Countersig
   })
 }
 
-/** Trusts the cluster of a folder, and the restores that its cluster.json names. */
 export function trustInFolder({ clusterId, restores }: ClusterDirectory): Trust {
   return { kind: 'genesis', clusterId, restores, namedIn: 'file' }
 }

@@ -1,4 +1,3 @@
-/** Parses checkpoints, checks them against a trust policy, and words the findings. */
 import {
   displayName,
   checkCheckpoint,
@@ -15,7 +14,7 @@ import type { SignedCheckpoint } from '../../storage/index.js'
 import { escapeLine, plainReason } from '../review/index.js'
 import { timeText } from '../../base/time-text.js'
 
-/** Parses a checkpoint. `place` names its file or URL in error messages. Throws CHECKPOINT_MALFORMED. */
+/** `place` names the file or URL in error messages. Throws CHECKPOINT_MALFORMED. */
 export function checkpointIn(bytes: Uint8Array, place: string): SignedCheckpoint {
   const note = parseNote(bytes)
   if (note.kind === 'refused') throw malformedAt(place, note.why)

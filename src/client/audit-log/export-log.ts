@@ -89,7 +89,6 @@ export async function chainAt(source: LogSource, index: number): Promise<string 
 
 /** An export file with one line per leaf. Writing resumes after the last complete line. */
 export class ExportFile {
-  /** The index of the next leaf to write. */
   readonly next: bigint
   readonly #handle: FileHandle
 
@@ -127,7 +126,6 @@ export class ExportFile {
     await this.#handle.writeFile(text)
   }
 
-  /** Syncs and closes the file. */
   async close(): Promise<void> {
     await this.#handle.sync()
     await this.#handle.close()

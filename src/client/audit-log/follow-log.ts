@@ -28,7 +28,6 @@ interface FollowOptions {
   readonly client: LogClient
   readonly mirror: LogMirror
   readonly policy: TrustPolicy
-  /** The log's address, for error messages. */
   readonly url: string
   readonly signal: AbortSignal
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
@@ -38,7 +37,6 @@ interface FollowOptions {
    * holds more than this. If absent, a shrinking log always raises an alarm.
    */
   readonly reached?: bigint
-  /** Reports progress: the entries fetched so far, and the total. */
   readonly onFetched: (entries: bigint, size: bigint) => void
 }
 
@@ -48,7 +46,6 @@ export interface Round {
   readonly checkpoint: SignedCheckpoint['checkpoint']
 }
 
-/** The reason why the entries do not match the signed checkpoint. */
 type Mismatch = Pick<Contradiction, 'kind' | 'found'>
 
 /**
@@ -290,10 +287,7 @@ interface Contradiction {
   readonly found: string
 }
 
-/**
- * Writes the evidence into the mirror and returns its path. The file name is derived from the two notes, so a repeated
- * contradiction does not fill the folder.
- */
+/** Returns the file's path. Its name is derived from the two notes, so a repeated alarm does not fill the folder. */
 async function keepEvidence(
   mirror: LogMirror,
   { kind, before, seen, found }: Contradiction,

@@ -12,7 +12,6 @@ export const exportedLineBytesMax = 256 * 1024
 export const attemptsMax = 4
 /** The wait before the second attempt. It doubles with each further attempt. */
 export const backoffMs = 1000
-/** The minimum time between two progress lines. */
 export const progressMs = 1000
 /** The longest polling interval: a monitor has to check its log at least daily. */
 export const everySecondsMax = 86_400

@@ -32,7 +32,6 @@ interface LogClientOptions {
   readonly url: string
   /** Aborts requests and waits, which then throw the signal's reason. */
   readonly signal: AbortSignal
-  /** Resolves after `ms`, or rejects when the signal is aborted. */
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
   readonly timeoutMs?: number
   /** If true, a request that timed out is not retried, because the caller has other servers to try. */
@@ -236,10 +235,7 @@ export function logAddress(text: string): string {
   throw usage(`"${text}" is not the http or https address of a log.`)
 }
 
-/**
- * Fetches the detached parts that the leaves refer to, keyed by digest. Parts that the log has deleted are left out,
- * and the replay reports them.
- */
+/** Returns the parts by digest. Those that the log has deleted are left out, and the replay reports them. */
 export async function fetchParts(
   client: Pick<LogClient, 'part'>,
   leaves: readonly Uint8Array[],

@@ -22,7 +22,6 @@ import { badInput } from '../../base/failures.js'
 
 export interface Mirror extends SignedCheckpoint {
   readonly directory: string
-  /** The tiles of the checkpoint's tree. */
   readonly tiles: StoredTiles
 }
 

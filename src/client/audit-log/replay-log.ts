@@ -86,7 +86,6 @@ function failure({ index, why, ...values }: Difference): CountersignError {
 
 interface ProvenState {
   readonly record: StateProof['record']
-  /** The content of the proof file. */
   readonly text: string
 }
 

@@ -48,7 +48,7 @@ export function checkStateFile(file: string, bytes: Uint8Array, policy: TrustPol
   return { proof, report: checkStateProof(proof, policy) }
 }
 
-/** Formats the proven value for people. Call it only for a valid proof. */
+/** Call this only for a valid proof. */
 export function provenStateLine({ path, record }: StateProof): string {
   if (record === null) return `  ${escapeLine(path)}  did not exist`
   const { content, modRevision } = record

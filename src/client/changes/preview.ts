@@ -1,4 +1,3 @@
-/** Checks a proposal before it is signed. */
 import type { Tier } from '../../approval/index.js'
 import { readReport } from '../../risk/index.js'
 import type { AsyncSigner, Json } from '../../signing/index.js'
@@ -13,7 +12,6 @@ import {
 import { isSameWritten, type ShownDiff } from '../review/index.js'
 import { badInput } from '../../base/failures.js'
 
-/** Returns the tier of a risk report, or undefined if there is no report. */
 export function tierIn(json: Json): Tier | undefined {
   return readReport(json)?.tier
 }
@@ -62,7 +60,6 @@ function isOfOlderNode({ result }: Preview): boolean {
   return result.kind === 'refused' && result.refusal.code === 'BAD_SIGNATURE'
 }
 
-/** Returns the paths whose value would stay exactly the same. */
 export function unchangedPaths(diff: readonly ShownDiff[]): string[] {
   return diff
     .filter(({ before, after }) => after !== undefined && isSameWritten(before, after))

@@ -1,4 +1,3 @@
-/** Opens the configuration of a service: from the cluster, or from the service's cache. */
 import type { Reader } from '../../approval/index.js'
 import { isDrillName } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'

@@ -18,7 +18,6 @@ export interface VersionedValue {
 
 export interface ConfigChange {
   readonly revision: number
-  /** Paths that were changed or deleted. */
   readonly paths: readonly string[]
 }
 
@@ -44,7 +43,6 @@ export class Values {
     return this.#held.entries()
   }
 
-  /** Applies all writes of one revision. */
   take(revision: number, written: Writes): ConfigChange {
     const paths = written
       .filter(({ path, modRevision }) => modRevision > (this.#held.get(path)?.revision ?? 0))

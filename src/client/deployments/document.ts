@@ -1,4 +1,3 @@
-/** The value that approves a deployment, and its strict reader. */
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { deploymentLimits } from './limits.js'

@@ -1,4 +1,3 @@
-/** How a deployment is named: its target, its digest, and the path that the two give. */
 import { deploymentsPrefix, digestSegmentStart, isPath, type Path } from '../../approval/index.js'
 import { deploymentLimits } from './limits.js'
 

@@ -1,4 +1,3 @@
-/** The effects of a change on deployments, for its reviewers. */
 import type { ProposeBody } from '../../approval/index.js'
 import type { Deployment } from './document.js'
 import { checkDeployment } from './verdict.js'

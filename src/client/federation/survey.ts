@@ -174,5 +174,4 @@ const proposalsMax = 20
 export const retryAfterMs = 10 * 60 * 1000
 /** The shorter wait for a step that only needs the other cluster's nodes to cosign again. */
 export const soonMs = 60 * 1000
-/** The interval at which the followed clusters are polled. */
 export const lookMs = 10_000

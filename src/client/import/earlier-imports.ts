@@ -16,7 +16,6 @@ import { contentLine } from '../review/index.js'
 /** Identifies an import: the same prefix and source mean the same import. */
 export interface ImportOrigin {
   readonly below: string
-  /** The file or folder: see `sourceOf`. */
   readonly source: string
 }
 

@@ -1,4 +1,3 @@
-/** Plans an import by comparing the files with the active values and with the changes that wait for approval. */
 import { groupedBy } from '../../base/grouped-by.js'
 import { sealValue, type CountersignClient, type SealTarget } from '../index.js'
 import { canonicalText } from '../../signing/index.js'
@@ -110,10 +109,7 @@ export async function planImport(
   }
 }
 
-/**
- * Seals the secrets among the differences, and also active plain-text secrets that match the files. `again` counts the
- * latter.
- */
+/** Seals new secrets, and also active plain-text secrets that match the files. `again` counts the latter. */
 async function sealSecrets(
   differences: readonly DiffView[],
   settings: readonly Setting[],
