@@ -1,7 +1,4 @@
-/**
- * The types of the Raft core, named as in D. Ongaro, "Consensus: Bridging Theory and Practice" (2014). All are plain
- * readonly data, and `kind` discriminates the unions.
- */
+/** The types of the Raft core. All are plain readonly data, and `kind` discriminates the unions. */
 export type Term = number & { readonly brand: 'Term' }
 export type LogIndex = number & { readonly brand: 'LogIndex' }
 export type NodeId = string
@@ -289,7 +286,6 @@ export interface Leadership {
   readonly leader: NodeId | null
 }
 
-/** The effects of one batch of events. */
 export interface Output {
   /** Messages to send at once, in this order. */
   readonly send: readonly RequestMessage[]
@@ -375,7 +371,6 @@ export interface RaftOptions {
   readonly limits: RaftLimits
   /** Uniform in [0, 1). The only source of randomness. */
   readonly random: () => number
-  /** Enables trace events. */
   readonly trace: boolean
 }
 

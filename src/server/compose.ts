@@ -1,7 +1,4 @@
-/**
- * How a node is put together. `composeNode` lists the steps of startup in order, and start/ implements them.
- * stop-order.ts has the order of shutdown.
- */
+/** `composeNode` lists the steps of startup, start/ implements them, and stop-order.ts has the order of shutdown. */
 import { startEngine } from './start/engine.js'
 import { readParts, type StartOptions } from './start/parts.js'
 import { startPorts } from './start/ports.js'

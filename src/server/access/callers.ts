@@ -180,7 +180,6 @@ function refusedForTime(why: string, serverTimeMs: number): CountersignError {
   })
 }
 
-/** Returns the error for a reader whose person or key is unregistered or inactive. */
 export function refusedBecause({ why, next }: NotCounted): CountersignError {
   return new CountersignError('TOKEN_REFUSED', `${why}.`, { details: { next } })
 }

@@ -1,7 +1,4 @@
-/**
- * A view of a node or an edge that is restricted to what one reader may see. Request handlers get only this view, so a
- * new route cannot bypass access control.
- */
+/** A node or an edge as one reader may see it. Handlers get only this view, so no route can bypass access control. */
 import {
   restoreId,
   restoreProofId,

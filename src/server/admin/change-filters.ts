@@ -1,4 +1,3 @@
-/** The query parameters that filter every list of changes. */
 import type { ChangeState } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeReads } from '../access/index.js'

@@ -1,7 +1,4 @@
-/**
- * The list of recent changes: author, state, approvals given and approvals missing. It contains titles, paths and
- * names, but never a value.
- */
+/** The list of recent changes. It contains titles, paths and names, but never a value. */
 import { isOpen } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'

@@ -1,4 +1,4 @@
-/** The page's equivalent of `countersign deployments`: each deployment with its author, approvers and outcome. */
+/** The page's equivalent of `countersign deployments`. */
 import type { Path } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { recordOf, type RecordedDeployment } from '../../client/deployments/index.js'

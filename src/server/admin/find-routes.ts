@@ -1,4 +1,3 @@
-/** Routes that search changes, and that list waiting changes, rollbacks and deployments. */
 import type { FastifyInstance } from 'fastify'
 import type { Steps } from '../../base/steps.js'
 import { deploymentLimits, deploymentsPrefix } from '../../client/deployments/index.js'

@@ -1,7 +1,4 @@
-/**
- * The details of one incident: how the change was approved, what happened to it, and the evidence of each detector. The
- * signed messages themselves are in the audit log.
- */
+/** One incident: its change's approvals, what followed, and the evidence. Signed messages are in the audit log. */
 import { havingOf } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { medianOf } from '../../incidents/index.js'

@@ -1,4 +1,4 @@
-/** Limits of the status port. docs/limits.md says what happens above each. */
+/** docs/limits.md says what happens above each limit. */
 
 /** Enough for all pages, scrapers and probes of a cluster. Further connections wait or are refused. */
 export const connectionsMax = 256

@@ -187,10 +187,7 @@ interface LiveUpdatesParts {
   readonly others?: OtherNodes | undefined
 }
 
-/**
- * Builds the events of the live view. An update contains only the parts of the status and the changes that were
- * modified, so its size does not grow with the number of changes.
- */
+/** An update holds only what was modified, so its size does not grow with the number of changes. */
 export class LiveUpdates {
   readonly #parts: LiveUpdatesParts
   /** The JSON last sent for each part of the status, by name. */
@@ -241,7 +238,6 @@ export class LiveUpdates {
   }
 }
 
-/** Returns the ids of the changes that an entry has modified. */
 export function touchedBy(events: readonly MachineEvent[]): readonly string[] {
   return events.flatMap((event) => {
     if (event.kind === 'activated') return [event.activation.changeId]
@@ -249,7 +245,6 @@ export function touchedBy(events: readonly MachineEvent[]): readonly string[] {
   })
 }
 
-/** The fields of another node's gRPC status that the page shows. */
 interface ReportedStatus {
   readonly lastIndex: number
   readonly appliedIndex: number
@@ -267,10 +262,7 @@ export interface OtherNode {
 /** `address` is the host:port of a client port. */
 export type AskNode = (address: string) => Promise<ReportedStatus>
 
-/**
- * Tracks the progress that the other nodes report, so that one node's page can show the whole cluster. They are polled
- * in the background, and only while a page is open.
- */
+/** Polls the other nodes, only while a page is open, so that one node's page can show the whole cluster. */
 export class OtherNodes {
   readonly #fetchStatus: AskNode
   readonly #known = new Map<string, OtherNode>()

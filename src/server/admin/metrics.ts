@@ -283,7 +283,6 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
 
 type Labels = Readonly<Record<string, string>>
 
-/** Registers the given rows of the catalogue as prom-client metrics. */
 export class RowSet {
   readonly #gauges = new Map<MetricKey, Gauge>()
   readonly #counters = new Map<MetricKey, Counter>()

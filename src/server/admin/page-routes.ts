@@ -30,10 +30,7 @@ const typeOf: Readonly<Record<string, string>> = {
   '.map': 'application/json; charset=utf-8',
 }
 
-/**
- * Lists the built files of the page; no other file is served. They are read once at startup, except for the large
- * source maps of a development build.
- */
+/** Only these built files are served. They are read at startup, except a development build's large source maps. */
 function readPageFiles(): readonly PageFile[] {
   const folder = folderOfPage()
   return readdirSync(folder).flatMap((name) => {

@@ -1,4 +1,3 @@
-/** The read routes of the status endpoint. */
 import type { FastifyInstance, FastifyReply } from 'fastify'
 import { parsePath, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -98,7 +97,6 @@ interface RouteParts {
   readonly clock: () => ViewClock
 }
 
-/** The list of routes in the response to an unknown route. */
 export const routes: readonly RouteRow[] = [
   { path: '/', what: 'the web page' },
   { path: '/healthz', what: '200 while the process runs' },

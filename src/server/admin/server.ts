@@ -47,7 +47,6 @@ export interface StatusOptions {
   /** Absent if the node collects no signals. */
   readonly signals?: SignalsPort
   readonly response?: ResponsePort
-  /** Returns the state of the webhooks that this node notifies. */
   readonly webhooks?: () => readonly WebhookFacts[]
   /** Authentication and rate limits, shared by all ports of the process. If absent, this port creates its own. */
   readonly callers?: Callers
@@ -71,7 +70,6 @@ export interface StatusOptions {
   readonly requestTimeoutMs?: number
 }
 
-/** The part of a pino logger that the endpoint uses. */
 export interface StatusLog {
   error(facts: Readonly<Record<string, unknown>>, message: string): void
 }
@@ -89,7 +87,7 @@ export async function startStatus(options: StatusOptions): Promise<StatusServer>
   return { url, close: () => server.close() }
 }
 
-/** Creates the server without listening, so that tests can inject requests. */
+/** Does not listen, so that tests can inject requests. */
 export function createStatusServer(options: StatusOptions): FastifyInstance {
   const { signals, response } = options
   const callers = options.callers ?? new Callers({ present: options.node.present })

@@ -94,7 +94,7 @@ export function addChangeRoute(
   )
 }
 
-/** Builds a {@link ChangeAnswer} in steps. Throws UNKNOWN_CHANGE. */
+/** Throws UNKNOWN_CHANGE. */
 function* changeAnswer(
   now: () => ConfigReads,
   given: string,

@@ -63,7 +63,6 @@ export interface StatusView {
   readonly log: LogFacts
   /** Null below the feature level that introduces the audit log. */
   readonly audit: AuditLogFacts | null
-  /** The external witnesses of the audit log in this node's configuration. */
   readonly witnesses: readonly WitnessFacts[]
   /** The signals that this node collects, ordered by name. */
   readonly signals: readonly SignalFacts[]
@@ -153,7 +152,6 @@ export interface PeerView {
 
 export interface ViewClock {
   readonly nowMs: number
-  /** The length of a Raft tick. */
   readonly tickMs: number
 }
 
@@ -274,7 +272,6 @@ function peerView(status: NodeStatus, id: string, clock: ViewClock): PeerView {
   }
 }
 
-/** Counts the changes that wait for approvals or for activation. */
 export function openChanges(byState: NodeStatus['machine']['changesByState']): number {
   return byState.OPEN + byState.APPROVED
 }

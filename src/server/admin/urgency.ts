@@ -1,7 +1,5 @@
-/** Orders waiting changes by urgency. */
 import type { WaitingChange } from '../../state-machine/index.js'
 
-/** The next deadline or scheduled time of a change. */
 export interface Due {
   /**
    * `reverts`: an emergency change is rolled back unless it is ratified. `opens` and `closes`: its activation window.

@@ -1,4 +1,3 @@
-/** Routes that let people browse the configuration: folders, the current value at a path, and its history. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { isPath, limits } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -135,7 +134,7 @@ export function addValueRoutes(
   )
 }
 
-/** Builds a {@link HistoryAnswer} in steps, as of the first revision, since past writes never change. */
+/** Reads as of the first step's revision, since past writes never change. */
 function* history(
   now: () => ConfigReads,
   path: string,

@@ -1,7 +1,4 @@
-/**
- * Lists one page of a folder or of search results. Both use the index of paths, so the cost of a folder does not depend
- * on its size. Both run in steps, between which the node does its other work.
- */
+/** Lists a page of a folder or a search, in steps. The index of paths keeps the cost independent of folder size. */
 import type { Steps } from '../../base/steps.js'
 import { contentLine, escapeJson } from '../../client/review/index.js'
 import type { ConfigReads } from '../../node/ports/index.js'

@@ -29,7 +29,6 @@ export interface WaitingRow extends ChangeRow {
   readonly isUrgent: boolean
 }
 
-/** Changes that one step reads. */
 const changesInStep = 2
 /** Scans of the waiting changes take at most this share of the node's time, however many pages are open. */
 const timeShare = 0.2

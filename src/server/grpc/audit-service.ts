@@ -1,4 +1,3 @@
-/** The `Audit` service: receipts and checkpoints, which can be verified without the cluster. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { restoreProofId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'

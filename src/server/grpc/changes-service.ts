@@ -1,4 +1,3 @@
-/** The `Changes` service: submits signed messages to the node, and reads changes. */
 import type { ServerDuplexStream, UntypedServiceImplementation } from '@grpc/grpc-js'
 import { durationText, type Ms } from '../../approval/index.js'
 import { toBuffer } from '../../base/bytes.js'
@@ -165,7 +164,6 @@ function acceptedOf(
   })
 }
 
-/** The message types that each method accepts. */
 const typesOf = {
   propose: ['propose'],
   decide: ['approve', 'reject', 'revoke', 'ratify'],

@@ -1,4 +1,3 @@
-/** The `Cluster` service: this node's own view of the cluster. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { NodeStatus } from '../../node/ports/index.js'
 import type { NodeReads } from '../access/index.js'

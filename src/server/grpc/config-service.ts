@@ -1,4 +1,3 @@
-/** The `Config` service: the configuration that services consume. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { ReaderPort } from '../access/index.js'
 import { CountersignError } from '../../base/errors.js'

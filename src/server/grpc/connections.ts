@@ -1,7 +1,4 @@
-/**
- * The sockets of the client port. We accept them ourselves and pass them to grpc-js, so that we can limit their number
- * and close a misbehaving connection.
- */
+/** We accept the client port's sockets ourselves, not grpc-js, to limit their number and close a misbehaving one. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import net from 'node:net'
@@ -32,7 +29,6 @@ export interface Listener {
   /** The bound address, as host:port. */
   readonly address: string
   readonly connections: () => number
-  /** Records that a call has started on this peer's connection. */
   used(peer: string): void
   /** Returns true if the peer connected while the port was full. Its calls are refused. */
   isSurplus(peer: string): boolean
@@ -202,7 +198,6 @@ export class UnfinishedRequests {
 
   constructor(options: {
     readonly limits: ApiLimits
-    /** Called when a call starts on this peer's connection. */
     readonly began: (peer: string) => void
     /** Closes this peer's connection, which is the only way to free what it has sent. */
     readonly cut: (peer: string) => void

@@ -75,7 +75,7 @@ export function receiptLevel(text: string): ReceiptLevel {
   throw invalid('level', 'is not promised, certified or witnessed')
 }
 
-/** Validates the level of the receipts in a watch. `promised` is not allowed, because it would prove nothing there. */
+/** `promised` is not allowed, because it would prove nothing in a watch. */
 export function watchReceipts(text: string | undefined): Exclude<ReceiptLevel, 'promised'> | null {
   if (text === undefined) return null
   if (text === 'certified' || text === 'witnessed') return text

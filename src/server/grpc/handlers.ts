@@ -1,7 +1,4 @@
-/**
- * The glue between grpc-js and the services. It decodes requests and turns errors into statuses, so that nothing is
- * ever thrown into the library.
- */
+/** Decodes requests and turns errors into statuses, so that the services never throw into grpc-js. */
 import type {
   handleBidiStreamingCall,
   handleServerStreamingCall,
@@ -174,7 +171,7 @@ export function bidiStream(
   }
 }
 
-/** Ends a stream with a status, which grpc-js takes from an `error` event. */
+/** grpc-js takes the status of a stream from an `error` event. */
 export function failStream(
   call: ServerWritableStream<Buffer, Buffer> | ServerDuplexStream<Buffer, Buffer>,
   error: unknown,
@@ -266,7 +263,7 @@ export class Gate {
     if (waitMs > 0) throw rateLimited('this connection', waitMs)
   }
 
-  /** Charges the connection and its address if the error code means noise. */
+  /** Charges both the connection and its address. */
   chargeNoise(peer: string, code: ErrorCode): void {
     if (!isNoise(code)) return
     this.#noisePerConnection.charge(peer)
@@ -311,10 +308,7 @@ export class IncomingRequest {
     this.#traceparent = traceparent
   }
 
-  /**
-   * The id of a signed message is derived from its envelope, so all nodes agree on it. Other requests use the caller's
-   * trace id, or a new id.
-   */
+  /** A signed message's id comes from its envelope, so all nodes agree on it. Others use the trace id or a new id. */
   get id(): string {
     this.#id ??=
       this.#envelope === undefined
@@ -341,7 +335,7 @@ export class IncomingRequest {
   }
 }
 
-/** The subset of pino's logger that the API uses. Never log a key, a value or a signed body. */
+/** Never log a key, a value or a signed body. */
 export interface Logger {
   debug(facts: object, message: string): void
   info(facts: object, message: string): void

@@ -1,4 +1,3 @@
-/** The `Incidents` service: active changes that were blamed or rolled back. Every node can serve it. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type { ConfigReads, NodePort } from '../../node/ports/index.js'

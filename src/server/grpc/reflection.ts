@@ -1,4 +1,3 @@
-/** Builds the service descriptions for server reflection from the .proto files. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import protoLoader, { type PackageDefinition } from '@grpc/proto-loader'
 import { ReflectionService } from '@grpc/reflection'
