@@ -1,4 +1,3 @@
-/** Entry points for the commands that run a node or use its files. Each reads the configuration and delegates. */
 import type { Logger } from 'pino'
 import { loadNodeConfig } from '../node/config/index.js'
 import { CountersignError, errorTable, type ErrorCode, type ErrorRow } from '../base/errors.js'
@@ -91,7 +90,6 @@ export async function inspectSurvivor(
 export type { Survivor, SurvivorOptions }
 export { restoredStart } from '../node/index.js'
 
-/** Returns the runbook section to cite in the log line of a fatal error. */
 function runbookOf(code: ErrorCode): string {
   const { runbook }: ErrorRow = errorTable[code]
   return `docs/runbook.md${runbook === undefined ? '' : `#${runbook}`}`

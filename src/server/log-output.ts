@@ -75,7 +75,6 @@ export class LogOutput {
     this.#lostText = lostText
   }
 
-  /** The number of lines lost since the process started. */
   get lost(): number {
     return this.#lostInAll
   }

@@ -1,7 +1,6 @@
 import type { Logger } from 'pino'
 import { CountersignError } from '../base/errors.js'
 
-/** All parts of a running node, in the order in which they stop. */
 export const order = [
   // Background work stops first, so that nothing new begins.
   ...['certificates', 'scrub', 'replacedNodes', 'detector', 'signals', 'notifier'],
@@ -30,7 +29,7 @@ export class StopOrder {
     this.#stops.set(part, stops)
   }
 
-  /** Unregisters a part because another part has taken over stopping it. */
+  /** Call this when another part has taken over stopping it. */
   release(part: Part): void {
     this.#stops.delete(part)
   }

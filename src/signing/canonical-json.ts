@@ -32,7 +32,6 @@ export function canonicalText(value: Json, options: CanonicalOptions = {}): stri
   return decoder.decode(writeCanonical(value, options.depthMax ?? documentDepthMax))
 }
 
-/** UTF-8 bytes of {@link canonicalText}. */
 export function encodeCanonical(value: Json, options: CanonicalOptions = {}): Uint8Array {
   return writeCanonical(value, options.depthMax ?? documentDepthMax).slice()
 }

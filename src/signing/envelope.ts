@@ -49,7 +49,6 @@ export function signBody(type: string, body: JsonObject, signer: Signer): Envelo
   return { type, body: bytes, signature, keyId: signer.keyId }
 }
 
-/** The DSSE JSON envelope. */
 export function envelopeToJson(envelope: Envelope): Json {
   return {
     payload: toBase64(envelope.body),

@@ -20,7 +20,6 @@ export function sha256Latin1(input: Uint8Array | string): string {
   return hash('sha256', input, 'binary')
 }
 
-/** Like {@link sha256}, in lower-case hex. */
 export function sha256Hex(...parts: readonly Uint8Array[]): string {
   return hash('sha256', joined(parts), 'hex')
 }

@@ -1,6 +1,4 @@
-/** JSON types, and the ordering and validity of strings. */
 
-/** Any JSON value, as decoded from canonical bytes. */
 export type Json = null | boolean | number | string | readonly Json[] | JsonObject
 export interface JsonObject {
   readonly [name: string]: Json
@@ -19,10 +17,7 @@ export function isWellFormed(text: string): boolean {
   return true
 }
 
-/**
- * The ordering of all keys and sets: by UTF-16 code units (RFC 8785, 3.2.3), never by locale. JavaScript's `<` compares
- * strings that way.
- */
+/** Orders all keys and sets by UTF-16 code units (RFC 8785, 3.2.3), as JavaScript's `<` does, never by locale. */
 export function compareCodeUnits(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0
 }

@@ -40,7 +40,6 @@ export interface WriteOptions extends Pick<Passphrase, 'passphrase'> {
   readonly cost?: ScryptCost
 }
 
-/** A new key from the system's random source. */
 export function generateSigner(): Signer {
   return signerOf(generateKeyPairSync('ed25519').privateKey)
 }
@@ -119,7 +118,6 @@ async function readPrivate(path: string): Promise<string> {
   }
 }
 
-/** Reports whether the key file is encrypted. */
 export function needsPassphrase(pem: string): boolean {
   if (pem.includes(openSshHeader)) return readOpenSshKey(pem)?.needsPassphrase ?? false
   return isSealed(pem) || pem.includes('-----BEGIN ENCRYPTED PRIVATE KEY-----')

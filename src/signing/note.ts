@@ -26,7 +26,6 @@ export interface Note {
   readonly signatures: readonly NoteSignature[]
 }
 
-/** Verifies the signatures of one key. */
 export interface NoteVerifier {
   readonly name: string
   readonly keyId: string

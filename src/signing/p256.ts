@@ -22,10 +22,7 @@ export function p256SpkiOf(point: Uint8Array): Uint8Array {
   return Uint8Array.from([...Buffer.from(spkiPrefix, 'hex'), ...point])
 }
 
-/**
- * Checks for the canonical encoding of a point on the curve. The group has prime order, so any such point is a valid
- * key.
- */
+/** Checks for a canonically encoded point on the curve. The group has prime order, so any such point is a key. */
 export function isP256Key(spki: Uint8Array): boolean {
   const xAt = pointAt + 1
   if (spki.length !== xAt + 2 * numberBytes) return false

@@ -1,4 +1,3 @@
-/** Types for the libsodium calls that we use, since sodium-native has none. */
 declare module 'sodium-native' {
   export interface Sodium {
     /** Never throws for a signature of 64 bytes and a key of 32. */

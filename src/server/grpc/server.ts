@@ -59,7 +59,6 @@ export interface ApiOptions extends PortOptions {
   readonly node: NodePort
   /** If absent, the `Signals` service is not offered. */
   readonly signals?: SignalsPort
-  /** The detector of this node. */
   readonly response?: ResponsePort
   /** The wall time that the node uses for its checks. The default is the system clock. */
   readonly wallMs?: () => number
@@ -246,7 +245,6 @@ async function serve(
   }
 }
 
-/** Extracts the service name, such as `countersign.v1.Config` from `/countersign.v1.Config/Get`. */
 function serviceIn(methods: Readonly<Record<string, AnyMethod>>): readonly string[] {
   const [first] = Object.values(methods)
   return first?.path.split('/').slice(1, 2) ?? []

@@ -1,4 +1,3 @@
-/** The `Signals` service: lists the samples that this node has collected, and accepts samples from services. */
 import type { UntypedServiceImplementation } from '@grpc/grpc-js'
 import { CountersignError } from '../../base/errors.js'
 import type {

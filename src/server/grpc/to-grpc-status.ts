@@ -1,4 +1,3 @@
-/** Converts errors to gRPC statuses with a readable message and machine-readable trailers. */
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js'
 import { CountersignError, errorTable, refusal, type Refusal } from '../../base/errors.js'
 import {
@@ -54,8 +53,8 @@ function leaderIn({ code, details }: Refusal): string | null {
 }
 
 /**
- * Makes a refusal fit the header limit, and replaces lone surrogates, on which grpc-js throws. Large details and the
- * end of a long message are dropped, but never the code.
+ * Fits a refusal into the header limit by dropping large details and the end of a long message, never the code.
+ * Replaces lone surrogates, on which grpc-js throws.
  */
 export function fitted(refused: Refusal): Refusal {
   const message = shortened(refused.message)
@@ -101,7 +100,6 @@ function wellFormed(text: string): string {
   return Buffer.from(text).toString()
 }
 
-/** Keeps numbers, booleans and short strings, and drops lists and long texts. */
 function smallFacts(details: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const small = Object.entries(details).filter(
     ([name, value]) =>

@@ -80,7 +80,6 @@ type Request = FastifyRequest<{ Querystring: Query }>
 
 interface Answer {
   readonly revision: number
-  /** The ETag of the response. */
   readonly tag: string
   readonly send: (reply: FastifyReply) => FastifyReply
   /** Releases the response's memory slot if its body will not be sent. */

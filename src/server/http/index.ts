@@ -1,4 +1,3 @@
-/** Code that the HTTP ports of nodes and edges share: the configuration routes and error handling. */
 export { addConfigRoutes, type ConfigRoutes } from './config-routes.js'
 export { admit, followRequests, readFor, requestIdFor } from './requests.js'
 export { nodeConfigLimits, type ConfigHttpLimits } from './limits.js'

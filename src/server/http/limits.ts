@@ -1,4 +1,4 @@
-/** Limits of the configuration routes. docs/limits.md says what happens above each. */
+/** docs/limits.md says what happens above each limit. */
 export interface ConfigHttpLimits {
   /** Concurrent streams and long polls. */
   readonly readersMax: number

@@ -1,4 +1,3 @@
-/** Helpers for HTTP requests: which callers are admitted, request ids, and tracking when a caller has disconnected. */
 import type { Socket } from 'node:net'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isLoopback } from '../../base/address.js'
@@ -49,7 +48,6 @@ function hostIn(header: string): string {
   return header.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
 }
 
-/** Implements fastify's `genReqId`. */
 export function requestIdFor({ headers }: Pick<FastifyRequest, 'headers'>): string {
   return readTraceparent(headers[traceparentHeader])?.traceId ?? newRequestId()
 }

@@ -48,7 +48,6 @@ function unused(): never {
 
 async function loadAjv(): Promise<Ajv> {
   const { Ajv } = await import('ajv')
-  // Coercion turns query strings into numbers, and a single label into a list. `meta: false` skips compiling the
-  // meta-schema.
+  // Coercion turns query strings into numbers and one label into a list. `meta: false` saves compile time.
   return new Ajv({ coerceTypes: 'array', useDefaults: true, meta: false, validateSchema: false })
 }

@@ -2,10 +2,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { parseAddress } from '../../base/address.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 
-/**
- * Listens on host:port, where port 0 picks a free port. Returns the bound address as `http://host:port`. Throws
- * CONFIG_INVALID if the address cannot be used.
- */
+/** Port 0 picks a free port. Returns `http://host:port` as bound. Throws CONFIG_INVALID for an unusable address. */
 export async function listenOn(
   server: FastifyInstance,
   listen: string,
@@ -27,7 +24,7 @@ export interface RouteRow {
   readonly what: string
 }
 
-/** Installs the error handlers. The response to an unknown route lists `routes`. */
+/** The response to an unknown route lists `routes`. */
 export function addFailures(
   server: FastifyInstance,
   routes: readonly RouteRow[],

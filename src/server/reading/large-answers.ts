@@ -3,11 +3,10 @@
  * it. A connection and a host get only a share of the slots, so a caller that stops reading delays mainly itself.
  */
 
-/** The client that waits for an answer. */
 export interface Caller {
   /** The remote end of its connection, as `host:port`. */
   readonly peer: string
-  /** True when it has gone, or has received all of its answer. */
+  /** True once the caller has disconnected or has received its whole answer. */
   isOver(): boolean
   whenOver(callback: () => void): void
   disconnect(): void
@@ -34,7 +33,7 @@ export class LargeAnswers {
     this.#limits = limits
   }
 
-  /** Takes a slot. False when all are in use, or this peer has its share. */
+  /** Returns false if all slots are in use, or this peer has its share. */
   take(peer: string): boolean {
     const { total, perHost, perConnection } = this.#limits
     const holders = this.#holders
@@ -47,7 +46,7 @@ export class LargeAnswers {
     return isFree
   }
 
-  /** Resolves with a slot taken. */
+  /** Resolves once the peer holds a slot. */
   async wait(peer: string): Promise<void> {
     if (this.take(peer)) return
     const queue = this.#waiting.get(peer) ?? []

@@ -1,4 +1,4 @@
-/** Limits of long reads. docs/limits.md says what happens above each. */
+/** docs/limits.md says what happens above each limit. */
 
 /** An answer of more bytes is a large one. */
 export const smallAnswerBytesMax = 256 * 1024

@@ -1,4 +1,3 @@
-/** The lists that all ports serve, each read in steps. */
 import { isAtOrBelow } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import type { ChangeFilter, ConfigReads, EntryReads } from '../../node/ports/index.js'
@@ -10,7 +9,6 @@ import type {
 } from '../../state-machine/index.js'
 import { pageOf, type Finished } from './page.js'
 
-/** Paths that one step examines. */
 const pathsInStep = 256
 const incidentsInStep = 8
 
@@ -120,10 +118,7 @@ export function* valueAt(
   return entry
 }
 
-/**
- * Reads incidents newest first, as of the first revision. The page exceeds `limit` if more incidents began at the same
- * log index as its last one.
- */
+/** Reads newest first, at the first revision. The page exceeds `limit` if more incidents share its last log index. */
 export function* incidentsPage(
   now: () => Pick<ConfigReads, 'incidents'>,
   { limit, before }: { readonly limit: number; readonly before?: number },

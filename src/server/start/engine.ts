@@ -1,4 +1,3 @@
-/** Recovers the state from the stores and starts consensus, with everything that both depend on. */
 import { featureLevelPath } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { turns } from '../../base/turns.js'

@@ -1,4 +1,3 @@
-/** Starts the node's ports: gRPC for clients, and HTTP for probes, metrics and the page. */
 import { Callers, RateLimit } from '../access/index.js'
 import type { Engine } from './engine.js'
 import { partLog, type NodeParts } from './parts.js'

@@ -1,4 +1,3 @@
-/** Examines the stores at startup, and repairs any damage with data from the other nodes. */
 import { CountersignError } from '../../base/errors.js'
 import {
   genesisSnapshotOf,

@@ -1,4 +1,3 @@
-/** Starts the background work beside consensus: signal collection, notifications, incident response and the scrub. */
 import { durationMs } from '../../approval/index.js'
 import {
   Healer,

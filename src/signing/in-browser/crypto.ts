@@ -16,7 +16,6 @@ export function hash(
   return Buffer.from(sha256(bytes)).toString(form === 'hex' ? 'hex' : 'latin1')
 }
 
-/** Like Node's `randomBytes` without a callback. */
 export function randomBytes(size: number): Uint8Array {
   return Buffer.from(crypto.getRandomValues(new Uint8Array(size)))
 }

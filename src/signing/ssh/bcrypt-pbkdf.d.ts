@@ -1,4 +1,3 @@
-/** Types for bcrypt-pbkdf, which has none. */
 declare module 'bcrypt-pbkdf' {
   type Input = [password: Uint8Array, passwordLength: number, salt: Uint8Array, saltLength: number]
   const library: {
