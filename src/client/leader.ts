@@ -36,7 +36,6 @@ export class LeaderSearch {
     return this.#leader?.address ?? null
   }
 
-  /** Returns the known leader, or else the next address. */
   forLeader(): string {
     return this.#leader?.address ?? this.rotate()
   }
@@ -46,7 +45,6 @@ export class LeaderSearch {
     return this.#leader?.address ?? this.#addresses[this.#next % this.#addresses.length] ?? ''
   }
 
-  /** Returns the next address in round-robin order. */
   rotate(): string {
     const address = this.#addresses[this.#next % this.#addresses.length] ?? ''
     this.#next = (this.#next + 1) % this.#addresses.length

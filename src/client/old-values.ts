@@ -23,10 +23,7 @@ export interface OldValueSource {
 /** Concurrent calls are limited, because a node limits them per caller. */
 const callsAtOnce = 8
 
-/**
- * Time limit for verification, so that a slow node cannot keep the reviewer waiting. Unverified values are shown in
- * full.
- */
+/** A slow node must not keep the reviewer waiting. Values left unverified are shown in full. */
 const verifyingMsMax = 15_000
 
 /**
@@ -101,8 +98,7 @@ class CheckRunner {
   ): Promise<void> {
     const left = items.values()
     /**
-     * A worker that meets an outage stops and returns the reason. The others go on, since only one change may be
-     * affected.
+     * A worker that meets an outage stops and returns the reason. The others go on, as it may affect one change only.
      */
     const work = async (): Promise<string | undefined> => {
       for (const item of left) {

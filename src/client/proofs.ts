@@ -97,12 +97,11 @@ export class Proofs {
     }
   }
 
-  /** True if receipts must be requested with their lineage. */
   get requiresLineage(): boolean {
     return asksForLineage(this.#trust)
   }
 
-  /** Verifies a receipt and returns its writes. Throws UNPROVEN. */
+  /** Throws UNPROVEN. */
   open(receipt: Uint8Array): ProvenWrites {
     const decoded = decodeReceiptFile(receipt)
     if (decoded.kind === 'refused') throw unproven(`the receipt: ${decoded.why}`)
@@ -159,7 +158,7 @@ export class Proofs {
     }
   }
 
-  /** Checks an entry against the proven writes of the change that it names. Throws UNPROVEN. */
+  /** Throws UNPROVEN unless the entry is among the change's proven writes. */
   checkEntry(entry: EntryView, change: ProvenWrites): void {
     const { path, changeId, modRevision, content } = entry
     const proven = writesAt(change, modRevision)
@@ -173,7 +172,7 @@ export class Proofs {
     if (!isThis) throw unproven(`the receipt does not match the value at ${path}`)
   }
 
-  /** Checks an entry against genesis. Throws UNPROVEN. */
+  /** Throws UNPROVEN. */
   checkGenesisEntry({ path, modRevision, content }: EntryView): void {
     if (this.#genesisValues === null) {
       throw unproven(
@@ -251,7 +250,6 @@ function writesIn({
   }
 }
 
-/** Returns the writes of the rollback if it happened at `revision`, else those of the change. */
 function writesAt(change: ProvenWrites, revision: number): ProvenWrites {
   return change.takenBack?.index === revision ? change.takenBack : change
 }

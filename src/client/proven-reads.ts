@@ -41,7 +41,6 @@ export class ProvenReads {
     readonly reads: PlainReads
     readonly proofs: Proofs
     readonly addresses: readonly string[]
-    /** The default deadline of a call. */
     readonly deadlineMs: number
   }) {
     this.#reads = options.reads

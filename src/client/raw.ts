@@ -138,7 +138,6 @@ export function nextRevisionOf(
   }
 }
 
-/** A risk report as it was signed. */
 export interface OpenedRisk {
   readonly body: RiskBody
   /** The findings (docs/risk.md), or undefined if the server did not send them. */
@@ -211,10 +210,7 @@ export function openComment(view: DecisionView | ActionView): string | undefined
   return typeof value === 'string' ? value : undefined
 }
 
-/**
- * Compares the ops with the current entries. An op whose value was not sent has no `after`, and its digest in
- * `missing`.
- */
+/** An op whose value was not sent has no `after`, and its digest in `missing`. */
 export function diffOps(
   opened: Pick<OpenedRevision, 'values'> & { readonly ops: readonly Op[] },
   current: Pick<CurrentEntries, 'entries'>,
@@ -362,10 +358,7 @@ function mismatch(message: string, details: Record<string, unknown>): Countersig
   return new CountersignError('CONTENT_MISMATCH', message, { details })
 }
 
-/**
- * Returns the JSON value of an entry or a write, or undefined for a deletion. A sealed value is returned as its
- * ciphertext and key reference.
- */
+/** Returns undefined for a deletion, and the ciphertext and key reference for a sealed value. */
 export function valueOf(content: EntryView['content'] | WrittenPath['content']): Json | undefined {
   switch (content.kind) {
     case 'value':

@@ -128,7 +128,6 @@ export class TokenClocks {
   readonly #hopeless = new Map<string, CountersignError>()
   #isReported = false
 
-  /** The callback is called once, with a message that says which clock is wrong. */
   constructor(report: (problem: string) => void) {
     this.#report = report
   }
@@ -183,7 +182,6 @@ export class TokenClocks {
   }
 }
 
-/** Reports whether a token was refused only because of its time. */
 export function isClockSkew({ code, details }: CountersignError): boolean {
   return code === 'TOKEN_REFUSED' && typeof details['serverTimeMs'] === 'number'
 }

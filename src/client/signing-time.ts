@@ -44,7 +44,6 @@ export class SigningTime {
     this.#wallMs = options.wallMs ?? (() => Date.now())
   }
 
-  /** Returns the later of the local clock and the cluster's time. */
   async now(): Promise<Ms> {
     const nowMs = performance.now()
     if (this.#known === null || nowMs > this.#known.untilMs) {
@@ -63,10 +62,7 @@ export class SigningTime {
     return aheadMs
   }
 
-  /**
-   * Returns the latest time that a majority of nodes has reached, so that one node cannot obtain a long-lived
-   * signature.
-   */
+  /** The latest time that a majority has reached, so that one node cannot obtain a long-lived signature. */
   async #confirmed(logTime: Ms, ownMs: Ms): Promise<Ms> {
     const { addresses } = this.#options
     if (addresses.length === 1) return Math.min(logTime, ownMs + trustedAheadMs)

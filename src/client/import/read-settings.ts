@@ -83,7 +83,7 @@ async function settingsInFolder(
   return settings
 }
 
-/** Returns the part of a file name that goes into the path, or undefined for an unsupported extension. */
+/** Returns undefined for an unsupported extension. */
 function stemOf(name: string): string | undefined {
   return formatOf(name) === undefined ? undefined : name.slice(0, -extensionOf(name).length)
 }
@@ -143,12 +143,11 @@ interface Comparison {
   readonly remarks: readonly string[]
 }
 
-/** Returns the plain value, or undefined if the content is absent or sealed. */
+/** Returns undefined if the content is absent or sealed. */
 export function plainOf(content: EntryContent | undefined): Json | undefined {
   return content === undefined || content.kind === 'sealed' ? undefined : content.value
 }
 
-/** Compares the settings in files with the active values. */
 export function compareSettings(
   settings: readonly Setting[],
   entries: readonly EntryView[],

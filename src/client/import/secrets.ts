@@ -105,8 +105,7 @@ function isSecret(path: string, value: Scalar): boolean {
   if (typeof value === 'number') return isNamed && String(value).length >= 4
   if (wellKnown.some((form) => form.test(value))) return true
   const edits = [{ path, before: undefined, after: value }]
-  // The risk rules skip short strings and some names. Check again as a long password, to mask too much rather than too
-  // little.
+  // The risk rules skip short strings and some names, so check again as a long password to be safe.
   if (isNamed && !noSecret.test(value)) {
     edits.push({ path: '/password', before: undefined, after: value.padEnd(8, '.') })
   }
@@ -117,10 +116,7 @@ function isAboutSecret({ ruleId }: { readonly ruleId: string }): boolean {
   return ruleId === 'security.secret' || ruleId === 'security.random-text'
 }
 
-/**
- * Matches the last name of a path that suggests a secret, such as `password_2` or `token_old`, but not `bypass` or
- * `max_token`.
- */
+/** Matches `password_2` or `token_old` at the end of a path, but not `bypass` or `max_token`. */
 const secretName = new RegExp(
   [
     '(passwords?|passwd|passphrase|pwd|(?<!by|com)pass|secrets?|(?<!max[-_]?)token|credentials?',
@@ -144,5 +140,5 @@ const wellKnown = [
   /\beyJ[\w-]{10,}\.eyJ[\w-]{10,}\./,
 ]
 
-/** In base64 and with its header it has to fit a signed body of 40 KiB, beside the rest of the change. */
+/** In base64 and with its header, a secret has to fit a signed body of 40 KiB beside the rest of the change. */
 export const secretBytesMax = 24 * 1024

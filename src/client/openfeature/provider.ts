@@ -139,7 +139,6 @@ export class CountersignProvider implements Provider {
   }
 }
 
-/** Requires an object for an object default and a list for a list default. */
 function isLike(value: unknown, defaultValue: JsonValue): boolean {
   return (
     typeof value === 'object' &&

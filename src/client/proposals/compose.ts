@@ -1,7 +1,4 @@
-/**
- * Turns a request into a message that is ready to be signed, based on the current values. Both the command line and the
- * page use it.
- */
+/** Turns a request into a message that is ready to be signed, based on the current values. */
 import { hasFeature, isId, isPath, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'

@@ -1,4 +1,3 @@
-/** Finds earlier objections to the deployments that a proposal would approve, for the terminal and the page. */
 import { isOpen, type Hex16, type Path, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'

@@ -8,7 +8,6 @@ import type { ProposedOp } from '../messages.js'
 import type { CountersignClient } from '../types.js'
 import { titleOf, type ProposalRequest } from './request.js'
 
-/** A request that restores the previous values, read from the history. */
 export async function requestOfInverse(
   client: Pick<CountersignClient, 'history'>,
   change: ChangeView,

@@ -1,4 +1,3 @@
-/** The states of a change. */
 import { isOpen, type ChangeKind, type ChangeState } from '../../approval/index.js'
 
 /** Every state of the life cycle, in its order. `satisfies` keeps the list complete. */

@@ -25,7 +25,6 @@ export interface LineDifference {
   readonly isExact: boolean
 }
 
-/** Equal lines that are shown around a difference. */
 const contextLines = 3
 
 /** Makes a line safe to print, and escapes the characters at `offsets` too. */
@@ -84,10 +83,7 @@ function twinsIn(removed: readonly string[], added: readonly string[]): Readonly
   return new Set([...twins(was, is), ...twins(is, was)])
 }
 
-/**
- * Returns the offsets of characters that hide a change: a trailing space, and the non-ASCII letters of look-alike
- * words.
- */
+/** Finds characters that hide a change: a trailing space, and the non-ASCII letters of look-alike words. */
 function unseenIn(line: string, twins: ReadonlySet<string>): readonly number[] {
   const offsets = line.endsWith(' ') ? [line.length - 1] : []
   if (twins.size === 0) return offsets
@@ -167,10 +163,7 @@ function folded(lines: readonly DiffLine[]): readonly (DiffLine | LeftOut)[] {
   return rows
 }
 
-/**
- * The longest edit script to search for, since the shortest one can take seconds to find. Beyond it only the common
- * prefix and suffix count as equal.
- */
+/** The longest edit script to search for, which can take seconds. Beyond it only prefix and suffix count as equal. */
 const editsMax = 1000
 
 interface CommonItems {

@@ -37,7 +37,6 @@ export interface TermDifference {
   readonly after?: string
 }
 
-/** Formats a Unix time in milliseconds for display. */
 export type TimeText = (ms: number) => string
 
 /** Compares by meaning: it makes no difference whether a value is inline or detached. */
@@ -61,10 +60,7 @@ export function isSameContent({ writes, rollbackWrites, terms }: RevisionDiffere
   return writes.length + rollbackWrites.length + terms.length === 0
 }
 
-/**
- * Returns this person's latest decision if it approved or rejected an earlier revision. Compare its `revision` with the
- * latest one to show what has changed since.
- */
+/** Returns this person's latest decision if it approved or rejected an earlier revision. */
 export function earlierDecision(
   { decisions, revision }: Pick<ChangeView, 'decisions' | 'revision'>,
   person: string,
@@ -135,10 +131,7 @@ function json(value: object | undefined): string | undefined {
 const lengthMax = 40
 const itemsMax = 3
 
-/**
- * Summarizes a difference in one line for prompts and notices: `60 -> 525600`, or with several paths `/prod/a: 60 ->
- * 525600; /prod/b: now deleted`.
- */
+/** One line for prompts and notices, such as `60 -> 525600` or `/prod/a: 60 -> 5; /prod/b: now deleted`. */
 export function differenceText({ writes, rollbackWrites, terms }: RevisionDifference): string {
   const [first] = writes
   if (first !== undefined && writes.length + rollbackWrites.length + terms.length === 1) {

@@ -1,4 +1,3 @@
-/** Resolves what a signed revision writes at each path, and formats values for display. */
 import {
   readSealedFor,
   type Hex32,
@@ -110,7 +109,6 @@ export function comparableLines(before: Json, after: Json): readonly [string[], 
   return [layOut(before, '', '', isWhole), layOut(after, '', '', isWhole)]
 }
 
-/** The most columns that an object or array may take on one line. */
 export const lineColumns = 72
 
 /** Collects the canonical texts of all objects and arrays in a value that fit on one line. */

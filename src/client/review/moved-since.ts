@@ -1,7 +1,4 @@
-/**
- * Detects what happened to a change between showing it and signing. A person must sign what they have read, so every
- * such difference is shown first.
- */
+/** Detects what happened to a change between showing it and signing, because people must sign what they read. */
 import { isOpen, type Hex32 } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import {
@@ -101,7 +98,6 @@ function isPossible(action: Action, { state, review, rollout }: ChangeView): boo
   }
 }
 
-/** Describes the state of a change to a person who was about to sign. */
 function stateText({ state, decisions, actions, rollout, closed }: ChangeView): string {
   const people = (said: readonly { readonly person: string }[]): string =>
     [...new Set(said.map(({ person }) => escapeLine(person)))].join(' and ')

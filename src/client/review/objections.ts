@@ -16,10 +16,7 @@ export interface Objection {
   readonly text: string
 }
 
-/**
- * Returns the objection to a change, if any. A rejection that was no veto counts too, since a new change would hide it
- * from the approvers.
- */
+/** A rejection that was no veto counts too, since a new change would hide it from the approvers. */
 export function objectionIn(change: ChangeView): Objection | null {
   const { changeId, decisions, actions, activation } = change
   if (activation !== undefined) return null
@@ -64,7 +61,6 @@ export function commentLine(view: DecisionView | ActionView): string | undefined
   return `${line.slice(0, commentCharactersMax).replace(/\p{Cs}$/u, '')}…`
 }
 
-/** Describes a write that approves nothing as a revocation. */
 export function revocationIn({ changeId, author, approvers, content }: HistoryView): Objection {
   const id = shortId(changeId)
   const people = approvers.join(', ')

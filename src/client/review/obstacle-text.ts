@@ -13,7 +13,6 @@ export function obstacleText({ message, details = {} }: Refusal): string {
   return escapeLine(plainWords(message))
 }
 
-/** Returns the ids of the changes that a blocked change waits for. */
 export function awaitedChanges({ details = {} }: Refusal): readonly string[] {
   return [...namedIn(details['bakes'], 'change'), ...namedIn(details['changes'], 'changeId')]
 }

@@ -23,7 +23,6 @@ export interface CheckedChange {
   readonly risk: OpenedRisk | null
 }
 
-/** The change that the caller requested from the node. */
 export interface RequestedChange {
   readonly changeId: Hex16
   readonly clusterId: Hex32
@@ -57,7 +56,6 @@ export interface Comparison {
   readonly moved: readonly Path[]
 }
 
-/** Compares a change with the entries that the node reports at its paths. */
 export function compareWithCurrent(
   { change, opened: { body, values } }: CheckedChange,
   entries: ReadonlyMap<Path, EntryView>,

@@ -1,7 +1,4 @@
-/**
- * The state machine records some messages of `audit/` in the audit log (checkpoints, federation), so their wording can
- * never change. This file rewords them for display.
- */
+/** Rewords for display the messages of `audit/` that are recorded in the audit log, and so can never change. */
 import { plainWords } from './plain-words.js'
 
 const rewordings: readonly (readonly [recorded: string | RegExp, plain: string])[] = [

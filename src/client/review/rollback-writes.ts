@@ -1,7 +1,4 @@
-/**
- * The writes of a rollback, for its signer. The change's own diff runs the other way, and a plan may write other
- * values.
- */
+/** The writes of a rollback, for its signer. They need not be the inverse of the change's own diff. */
 import type { ProposeBody } from '../../approval/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import type { ShownDiff } from '../shown-diff.js'

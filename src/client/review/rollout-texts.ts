@@ -1,8 +1,6 @@
-/** Texts about the stages of a rollout, and about why a change has no rollback. */
 import type { Stage } from '../../approval/index.js'
 import { escapeLine } from './escape.js'
 
-/** Describes the units that a stage reaches. */
 export function stageText(stage: Stage): string {
   if ('share' in stage) {
     return stage.share === 100 ? 'all units' : `${stage.share} % of the units`

@@ -4,8 +4,8 @@ import { messageDigest } from '../../signing/index.js'
 import type { ChangeView, RiskReportView } from '../../state-machine/index.js'
 
 /**
- * Returns the report that an approval would name, or else the latest, which arrived too late to count. Tier and signer
- * are taken from the signed bytes.
+ * Returns the report that an approval would name, or else the latest, which came too late to count. Tier and signer are
+ * read from the signed bytes.
  */
 export function shownReport({
   reports,

@@ -1,4 +1,3 @@
-/** Texts for the common fields of a signed message: signer, cluster, expiry and rules. */
 import {
   isOfDrill,
   rulesDigest,
@@ -11,7 +10,6 @@ import { needText } from './approvals.js'
 import type { TimeText } from './compare-revisions.js'
 import { escapeLine } from './escape.js'
 
-/** The fields that every signed message has. */
 export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
 
 /** A signatory with the asserts of the proposal in question, which show whether it belongs to a drill. */

@@ -1,6 +1,3 @@
-/**
- * Assembles the admission webhook from a verified copy, a port for the Kubernetes API server, and a port for probes.
- */
 import { certificatesIn, summaryOf, type LiveIdentity } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
@@ -52,10 +49,7 @@ export interface Admission {
   stop(): Promise<void>
 }
 
-/**
- * Starts the webhook, which answers from its stored copy at once. Throws CONFIG_INVALID and the errors of {@link
- * openCopy}.
- */
+/** The webhook answers from its stored copy at once. Throws CONFIG_INVALID and the errors of {@link openCopy}. */
 export async function startAdmission(options: AdmissionOptions): Promise<Admission> {
   const { tls, clientCa, elapsedMs, wallMs } = options
   const policyPath = `${policiesPrefix}${options.name}`
@@ -152,8 +146,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const current = reader.now()
     const { state } = current
     const stale = policyIfStale(current) !== null
-    // After a long downtime, stay unready for a few seconds: the other replicas are more current, and catching up is
-    // usually quick.
+    // After a long downtime, stay unready for a few seconds of catching up: other replicas are more current.
     const isCatchingUp = stale && elapsedMs() - startedMs < admissionLimits.catchUpMs
     const ofCopy = copy.status()
     const [own] = certificatesIn(tls.certificate)

@@ -5,7 +5,6 @@
 
 export interface Claim {
   readonly address: string
-  /** Called when the claim is evicted. */
   readonly evicted: () => void
 }
 
@@ -43,7 +42,7 @@ export class FairShare {
     if (amount > 0) this.add(claim, amount)
   }
 
-  /** Releases the claim and returns its amount. */
+  /** Returns the claim's amount. */
   release(claim: Claim): number {
     const holder = this.#holders.get(claim.address)
     const amount = holder?.claims.get(claim)

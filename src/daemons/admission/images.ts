@@ -61,7 +61,6 @@ export function isFieldPath(text: string): boolean {
   return text.split('.').every((step) => /^[\w-]+(\[\])?$/.test(step))
 }
 
-/** Lists every field that {@link imagesIn} reads. */
 export function fieldsReadFor({ podSpecs, images }: ImageFields): readonly string[] {
   const inPods = podSpecs.flatMap((spec) =>
     inPodSpec.flatMap(({ list, field }) => [`${spec}.${list}.name`, `${spec}.${list}.${field}`]),

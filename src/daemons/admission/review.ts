@@ -12,7 +12,6 @@ const nameLengthMax = 253
 export interface Review {
   readonly uid: string
   readonly operation: string
-  /** The kind as {@link kindName} writes it. */
   readonly kind: string
   readonly subResource: string
   /** Empty for an object that belongs to no namespace. */
@@ -27,7 +26,6 @@ export interface Review {
 
 export interface Answer {
   readonly allowed: boolean
-  /** A machine-readable reason. */
   readonly reason: string
   /** The reason for a denial, for people. Empty if the object is allowed. */
   readonly message: string

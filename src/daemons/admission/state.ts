@@ -27,15 +27,11 @@ export interface AdmissionState {
   readonly state: PolicyState
   readonly nowMs: number
   readonly ageMs: number
-  /**
-   * True if this process has waited in vain for a newer checkpoint, so a restart or a wrong clock does not explain the
-   * age.
-   */
+  /** This process has waited in vain for a newer checkpoint, so no restart or wrong clock explains the age. */
   readonly isCutOff: boolean
   approvalOf(key: DeploymentKey): Approval
 }
 
-/** Returns the policy if the copy is older than the policy allows, and otherwise null. */
 export function policyIfStale({ state, ageMs }: AdmissionState): Policy | null {
   return state.kind === 'active' && ageMs > state.policy.staleAfterMs ? state.policy : null
 }

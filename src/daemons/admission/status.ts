@@ -1,7 +1,4 @@
-/**
- * The webhook's probes and metrics. They are served over plain HTTP without a login, so they name no image or
- * namespace.
- */
+/** The probes and metrics are served over plain HTTP without a login, so they name no image or namespace. */
 import Fastify, { type FastifyInstance } from 'fastify'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { CountersignError } from '../../base/errors.js'

@@ -15,7 +15,6 @@ export function createWebhookServer(options: {
   readonly tls: LiveIdentity
   /** A CA in PEM. If set, callers need a client certificate from this CA. */
   readonly clientCa: string | undefined
-  /** Turns a request body into the response body. */
   readonly answer: (body: Buffer) => object
   /** Called when a request gets an HTTP error. The `failurePolicy` in Kubernetes then decides. */
   readonly refused: (status: number) => void

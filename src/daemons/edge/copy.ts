@@ -63,7 +63,6 @@ export interface CopyStatus {
   readonly viewAgeMs: number | null
   /** The time at which the nodes signed that checkpoint, by their clocks. */
   readonly viewSeenAt: number | null
-  /** The revision of the latest activation. */
   readonly revision: number
   readonly paths: number
   readonly above: {

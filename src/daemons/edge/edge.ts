@@ -36,10 +36,7 @@ export interface Edge {
   stop(): Promise<void>
 }
 
-/**
- * Starts an edge, which serves its stored copy at once. Throws CONFIG_INVALID, FILE_LIMIT and the errors of {@link
- * openCopy}.
- */
+/** The edge serves its stored copy at once. Throws CONFIG_INVALID, FILE_LIMIT and the errors of {@link openCopy}. */
 export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const { wallMs, level, http, grpc, failed } = options
   const { connectionsMax } = edgeApiLimits

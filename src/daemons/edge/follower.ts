@@ -27,7 +27,6 @@ interface FollowerPorts {
   readonly pace: Pace
 }
 
-/** The state of the upstream connection. */
 interface UpstreamState {
   /** The current upstream, or null while there is none. */
   readonly address: string | null
@@ -42,7 +41,6 @@ interface UpstreamState {
 export class Follower {
   readonly #ports: FollowerPorts
   readonly #stop = new AbortController()
-  /** Aborts the current watch. */
   #watchAbort = new AbortController()
   #address: string | null = null
   #sinceMs = 0

@@ -1,7 +1,4 @@
-/**
- * Decides which restores a copy accepts without the operator naming them: its current one, and a later one signed by
- * current keys.
- */
+/** A copy accepts two restores without an operator naming them: its own, and a later one signed by current keys. */
 import {
   beginningOf,
   checkRecovery,
@@ -31,10 +28,7 @@ export function restoreIn(proof: Uint8Array | null | undefined): RestoreDocument
 /** An honest restore may be prepared while the old cluster still runs for some hours. */
 const overlapMs = 24 * 60 * 60_000
 
-/**
- * Returns true if the old cluster was still signing checkpoints long after the restore was prepared, so the restore was
- * probably abandoned.
- */
+/** A restore was probably abandoned if the old cluster still signed checkpoints long after it was prepared. */
 export function isAbandoned({ body }: RestoreDocument, checkpointAtMs: number): boolean {
   return checkpointAtMs > body.at + overlapMs
 }

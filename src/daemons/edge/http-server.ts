@@ -77,7 +77,6 @@ export function createEdgeServer(options: {
   return server
 }
 
-/** The status of an edge, as `GET /status` shows it. */
 export interface EdgeStatus extends CopyStatus {
   readonly watchers: number
   /** The certificate of the gRPC port, or null without one. */

@@ -95,10 +95,7 @@ export class KnownLog {
 
 const nothing: TreeChange = { written: [], gone: [] }
 
-/**
- * Parses and verifies an upstream's checkpoint. Throws CHECKPOINT_MALFORMED, CHECKPOINT_INVALID or
- * CHECKPOINT_UNDECIDED.
- */
+/** Throws CHECKPOINT_MALFORMED, CHECKPOINT_INVALID or CHECKPOINT_UNDECIDED. */
 export function certifiedCheckpoint(policy: TrustPolicy, bytes: Uint8Array): Certified {
   const note = parseNote(bytes)
   const checkpoint = note.kind === 'ok' ? parseCheckpoint(note.value.text) : note

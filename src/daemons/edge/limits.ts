@@ -3,7 +3,6 @@
 export const watchersMax = 20_000
 /** Leaves connections for probes and scrapers when the reader limit is reached. */
 export const httpConnectionsMax = watchersMax + 256
-/** The timeout for an upstream's answer. */
 export const answerMs = 5_000
 /** Idle nodes cosign a checkpoint every 90 s. If the view is older than this, the edge tries another upstream. */
 export const staleMs = 150_000
@@ -14,11 +13,9 @@ export const refusedForMs = 5_000
 export const refusalKeptMs = 30_000
 
 export interface Pace {
-  /** The interval between requests for the latest checkpoint. */
   readonly checkpointEveryMs: number
   /** The pause after a watch has ended or an answer was refused. */
   readonly followAgainMs: number
-  /** Overrides {@link refusedForMs}. */
   readonly refusedForMs?: number
 }
 

@@ -1,4 +1,3 @@
-/** The keys and encodings of the records that an edge stores. */
 import { type Path, type ProposeBody } from '../../approval/index.js'
 import type { TreeChange, TreeStep } from '../../audit/index.js'
 import {
@@ -126,7 +125,6 @@ export function latestChange({ latest }: View, restored: Restored | null): strin
   return newestOf(restored.entries)
 }
 
-/** Returns the id of the change that wrote the newest of these entries. */
 export function newestOf(entries: readonly EntryView[]): string {
   let newest: EntryView | undefined
   for (const entry of entries) {

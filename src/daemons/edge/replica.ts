@@ -57,7 +57,6 @@ import {
 } from './records.js'
 import { View, type Restored } from './view.js'
 
-/** An activation whose receipt has been verified. */
 export interface ProvenBatch extends WatchBatch {
   readonly receipt: Uint8Array
 }
@@ -138,7 +137,7 @@ export class Replica {
     this.#switched = parts.switched
   }
 
-  /** Loads the replica from its store. Throws STORE_DAMAGED. */
+  /** Throws STORE_DAMAGED. */
   static async read(options: ReplicaOptions): Promise<Replica> {
     const { store, genesis, clusterId, trust, completed, refreshed = () => undefined } = options
     const restore = await heldRestore(store, trust)
@@ -204,7 +203,6 @@ export class Replica {
     return this.#log.prove(BigInt(first), BigInt(second))
   }
 
-  /** Returns the receipt of a change, or null if none is stored. */
   receipt(changeId: string): Promise<Uint8Array | null> {
     return this.#store.get(keys.receipt(changeId))
   }
@@ -297,7 +295,6 @@ export class Replica {
     })
   }
 
-  /** Records that the upstream has sent everything up to this revision. */
   progressed(revision: number): Promise<void> {
     return this.#enqueue(() => {
       this.#sentUpTo = Math.max(this.#sentUpTo, revision)
@@ -305,7 +302,6 @@ export class Replica {
     })
   }
 
-  /** Resolves when all queued updates have finished. */
   async settled(): Promise<void> {
     await this.#last
   }
@@ -349,7 +345,6 @@ export class Replica {
   }
 }
 
-/** Returns the deletions that remove all records of an ended log. */
 async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
   for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
@@ -358,10 +353,7 @@ async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   return before
 }
 
-/**
- * Returns the name of the restore that the stored copy belongs to. The copy of a drill is deleted unless the operator
- * names that drill.
- */
+/** Returns the name of the stored copy's restore. The copy of a drill is deleted unless the operator names it. */
 async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
   const key = keys.receipt(restoreProofId)
   const own = await store.get(key)

@@ -132,7 +132,6 @@ export class View {
     return this.#entries.get(path)
   }
 
-  /** Returns true if the path once had a value and has none now. */
   isDeleted(path: Path): boolean {
     return this.#writtenAt.has(path) && !this.#entries.has(path)
   }
@@ -224,7 +223,6 @@ export class View {
   }
 }
 
-/** Returns the index of the first batch after this revision. */
 function firstAfter(batches: readonly WatchBatch[], revision: number): number {
   let [low, high] = [0, batches.length]
   while (low < high) {

@@ -1,4 +1,3 @@
-/** Reads the configuration under a prefix, and follows its changes. */
 import { isAtOrBelow, readSealedFor } from '../../approval/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import {

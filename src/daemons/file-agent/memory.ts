@@ -52,10 +52,7 @@ export class Memory {
     this.loss = loss
   }
 
-  /**
-   * Opens the memory file. A missing or damaged one means a first start: the files are written once the cluster
-   * answers.
-   */
+  /** A missing or damaged file means a first start: the service's files are written once the cluster answers. */
   static async open(file: string, belongsTo: readonly string[]): Promise<Memory> {
     const of = belongsTo.join(' ')
     const nothing = { of, revision: 0, values: {}, taken: {}, former: [] }
@@ -115,7 +112,6 @@ export class Memory {
     })
   }
 
-  /** Writes the memory file if anything has changed. */
   async keep(): Promise<void> {
     if (!this.#isWritten) await this.#write(this.#stored)
   }
@@ -149,10 +145,7 @@ export class Memory {
   }
 }
 
-/**
- * Renames the file instead of overwriting it, because the plan may name an unrelated file by mistake. Returns the text
- * for the warning.
- */
+/** Renames the file, because the plan may name an unrelated one by mistake. Returns the text for the warning. */
 async function setAside(file: string, why: string): Promise<string> {
   const kept = `${file}.broken`
   return rename(file, kept).then(
@@ -161,7 +154,7 @@ async function setAside(file: string, why: string): Promise<string> {
   )
 }
 
-/** Parses a memory file. Returns null if it is not in the format that {@link Memory} writes. */
+/** Returns null if the text is not in the format that {@link Memory} writes. */
 function storedIn(text: string): Stored | null {
   let stored: Partial<Stored> | null
   try {

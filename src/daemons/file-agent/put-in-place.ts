@@ -113,10 +113,7 @@ function reloadFailed({ service, reload }: Plan, first: string, second: string |
   return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`)
 }
 
-/**
- * Runs the service's reload command without a shell, with its output going to stderr. Returns null on success, and
- * otherwise a description of the failure.
- */
+/** Runs without a shell, with output to stderr. Returns null on success, or a description of the failure. */
 export function runReload(
   { program, parameters, folder, timeoutMs }: Reload,
   env: Readonly<NodeJS.ProcessEnv>,

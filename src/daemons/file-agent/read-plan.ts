@@ -15,7 +15,6 @@ export interface Plan {
   readonly reload?: Reload
   /** The content of the service's identity file. If absent, sealed values stay sealed. */
   readonly identities?: string
-  /** The path of the agent's memory file. */
   readonly memory: string
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
@@ -104,7 +103,7 @@ async function memoryFile(plan: string, given: string | undefined): Promise<stri
   return isFolder ? path.join(place, name) : place
 }
 
-/** Reads a template and keeps its line endings for the service. */
+/** Keeps the template's line endings for the service. */
 async function readTemplate(file: string): Promise<string> {
   const decoded = decodeText(await readBytes(file), { keepsLineEnds: true })
   if (decoded.kind === 'refused') throw badInput(`${file} ${decoded.why}.`)

@@ -324,7 +324,6 @@ interface Scope {
   readonly item?: { readonly name: string; readonly value: Json }
 }
 
-/** Returns undefined if the reference has no value. */
 function lookUp(scope: Scope, { from, keys }: Reference): Json | undefined {
   let found: Json | undefined
   if (from === 'name' || from === 'value') found = scope.item?.[from]

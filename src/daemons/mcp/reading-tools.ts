@@ -1,4 +1,3 @@
-/** The tools that read the configuration, changes and history. */
 import { isSystemPath, openStates, type ChangeState } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
@@ -148,7 +147,6 @@ async function readAt(client: CountersignClient, path: string) {
   }
 }
 
-/** The tools for incidents and receipts. */
 export function evidenceTools(access: ClusterAccess, client: CountersignClient): readonly Tool[] {
   return [
     defineTool<{ readonly limit: number }>({

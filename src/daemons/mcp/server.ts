@@ -50,10 +50,7 @@ export async function serve(streams: Streams, offer: ServerFeatures): Promise<vo
 /** The lists do not change while the process runs, so clients may cache them. */
 const cacheable = { ttlMs: 3_600_000, cacheScope: 'private' } as const
 
-/**
- * Uses request handlers instead of `registerTool`, because our tools check their own arguments and word errors for a
- * model.
- */
+/** Avoids `registerTool`, because our tools check their own arguments and word errors for a model. */
 function serverOf({ version, instructions, tools, resources, explain }: ServerFeatures): McpServer {
   const identity = { name: 'countersign', title: 'Countersign', version }
   const whole = new McpServer(identity, {

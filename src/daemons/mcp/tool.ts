@@ -1,4 +1,3 @@
-/** Defines a tool: its description for the model, the check of its arguments, and its action. */
 import { Ajv, type ErrorObject } from 'ajv'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import type { Json, JsonObject } from '../../signing/index.js'
@@ -29,7 +28,6 @@ export type Explain = (error: CountersignError) => {
 export interface Caller {
   /** The name that the client gives itself. */
   readonly name: string
-  /** Aborted when the client cancels the request. */
   readonly signal: AbortSignal
   readonly explain: Explain
 }

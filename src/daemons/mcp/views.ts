@@ -245,10 +245,7 @@ export class SeenRevisions {
   }
 }
 
-/**
- * Lists the revisions that a proposal depends on. A revised change is listed under its id, which cannot clash with a
- * path.
- */
+/** The revisions that a proposal depends on. A revised change is listed under its id, which is never a path. */
 function positionsOf({
   changeId,
   revision,

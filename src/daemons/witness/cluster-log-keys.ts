@@ -1,4 +1,3 @@
-/** Reads from genesis the keys with which a cluster's nodes sign checkpoints. */
 import { decodeGenesis } from '../../approval/index.js'
 import { createMachine } from '../../state-machine/index.js'
 import { encodeVerifierKey, noteKeyTypes, verifierKey } from '../../signing/index.js'
