@@ -1,7 +1,6 @@
 /**
- * Which nodes stay dead in the liveness phase: any, as long as the rest has a majority of every
- * configuration that may still count, those of tails that were never committed and of entries on their
- * way among them.
+ * Chooses the nodes that stay down in the liveness phase. The rest must be a majority of every configuration that may
+ * still matter, including those in uncommitted log tails and in messages in flight.
  */
 import {
   configurationOf,
@@ -14,20 +13,20 @@ import type { SeededRandom } from '../../support/random.js'
 
 type Seen = Pick<Oracles, 'committed' | 'uncommittedConfigurations'>
 
-/** Of the committed entries; empty voters when the founding configuration is still in force. */
+/** Returns the last committed configuration, or an empty one if the initial configuration was never changed. */
 export function lastCommitted({ committed }: Pick<Seen, 'committed'>): Configuration {
   const last = committed.findLast(({ entry }) => entry.kind === 'configuration')
   const decoded = last === undefined ? null : decodeConfiguration(last.entry.payload)
   return decoded ?? configurationOf([])
 }
 
-/** `configurations`: what a node goes by, in memory and on its disk. */
+/** `configurations` are those that the node uses, in memory and on disk. */
 export interface CountingNode {
   readonly id: string
   readonly configurations: readonly Configuration[]
 }
 
-/** Have those that are well a majority of every configuration that may still count? */
+/** Returns true if the healthy nodes are a majority of every configuration that may still matter. */
 export function isServable(
   nodes: readonly CountingNode[],
   seen: Seen,
@@ -50,8 +49,8 @@ export function isServable(
 }
 
 /**
- * `lost`: those that count as dead already. `wanted`: what the cluster may still be told to turn
- * into, and is not in any log yet. `leastAlive`: as many as may be stay dead.
+ * `lost` are nodes that already count as down. `wanted` are requested configurations that are in no log yet. With
+ * `leastAlive`, as many nodes as possible stay down.
  */
 export function chooseFrozen(
   nodes: readonly CountingNode[],

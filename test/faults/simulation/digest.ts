@@ -1,4 +1,4 @@
-/** A running hash of everything that happens: two runs of one seed must end at the same value. */
+/** A running hash of all events. Two runs of one seed must end with the same value. */
 export class EventDigest {
   private a = 0x811c9dc5
   private b = 0x9e3779b9
@@ -13,7 +13,7 @@ export class EventDigest {
         }
       } else {
         this.mix(Math.floor(value))
-        // Virtual times have fractions; they count too.
+        // Virtual times are fractional, so the fraction is hashed too.
         this.mix(Math.floor((value % 1) * 4294967296))
       }
     }

@@ -1,7 +1,7 @@
 /**
- * One node's disk: writes in order, one at a time, each atomic. A crash loses what was not synced,
- * except that the write under way may have reached the disk without anybody having heard of it.
- * Snapshots are whole or absent; one that was fetched may stand there before the log is cut for it.
+ * One node's disk. Writes are atomic and run one at a time, in order. A crash loses unsynced writes, except that the
+ * one in progress may survive without being reported. Snapshots are atomic too, and a fetched one may be stored before
+ * the log is truncated for it.
  */
 import {
   decodeConfiguration,
@@ -35,16 +35,16 @@ export class Disk {
   snapshot: SavedSnapshot
   slow = false
   slowMeanMs = 800
-  /** Of the write under way. */
+  /** When the write in progress started, or null if there is none. */
   writingSinceMs: number | null = null
-  /** Hears how long each write took. */
+  /** Called with the duration of each write. */
   wrote: (ms: number) => void = () => undefined
   private readonly options: SimulationOptions
   private readonly schedule: Schedule
   private readonly random: SeededRandom
   private queue: { readonly effect: PersistEffect; readonly done: () => void }[] = []
   private writing = false
-  /** Completions of a process that is gone reach nobody. */
+  /** Incremented at each crash, so that completions for the previous process are dropped. */
   private life = 0
   private staleHardState: HardState = this.hardState
 
@@ -65,7 +65,7 @@ export class Disk {
     if (!this.writing) this.startNext()
   }
 
-  /** Writes a snapshot beside everything else; `done` when it is synced and verified. */
+  /** Writes a snapshot concurrently with the log. `done` is called once it is synced and verified. */
   save(snapshot: SavedSnapshot, done: () => void): void {
     const { life } = this
     this.schedule.after(this.latencyMs() * 3, () => {
@@ -75,7 +75,7 @@ export class Disk {
     })
   }
 
-  /** Is this entry on the disk for certain, itself or behind a snapshot? */
+  /** Returns true if the entry is durable, in the log or covered by a snapshot. */
   holds(entry: Entry): boolean {
     if (entry.index <= this.anchor.index) return true
     return this.entries[entry.index - this.anchor.index - 1]?.term === entry.term
@@ -85,7 +85,7 @@ export class Disk {
     return this.anchor.index + this.entries.length
   }
 
-  /** Of the last configuration entry, else of the snapshot. */
+  /** The last configuration in the log, or else that of the snapshot. */
   get configuration(): Configuration {
     const entry = this.entries.findLast(({ kind }) => kind === 'configuration')
     const decoded = entry === undefined ? null : decodeConfiguration(entry.payload)
@@ -93,8 +93,8 @@ export class Disk {
   }
 
   /**
-   * What every start does first: a snapshot whose install the crash cut off is installed now. It
-   * holds committed state only, whoever leads today.
+   * Finishes a snapshot install that a crash interrupted, as every start does first. That is safe under any leader,
+   * because a snapshot holds only committed state.
    */
   finishInstall(): void {
     const { meta } = this.snapshot
@@ -122,7 +122,7 @@ export class Disk {
     if (this.options.mutant === 'disk forgets synced votes') {
       const term = this.staleHardState.term
       const last = this.entries.at(-1)
-      // As old as it can be without contradicting the log beside it.
+      // Reverts the hard state only if that does not contradict the log.
       if (last === undefined || last.term <= term) {
         this.hardState = { ...this.staleHardState, commit: logIndex(0) }
       }

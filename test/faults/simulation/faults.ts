@@ -1,4 +1,4 @@
-/** What goes wrong, and when. Each class of faults has its own clock; the options switch it on. */
+/** Injects faults at the core level. Each class of fault has its own timer, and is enabled by the options. */
 import type { NodeId, RaftTiming } from '../../../src/raft/index.js'
 import { majorityOf } from '../../../src/raft/majority.js'
 import type { Network } from './network.js'
@@ -7,14 +7,14 @@ import type { SeededRandom } from '../../support/random.js'
 import type { Schedule } from './schedule.js'
 import { electionTicksMax, electionTicksMin, refusalTicksMax, type SimNode } from './sim-node.js'
 
-/** As of every start. */
+/** The timing that every node starts with. */
 const startTiming: RaftTiming = {
   ...{ electionTicksMin, electionTicksMax, refusalTicksMax },
   ...{ turnTicks: 2, restTicks: 0, doubtTicks: 0, yields: false },
 }
 
 export class Faults {
-  /** Of each class. */
+  /** The number of faults per class. */
   readonly counts = new Map<string, number>()
   /** Machines that never come back. */
   readonly lost = new Set<NodeId>()
@@ -33,7 +33,7 @@ export class Faults {
     random: SeededRandom,
     network: Network,
     nodes: readonly SimNode[],
-    /** Would the others still be a majority, whatever is in force? */
+    /** Returns true if the other nodes are still a majority of every configuration that may apply. */
     canLose: (ids: ReadonlySet<NodeId>) => boolean,
   ) {
     this.options = options
@@ -100,13 +100,13 @@ export class Faults {
     this.every('retime', options.retimeEveryMs, () => {
       this.random.pick(this.nodes).post({ kind: 'retime', timing: this.anyTiming() })
     })
-    // Only a timing that was measured has rests and doubts.
+    // Tied to retiming, because only a measured timing has nonzero `restTicks` and `doubtTicks`.
     this.every('leader wanted', options.retimeEveryMs / 4, () => {
       this.random.pick(this.nodes).post({ kind: 'leaderWanted' })
     })
   }
 
-  /** Ends every fault. The nodes in `frozen` stay dead; the others are whole and connected. */
+  /** Ends all faults. The `frozen` nodes stay down, and all others are started and connected. */
   heal(frozen: ReadonlySet<NodeId>): void {
     this.over = true
     this.network.faulty = false
@@ -154,7 +154,7 @@ export class Faults {
   }
 
   private lose(node: SimNode): void {
-    // Without a majority nobody could be replaced.
+    // Nodes that are down count as lost, because replacing a member needs a live majority.
     const down = this.nodes.filter(({ alive }) => !alive).map(({ id }) => id)
     if (!this.canLose(new Set([...down, node.id]))) return
     const isForGood = this.random.chance(0.5)
@@ -162,14 +162,14 @@ export class Faults {
     this.crash([node], this.random.between(5_000, 20_000))
   }
 
-  /** Any voters and learners: one swapped for another, growth, or something else altogether. */
+  /** Requests a random set of voters and learners, which may swap one node, add some or replace all. */
   private changeMembership(): void {
     const { random, nodes } = this
     const leader = this.nodes.find((node) => node.facts?.role === 'leader')
     if (leader === undefined) return
     const ids = nodes.map(({ id }) => id)
     const voters = random.sample(ids, random.int(1, Math.min(7, ids.length)))
-    // Nobody hands a cluster over to machines that are gone.
+    // An operator would not hand the cluster to machines that are gone.
     const alive = voters.filter((id) => !this.lost.has(id))
     if (alive.length < majorityOf(voters.length)) return
     const rest = ids.filter((id) => !voters.includes(id))
@@ -199,7 +199,7 @@ export class Faults {
       this.crash([leader], this.random.between(1, 1_500))
       return
     }
-    // It may still reach some: what it writes in this term lies on a few logs only.
+    // The leader may still reach some nodes, so its entries of this term land on only a few logs.
     const others = this.nodes.filter((node) => node !== leader)
     for (const other of this.random.sample(others, this.random.int(1, others.length))) {
       this.network.cutLink(leader.id, other.id)
@@ -210,7 +210,7 @@ export class Faults {
     })
   }
 
-  /** The port of a dead process refuses whoever reaches its machine. */
+  /** Connections to a dead process are refused for every node that can reach its machine. */
   private refuse(dead: SimNode): void {
     for (const node of this.nodes) {
       if (node === dead || this.network.isCut(node.id, dead.id)) continue

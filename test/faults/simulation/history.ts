@@ -1,22 +1,21 @@
 /**
- * Linearizability of registers when the order of the writes is known: it is the log. Each operation
- * has a place in that order: a write its own index, a read that of the write it saw. What was
- * completed before an operation began must have an earlier place in the same register; so a stale
- * read, a lost write and a value that comes back are all found.
+ * Checks the linearizability of registers, using the log as the known order of writes. A write's position is its log
+ * index, and a read's is that of the write it saw. No operation may come before one on the same register that completed
+ * before it began. This finds stale reads, lost writes and values that reappear.
  */
 export class HistoryViolation extends Error {
   override readonly name = 'HistoryViolation'
 }
 
 export class History {
-  /** Of each register: the furthest place that somebody was told of. */
+  /** For each register, the highest position that any client has observed. */
   private readonly known = new Map<number, number>()
   private readonly placeOfValue = new Map<number, number>([[0, 0]])
   private readonly invoked = new Set<number>([0])
   writesAcknowledged = 0
   readsAnswered = 0
 
-  /** Taken when an operation begins; its place must not be before this. */
+  /** Returns the lowest position that an operation which begins now may observe. */
   begin(key: number): number {
     return this.known.get(key) ?? 0
   }
@@ -25,7 +24,7 @@ export class History {
     this.invoked.add(value)
   }
 
-  /** An entry was committed with this value. */
+  /** Records that the write of this value was committed. */
   committed(index: number, value: number): void {
     const before = this.placeOfValue.get(value)
     if (before !== undefined && before !== index) {

@@ -1,4 +1,4 @@
-/** One seed as work for a thread, and what comes of it. Plain data: it crosses threads. */
+/** One seed as a job for a worker thread, and its result. Both are plain data, so that they can cross threads. */
 import { isDeepStrictEqual } from 'node:util'
 import { failureKind, levels, type LevelName, type Options, type RunReport } from './level.js'
 import { OracleViolation } from './oracles.js'
@@ -9,7 +9,7 @@ export interface Job {
   readonly seed: number
   readonly change: Options
   readonly shrinks: boolean
-  /** Run the seed a second time: everything must be the same. */
+  /** Runs the seed twice and requires identical reports. */
   readonly isTwice?: boolean
 }
 
@@ -19,7 +19,7 @@ export interface Failure {
   readonly kind: string
   /** Every option of the run that failed. */
   readonly options: Options
-  /** What to change about the seed's options for the smallest run that fails in the same way. */
+  /** The option overrides for the smallest run found that fails in the same way. */
   readonly shrunk: Options
   readonly shrinkRuns: number
 }
@@ -57,7 +57,7 @@ export async function work(job: Job): Promise<Done> {
   }
 }
 
-/** Without this, no failure could be replayed. */
+/** Checks determinism, without which no failure could be replayed. */
 function mustBeSame(first: RunReport, second: RunReport): void {
   if (isDeepStrictEqual(first, second)) return
   throw new OracleViolation('a seed gives the same events each time', { first, second })

@@ -1,8 +1,7 @@
 /**
- * The two levels of the simulation, behind one face. `core` runs the consensus core alone: hundreds
- * of virtual seconds a second, so it meets rare orders of events that the other would need days for.
- * `cluster` runs the whole node (loop, machine, stores' contract, clients): fewer seeds, more of the
- * program.
+ * A common interface to the two levels of the simulation. `core` runs only the Raft core, at hundreds of virtual
+ * seconds per second, so it reaches rare interleavings that would take the other level days. `cluster` runs whole nodes
+ * (loop, state machine, store contracts, clients), covering more code with fewer seeds.
  */
 import type { Operation } from '../../../cluster/chaos/linearizability/index.js'
 import { clusterOptionsFromSeed } from './cluster/options.js'
@@ -13,13 +12,13 @@ import { simulate, type Report } from './simulate.js'
 export type LevelName = 'core' | 'cluster'
 
 export type OptionValue = number | string | boolean | null
-/** Options by name, as JSON can carry them. */
+/** Options by name, as JSON values. */
 export type Options = Readonly<Record<string, OptionValue>>
 
 /** What every run reports, whatever the level. */
 export interface RunReport {
   readonly seed: number
-  /** Of all events: two runs of one seed must end at the same value. */
+  /** The hash of all events. Two runs of one seed must give the same value. */
   readonly digest: string
   readonly events: number
   readonly virtualMs: number
@@ -27,7 +26,7 @@ export interface RunReport {
   readonly faults: Readonly<Record<string, number>>
   /** How often each named rare path was taken. */
   readonly sites: Readonly<Record<string, number>>
-  /** Figures of this level alone. */
+  /** Further counts that are specific to the level. */
   readonly more: Readonly<Record<string, number>>
 }
 
@@ -35,16 +34,16 @@ export type TellHistory = (history: readonly Operation[]) => void
 
 export interface Level {
   readonly name: LevelName
-  /** Every option that the seed gives, with `change` on top. */
+  /** Returns all options of the seed, overridden by `change`. */
   options(seed: number, change: Options): Options
-  /** Rejects with what an oracle found. `tellHistory`: hears what clients did and saw, at the end. */
+  /** Rejects with an oracle's violation. At the end, `tellHistory` is called with the clients' history. */
   run(seed: number, change: Options, tellHistory?: TellHistory): Promise<RunReport>
 }
 
 const core: Level = {
   name: 'core',
   options: (seed, change) => ({ ...optionsFromSeed(seed, change) }),
-  // What is thrown in a promise's executor rejects it.
+  // The executor turns a synchronous throw into a rejection.
   run: (seed, change) =>
     new Promise((resolve) => {
       resolve(coreReport(simulate(seed, change)))
@@ -104,7 +103,7 @@ const cluster: Level = {
 
 export const levels: Readonly<Record<LevelName, Level>> = { core, cluster }
 
-/** What kind of failure it is: the sentence without the facts behind it. */
+/** Returns the kind of a failure: its message without the details. */
 export function failureKind(thrown: unknown): string {
   const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
   const message = inner instanceof Error ? inner.message : String(inner)

@@ -1,4 +1,4 @@
-/** A node's log as an observer follows it, from what the node tells its disk. */
+/** A copy of a node's log for the oracles, built from the node's disk writes. */
 import type {
   Configuration,
   Entry,
@@ -8,7 +8,7 @@ import type {
 } from '../../../src/raft/index.js'
 import { majorityOf } from '../../../src/raft/majority.js'
 
-/** What an effect, or a batch of a log store, does to the log. */
+/** The part of a persist effect or log store batch that changes the log. */
 export type LogChange = Pick<PersistEffect, 'install' | 'truncateAfter' | 'entries' | 'purgeTo'>
 
 export class LogView {
@@ -49,7 +49,7 @@ export class LogView {
   }
 }
 
-/** Do those for which `holds` is true make a majority, of both halves while joint? */
+/** Returns true if the nodes for which `holds` is true are a majority, of both voter sets in a joint configuration. */
 export function isQuorum(configuration: Configuration, holds: (id: NodeId) => boolean): boolean {
   const { voters, outgoing } = configuration
   return [voters, outgoing].every(

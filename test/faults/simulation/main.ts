@@ -1,7 +1,7 @@
 /**
- * `npm run simulate`: many seeds of the deterministic simulation, or one of them again. The last line
- * sums up. Exit code 0: every seed passed; 1: one failed, a replay was not the same twice, or 200
- * seeds and more left out a rare path; 2: the arguments are wrong.
+ * `npm run simulate`: runs many seeds of the deterministic simulation, or replays one. The last line is a summary.
+ * Exits with 1 if a seed failed, a replay was not deterministic, or a run of 200 or more seeds missed a rare path.
+ * Exits with 2 for invalid arguments.
  */
 import { execFileSync } from 'node:child_process'
 import { availableParallelism } from 'node:os'
@@ -40,7 +40,7 @@ interface Arguments {
   readonly json: boolean
 }
 
-/** Null when the usage is asked for. */
+/** Returns null for `--help`. */
 function readArguments(): Arguments | null {
   const { values } = parseArgs({
     options: {
@@ -136,7 +136,7 @@ async function campaign(level: LevelName, args: Arguments): Promise<Campaigned> 
   return { passed: totals.failures === 0 && neverTaken.length === 0, totals }
 }
 
-/** Processor time counts as well: beside other programs, real time says little of this one. */
+/** Also measures processor time, because real time says little on a busy machine. */
 function stopwatch(): () => Spent {
   const startedAtMs = performance.now()
   const before = process.cpuUsage()
@@ -146,7 +146,7 @@ function stopwatch(): () => Spent {
   }
 }
 
-/** One level after the other; what they did together is said last. */
+/** Runs the levels in turn, and prints their combined summary last. */
 async function campaigns(args: Arguments): Promise<boolean> {
   const spent = stopwatch()
   const sum = new Totals()
@@ -156,7 +156,7 @@ async function campaigns(args: Arguments): Promise<boolean> {
     sum.join(done.totals)
     passed = done.passed && passed
   }
-  // A single level has said it already.
+  // A single level has already printed its summary.
   if (args.levels.length > 1) {
     if (args.json) console.log(JSON.stringify({ level: 'both', ...sum.json(spent()) }))
     else console.log(sum.line('both', spent()))
@@ -190,7 +190,7 @@ function commit(): string {
       stdio: ['ignore', 'pipe', 'ignore'],
     }).trim()
   } catch {
-    // Outside of a checkout there is no commit to name.
+    // There is no commit outside a git checkout.
     return 'unknown'
   }
 }
@@ -210,7 +210,7 @@ async function main(): Promise<number> {
   try {
     return (await (args.replay ? replays(args) : campaigns(args))) ? 0 : 1
   } catch (thrown) {
-    // A thread that failed: no seed can be blamed, and nothing of the run counts.
+    // A worker thread failed. No seed is at fault, and the whole run is invalid.
     console.error(thrown)
     console.log('FAILED: the simulation itself ended')
     return 1

@@ -1,4 +1,6 @@
-/** Messages between nodes: late, lost, repeated, overtaken, or cut off, in either direction. */
+/**
+ * The network between nodes. Messages may be delayed, lost, duplicated or reordered, and links cut in either direction.
+ */
 import type { Message, NodeId } from '../../../src/raft/index.js'
 import type { EventDigest } from './digest.js'
 import type { SimulationOptions } from './options.js'
@@ -15,9 +17,9 @@ export class Network {
   private readonly digest: EventDigest
   /** Directed links, `from>to`, that let nothing through. */
   private readonly cut = new Set<string>()
-  /** What is added to the delay of everything that a node sends or is sent. */
+  /** Extra delay for all messages to or from a node. */
   readonly lateMs = new Map<NodeId, number>()
-  /** Delivery on one link is in order, as on a stream, unless a message is let be overtaken. */
+  /** The latest delivery time per link. It keeps delivery in order, as on a stream, except for reordered messages. */
   private readonly lastAtMs = new Map<string, number>()
 
   constructor(
@@ -45,7 +47,7 @@ export class Network {
     }
   }
 
-  /** Anything else that nodes tell each other, on the same way. */
+  /** Calls `arrive` after the link's delay, unless the link is cut. Also carries traffic other than Raft messages. */
   carry(from: NodeId, to: NodeId, arrive: () => void): void {
     const { random, options, schedule } = this
     const link = `${from}>${to}`
@@ -64,13 +66,13 @@ export class Network {
     })
   }
 
-  /** How long a fetch takes: a request, and an answer that is large. */
+  /** Returns the duration of a snapshot fetch: a request and a large response. */
   fetchMs(): number {
     const { delayMinMs, delayMeanMs } = this.options
     return 2 * (delayMinMs + delayMeanMs) + this.random.between(0, 400)
   }
 
-  /** May a transfer that is under way come to nothing? */
+  /** Decides at random whether a running transfer fails. */
   loses(): boolean {
     return this.faulty && this.random.chance(this.options.dropChance)
   }
@@ -87,7 +89,7 @@ export class Network {
     this.cut.delete(`${from}>${to}`)
   }
 
-  /** Returns the links that are whole again. */
+  /** Restores all cut links and returns them. */
   heal(): string[] {
     const healed = [...this.cut]
     this.cut.clear()

@@ -1,6 +1,6 @@
 /**
- * One seed again, in this thread, so that a debugger finds it: twice, and every event of both runs
- * must be the same. A run that fails the same way twice is the same, and has failed all the same.
+ * Replays one seed in the main thread, where a debugger can reach it. The seed runs twice, and both runs must have
+ * identical events. A run that fails the same way twice is deterministic, but still a failure.
  */
 import { writeFileSync } from 'node:fs'
 import { formatHistory, type Operation } from '../../../cluster/chaos/linearizability/index.js'
@@ -10,7 +10,7 @@ export interface OneSeed {
   readonly level: LevelName
   readonly seed: number
   readonly change: Options
-  /** Where the history of the clients goes, as JSON lines; of a run that fails, as far as it came. */
+  /** The file for the clients' history, as JSON lines. A failed run writes the history up to the failure. */
   readonly historyFile: string | undefined
 }
 
@@ -19,7 +19,7 @@ interface Outcome {
   readonly text: string
 }
 
-/** Prints what happened; the last line sums up. */
+/** Prints the outcome, with a summary on the last line. */
 export async function replay({
   level: name,
   seed,

@@ -1,11 +1,11 @@
 /**
- * One seed gives every parameter of a run. Swarm testing (Groce et al., ISSTA 2012): each seed
- * switches whole classes of faults off, since faults of one class can hide bugs of another.
+ * Derives every parameter of a run from one seed. Swarm testing (Groce et al., ISSTA 2012): each seed turns off whole
+ * classes of faults, because faults of one class can hide bugs that another would expose.
  */
 import { attritionOf } from './attrition.js'
 import { SeededRandom } from '../../support/random.js'
 
-/** Ways to break the world on purpose, to see the oracles catch it. */
+/** Deliberate bugs in the simulation, which show that the oracles catch them. */
 export type Mutant =
   | 'disk forgets synced votes'
   | 'disk loses synced entries'
@@ -25,10 +25,10 @@ export interface SimulationOptions {
   readonly delayMeanMs: number
   readonly dropChance: number
   readonly duplicateChance: number
-  /** A message may be overtaken: an extra delay for some. */
+  /** The chance that a message gets an extra delay, so that later ones overtake it. */
   readonly reorderChance: number
 
-  /** Mean time between faults of each class; 0: the class is off. */
+  /** The mean time between faults of each class. 0 turns the class off. */
   readonly partitionEveryMs: number
   readonly asymmetric: boolean
   readonly crashEveryMs: number
@@ -39,33 +39,33 @@ export interface SimulationOptions {
   readonly stallEveryMs: number
   readonly slowDiskEveryMs: number
   readonly transferEveryMs: number
-  /** Crashes or cuts off whoever leads: logs diverge, and old terms leave tails behind. */
+  /** Crashes or cuts off the leader, so that logs diverge and old terms leave uncommitted tails. */
   readonly strikeLeaderEveryMs: number
   readonly distrustEveryMs: number
-  /** A node takes another timing for right, or fares badly. */
+  /** A node switches to a random timing, and may consider itself unhealthy. */
   readonly retimeEveryMs: number
-  /** A machine dies that the others can do without: for good, or until it comes back far behind. */
+  /** A machine that the cluster can spare goes down, for good or until it is far behind. */
   readonly lossEveryMs: number
-  /** Members replaced, machines dead for good and short logs together (attrition.ts). */
+  /** Combines replaced members, permanently lost machines and short logs (attrition.ts). */
   readonly attrition: boolean
-  /** Nobody lives in the healed phase but those without whom there would be no majority. */
+  /** Only a bare majority is alive in the healed phase. */
   readonly leastAlive: boolean
-  /** Other voters and learners are asked for; `spares` nodes wait to be admitted. */
+  /** Requests a random membership change. `spares` extra nodes wait to be admitted. */
   readonly membershipEveryMs: number
   readonly spares: number
-  /** Applied entries between two snapshots; 0: the log is never cut. */
+  /** Applied entries between two snapshots. With 0 the log is never compacted. */
   readonly snapshotEveryEntries: number
   readonly keptEntries: number
 
   readonly diskMeanMs: number
-  /** A write under way at a crash may be on the disk all the same. */
+  /** The chance that a write in progress during a crash still reaches the disk. */
   readonly unsyncedSurvivesChance: number
   readonly clockDrift: number
 
   readonly clients: number
   readonly thinkMs: number
   readonly keys: number
-  /** Small windows and limits, so that flow control takes part. */
+  /** Uses small windows and limits, to exercise flow control. */
   readonly tightLimits: boolean
 }
 
@@ -79,8 +79,8 @@ export function optionsFromSeed(
     const drawn = random.between(min, max)
     return random.chance(chance) && !calm ? drawn : 0
   }
-  // A small window is a slow link: a lone voter under more load would leave its learners behind for
-  // longer than the liveness phase lasts.
+  // Tight limits come with less load. A small window acts like a slow link, and a single voter under full load would
+  // leave its learners too far behind to catch up in the liveness phase.
   const tightLimits = random.chance(0.4)
   return {
     seed,

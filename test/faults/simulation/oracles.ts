@@ -1,7 +1,7 @@
 /**
- * Safety across nodes, seen by an observer who sees everything: election safety, log matching,
- * leader completeness, state machine safety (Raft paper, figure 3), committed means durable on a
- * majority, and one vote a term in a node's whole life, restarts included.
+ * Checks safety across all nodes: election safety, log matching, leader completeness and state machine safety (Raft
+ * paper, figure 3). It also checks that committed entries are durable on a majority, and that a node votes once per
+ * term, even across restarts.
  */
 import {
   decodeConfiguration,
@@ -13,13 +13,13 @@ import {
 } from '../../../src/raft/index.js'
 import { isQuorum, type LogView } from './log-view.js'
 
-/** What an observer knows of a disk. */
+/** What the oracles need to know about a disk. */
 export interface ObservedDisk {
-  /** Is this entry on the disk for certain, itself or behind a snapshot? */
+  /** Returns true if the entry is durable, in the log or covered by a snapshot. */
   holds(entry: Entry): boolean
 }
 
-/** The level above: what its entries say, and that one of them is committed now. */
+/** The application's view of entries. It describes their contents and is notified of each commit. */
 export interface EntryReader {
   describe(entry: Entry): string
   committed(entry: Entry): void
@@ -45,17 +45,17 @@ function hold(
 
 interface Committed {
   readonly entry: Entry
-  /** Term of the node that was seen to commit it first. */
+  /** The term of the first node that was seen to commit the entry. */
   readonly inTerm: number
 }
 
 export class Oracles {
   private readonly leaders = new Map<number, NodeId>()
   private readonly votes = new Map<string, NodeId>()
-  /** `index/term` to what stands there and the term before it. */
+  /** Maps `index/term` to the entry's value and the term of its predecessor. */
   private readonly known = new Map<string, { readonly value: string; readonly before: number }>()
   readonly committed: Committed[] = []
-  /** By index, of entries that were sent to anybody: some may still be on their way. */
+  /** The configuration entries that were sent, by index. Some may still be in flight. */
   private readonly sentConfigurations = new Map<number, readonly Configuration[]>()
   private readonly disks: ReadonlyMap<NodeId, ObservedDisk>
   private readonly reader: EntryReader
@@ -65,14 +65,14 @@ export class Oracles {
     this.reader = reader
   }
 
-  /** Terms that had a leader. */
+  /** The number of terms that had a leader. */
   get leadersSeen(): number {
     return this.leaders.size
   }
 
   /**
-   * Configurations that were sent and are not committed. A node may take one over that its sender
-   * has lost meanwhile: who asks whether a majority is there must count with all of them.
+   * Returns the configurations that were sent but are not committed. A node may adopt one even after its sender has
+   * lost it, so any check for a live majority must include them all.
    */
   uncommittedConfigurations(): readonly Configuration[] {
     for (const index of this.sentConfigurations.keys()) {
@@ -89,7 +89,7 @@ export class Oracles {
     if (message.kind === 'vote') this.vote(message.from, message.term, message.from)
   }
 
-  /** Log matching: one index and term is one entry with one predecessor, on whatever node. */
+  /** Log matching: on every node, the same index and term mean the same entry and predecessor. */
   appended(node: NodeId, entry: Entry, termBefore: number): void {
     const place = `${entry.index}/${entry.term}`
     const value = this.reader.describe(entry)
@@ -107,12 +107,12 @@ export class Oracles {
   }
 
   /**
-   * After each drain of a node, also one without output: a node whose apply window is full commits
-   * without handing anything out. `log` is all that it has in memory.
+   * Call after every drain, even one without output: a node whose apply window is full commits without producing any.
+   * `log` is the node's in-memory log.
    */
   observe(node: NodeId, before: RaftFacts, after: RaftFacts, log: LogView): void {
     if (after.role === 'leader') this.leads(node, before, after, log)
-    // A drain may commit by one configuration and append the next: either gave the majority.
+    // One drain may commit under one configuration and append the next, so a majority of either is accepted.
     const inForce = [before.configuration, after.committedConfiguration, after.configuration]
     const first = Math.max(before.commitIndex, log.anchorIndex) + 1
     for (let index = first; index <= after.commitIndex; index += 1) {
@@ -173,7 +173,7 @@ export class Oracles {
     })
     this.leaders.set(after.term, node)
     if (before.role === 'leader' && before.term === after.term) return
-    // A leader elected late, in a term that is over, need not know what a later term committed.
+    // A leader elected late, in an outdated term, need not have what a later term committed.
     const last = this.committed.findLast((committed) => committed.inTerm < after.term)
     if (last === undefined || last.entry.index <= log.anchorIndex) return
     hold(

@@ -5,7 +5,7 @@ import type { EntryReader } from './oracles.js'
 
 export interface Write {
   readonly key: number
-  /** Unique over the run: who reads it knows which write it saw. */
+  /** Unique within the run, so a read identifies the write that it saw. */
   readonly value: number
 }
 
@@ -56,7 +56,7 @@ export class Registers {
   }
 }
 
-/** What the oracles want to know of the entries: a write goes into the history when committed. */
+/** Describes entries for the oracles, and adds each committed write to the history. */
 export function registerReader(history: History): EntryReader {
   return {
     describe: (entry) => {

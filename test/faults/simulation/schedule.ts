@@ -1,4 +1,4 @@
-/** Virtual time: a binary heap of callbacks. Equal times run in the order they were asked for. */
+/** Virtual time, as a binary heap of callbacks. Callbacks with equal times run in the order they were scheduled. */
 interface Planned {
   readonly atMs: number
   readonly order: number
@@ -16,13 +16,13 @@ export class Schedule {
     this.up(this.heap.length - 1)
   }
 
-  /** Runs what is due until `endMs`, or until `isOver` says so. */
+  /** Runs callbacks until `endMs`, or until `isOver` returns true. */
   runUntil(endMs: number, isOver: () => boolean = () => false): void {
     while (!isOver() && this.runNext(endMs));
     if (!isOver()) this.nowMs = endMs
   }
 
-  /** Runs the next callback if it is due by `endMs`; false when there is none. */
+  /** Runs the next callback if it is due by `endMs`. Returns false if none is. */
   runNext(endMs: number): boolean {
     const first = this.heap[0]
     if (first === undefined || first.atMs > endMs) return false
@@ -32,7 +32,7 @@ export class Schedule {
     return true
   }
 
-  /** Moves the last one up to its place; those it passes come down. */
+  /** Sifts the element at `start` up to its position. */
   private up(start: number): void {
     const { heap } = this
     const moved = heap[start]
@@ -48,7 +48,7 @@ export class Schedule {
     heap[child] = moved
   }
 
-  /** The last one takes the first place and sinks to its own. */
+  /** Removes the root, and sifts the last element down from there. */
   private removeFirst(): void {
     const { heap } = this
     const moved = heap.pop()

@@ -1,18 +1,17 @@
 /**
- * Makes a failing run small: fewer nodes, classes of faults off, less time, fewer clients, as long
- * as it fails in the same way. Deterministic: the same failure shrinks to the same options. It is
- * greedy (delta debugging without its second half), which is enough for options that stand alone.
+ * Shrinks a failing run, with fewer nodes, fault classes and clients and less time, for as long as it fails in the same
+ * way. It is deterministic and greedy (a simplified delta debugging), which is enough for independent options.
  */
 import { failureKind, type Level, type Options, type OptionValue } from './level.js'
 
 export interface Shrunk {
-  /** What differs from the options of the seed; with the seed it replays the failure. */
+  /** The overrides that, with the seed, reproduce the failure. */
   readonly change: Options
   readonly kind: string
   readonly runs: number
 }
 
-/** Values to try in this order for one option; the first that still fails is kept. */
+/** The values to try for one option, in order. The first that still fails is kept. */
 interface Reduction {
   readonly name: string
   readonly smaller: (value: OptionValue) => readonly OptionValue[]
@@ -28,7 +27,7 @@ const off = (value: OptionValue): readonly OptionValue[] => {
   return value === true ? [false] : []
 }
 
-/** Options that are no faults: 0 would not mean "off". */
+/** Options that are not faults, for which 0 does not mean "off". */
 const reductions: readonly Reduction[] = [
   { name: 'faultyMs', smaller: numberBelow([1_000, 2_500, 5_000, 10_000, 20_000]) },
   { name: 'nodes', smaller: numberBelow([1, 2, 3, 4, 5]) },
@@ -37,7 +36,7 @@ const reductions: readonly Reduction[] = [
   { name: 'keys', smaller: numberBelow([1, 2]) },
 ]
 
-/** These keep their meaning only as they are. */
+/** Options that shrinking must not turn off. */
 const untouched: ReadonlySet<string> = new Set([
   ...[
     'seed',
@@ -53,7 +52,7 @@ const untouched: ReadonlySet<string> = new Set([
   ...reductions.map(({ name }) => name),
 ])
 
-/** Tries at most `runsMax` runs. `change` must fail at `seed` already, in the way of `kind`. */
+/** Makes at most `runsMax` runs. `seed` with `change` must already fail with `kind`. */
 export async function shrink(
   level: Level,
   seed: number,

@@ -1,7 +1,6 @@
 /**
- * One node of the simulation: an inbox that is drained as a batch, a clock of its own speed, a disk
- * and a state machine around the real core. The drain is what the real node does: step every
- * event, take the output once, send, write, apply.
+ * One simulated node: the real core with an inbox, a drifting clock, a disk and a state machine. It drains the inbox as
+ * the real node does: step every event, take the output once, then send, write and apply.
  */
 import {
   InvariantChecker,
@@ -42,14 +41,14 @@ export interface World {
   readonly network: Network
   readonly digest: EventDigest
   readonly oracles: Oracles
-  /** The voters of the founding configuration; every other node waits to be admitted. */
+  /** The initial voters. All other nodes wait to be admitted. */
   readonly voters: readonly NodeId[]
   readonly node: (id: NodeId) => SimNode | undefined
-  /** A state machine was replaced by a snapshot. */
+  /** Called when a state machine is restored from a snapshot. */
   readonly restored: () => void
 }
 
-/** What clients want to hear of a node. */
+/** The node events that clients listen to. */
 export interface NodeListener {
   readonly output: (node: SimNode, output: Output) => void
   readonly applied: (node: SimNode, entry: Entry) => void
@@ -61,7 +60,7 @@ interface Life {
   readonly checker: InvariantChecker
   readonly registers: Registers
   readonly snapshots: Snapshots
-  /** Everything in the core's memory, followed by what it tells the disk. */
+  /** A copy of the core's in-memory log, built from its persist effects. */
   readonly log: LogView
   inbox: Event[]
   drainPlanned: boolean
@@ -72,7 +71,7 @@ export class SimNode {
   readonly id: NodeId
   readonly disk: Disk
   steps = 0
-  /** Nothing is drained before this time: the event loop is blocked. */
+  /** The event loop is blocked until this time. */
   stalledUntilMs = 0
   private readonly world: World
   private readonly random: SeededRandom
@@ -80,7 +79,7 @@ export class SimNode {
   private readonly clockRate: number
   private readonly limits: RaftOptions['limits']
   private life: Life | null = null
-  /** Of the state store, which is not synced: what a restart may find. */
+  /** The applied index at the last crash. The state store is not synced, so a restart may find any index up to it. */
   private appliedBefore = 0
 
   constructor(id: NodeId, world: World, random: SeededRandom, listener: NodeListener) {
@@ -123,12 +122,12 @@ export class SimNode {
     return this.life?.facts ?? null
   }
 
-  /** The configuration that this node follows, dead or alive. */
+  /** The node's current configuration, read from its disk if it is down. */
   get configuration(): Configuration {
     return this.life?.raft.status().configuration ?? this.disk.configuration
   }
 
-  /** What this node goes by, in memory and after a restart, and what it is asked to turn into. */
+  /** The node's configurations in memory and on disk, and those requested in its inbox. */
   get configurations(): readonly Configuration[] {
     const asked = (this.life?.inbox ?? []).flatMap((event) =>
       event.kind === 'changeMembership' ? [configurationOf(event.voters)] : [],
@@ -201,7 +200,7 @@ export class SimNode {
     this.listener.died(this)
   }
 
-  /** Puts an event into the inbox; it is seen with the next drain. */
+  /** Queues an event for the next drain. */
   post(event: Event): void {
     const { life } = this
     if (life === null) return
@@ -212,7 +211,7 @@ export class SimNode {
   private planTick(life: Life, rate: number): void {
     this.world.schedule.after(tickMs / rate, () => {
       if (life !== this.life) return
-      // A blocked loop hands in what it missed, capped at one heartbeat interval.
+      // A blocked loop catches up on missed ticks, up to one heartbeat interval.
       const ticks = life.inbox.filter((event) => event.kind === 'tick').length
       if (ticks < heartbeatTicks) this.post({ kind: 'tick', ticks: 1 })
       this.planTick(life, rate)

@@ -1,6 +1,6 @@
 /**
- * One run: a phase of faults in which only safety is asked for, then a healed majority that must
- * commit and converge. Throws what an oracle found, with the seed and every option in front.
+ * Runs one seed at the core level. During the fault phase only safety is checked. Then a healed majority must commit
+ * and converge. A run throws the oracle's finding, with the seed and all options.
  */
 import { membersOf, type Message, type NodeId } from '../../../src/raft/index.js'
 import { Clients } from './clients.js'
@@ -34,7 +34,7 @@ export interface Report {
 }
 
 const electionTimeoutMs = electionTicksMax * tickMs
-/** Two may be elected one after the other while nobody has led yet. */
+/** At startup two leaders may be elected in a row, so the cluster gets this long to settle. */
 const settledMs = 3 * electionTimeoutMs
 
 export function simulate(seed: number, change: Partial<SimulationOptions> = {}): Report {
@@ -131,7 +131,7 @@ class Simulation {
     return this.report()
   }
 
-  /** A random majority is healed, the rest stays dead: it must serve, and then be of one mind. */
+  /** The liveness phase: heals a random majority and leaves the rest down. The cluster must serve and then converge. */
   private live(): void {
     const { schedule, random } = this
     const all = [...this.nodes.values()]
@@ -158,7 +158,7 @@ class Simulation {
     if (commits === 0)
       throw new Error(`liveness: no commit in 10 election timeouts ${this.states()}`)
 
-    // Who was removed need not hear of anything any more.
+    // Removed nodes need not catch up.
     const members = (): SimNode[] => {
       const leader = core.find((node) => node.facts?.role === 'leader')
       const ids = membersOf(leader?.configuration ?? lastCommitted(this.oracles))
@@ -174,7 +174,7 @@ class Simulation {
     }
   }
 
-  /** Whoever led when the cluster had settled leads still, if nothing went wrong. */
+  /** Checks that, in a run without faults, no leader is elected after the cluster has settled. */
   private checkCalm(leadersWhenSettled: number): void {
     if (this.faults.counts.size > 0 || this.network.faults > 0) return
     if (this.oracles.leadersSeen > Math.max(1, leadersWhenSettled)) {

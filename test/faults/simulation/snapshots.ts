@@ -1,6 +1,6 @@
 /**
- * Snapshots of a simulated node: taken of its registers now and then, and fetched from a peer when
- * the core says so. A fetch may come to nothing; then nobody says anything, as the core expects.
+ * The snapshots of a simulated node. They are taken periodically from its registers, and fetched from a peer when the
+ * core asks. A failed fetch is not reported, which is what the core expects.
  */
 import {
   decodeConfiguration,
@@ -18,7 +18,6 @@ import { OracleViolation, type Oracles } from './oracles.js'
 import { Registers } from './register.js'
 import type { Schedule } from './schedule.js'
 
-/** The node that they belong to. */
 export interface SnapshotOwner {
   readonly id: NodeId
   readonly disk: Disk
@@ -32,7 +31,7 @@ export interface SnapshotWorld {
   readonly digest: EventDigest
   readonly oracles: Oracles
   readonly node: (id: NodeId) => { readonly alive: boolean; readonly disk: Disk } | undefined
-  /** A state machine was replaced by a snapshot. */
+  /** Called when a state machine is restored from a snapshot. */
   readonly restored: () => void
 }
 
@@ -41,10 +40,10 @@ export class Snapshots {
   private readonly disk: Disk
   private readonly world: SnapshotWorld
   private readonly everyEntries: number
-  /** As of what is applied: what a snapshot taken now would carry. */
+  /** The configuration at the applied index, which the next snapshot carries. */
   private committed: ConfigurationInForce
   private isSaving = false
-  /** Of the life that this object belongs to. */
+  /** True once the process that owns this object has crashed. */
   private isOver = false
 
   constructor(node: SnapshotOwner, world: SnapshotWorld, entriesApplied: readonly Entry[]) {
@@ -61,7 +60,7 @@ export class Snapshots {
     this.isOver = true
   }
 
-  /** After each portion that was applied. */
+  /** Called after each applied batch. Takes a snapshot if one is due. */
   applied(entries: readonly Entry[], registers: Registers): void {
     for (const entry of entries) this.follow(entry)
     const last = entries.at(-1)
@@ -77,7 +76,7 @@ export class Snapshots {
     })
   }
 
-  /** The state machine becomes what the snapshot holds. */
+  /** Restores the registers from the snapshot, and checks them against the committed log. */
   restore(meta: SnapshotMeta, registers: Registers): void {
     const { snapshot } = this.disk
     if (snapshot.meta.index !== meta.index) {
@@ -101,7 +100,7 @@ export class Snapshots {
     this.node.post({ kind: 'applied', index: meta.index })
   }
 
-  /** The peer may have a newer one by now: that is fetched then. */
+  /** Fetches the peer's latest snapshot, which may be newer than the one requested. */
   fetch(from: NodeId, wanted: SnapshotMeta): void {
     const { network, schedule } = this.world
     schedule.after(network.fetchMs(), () => {

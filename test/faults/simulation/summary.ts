@@ -1,14 +1,14 @@
-/** What a campaign did, added up; and how a failure is told so that anybody can run it again. */
+/** Sums up a campaign, and formats failures with the command that replays them. */
 import type { Failure, Job } from './job.js'
 import type { LevelName, Options, RunReport } from './level.js'
 
 export interface Spent {
   readonly realMs: number
-  /** Of all threads. */
+  /** Processor time of all threads. */
   readonly coreMs: number
 }
 
-/** In so many seeds every rare path is taken, or something keeps the simulation away from it. */
+/** This many seeds should take every rare path. If they do not, the simulation cannot reach it. */
 const seedsToTell = 200
 
 export class Totals {
@@ -42,7 +42,7 @@ export class Totals {
     addAll(this.more, Object.fromEntries(other.more))
   }
 
-  /** FaultPoint paths that no seed took; null when there were too few seeds to tell. */
+  /** Returns the rare paths that no seed took, or null if too few seeds ran to tell. */
   neverTaken(): readonly string[] | null {
     if (this.seeds < seedsToTell) return null
     return [...this.sites].filter(([, count]) => count === 0).map(([site]) => site)
@@ -82,7 +82,7 @@ export class Totals {
   }
 }
 
-/** `command` runs the failing seed again, with what it was shrunk to. */
+/** Returns the command that replays the failing seed with its shrunk options. */
 export function replayCommand(job: Job, shrunk: Options): string {
   const set = Object.keys(shrunk).length === 0 ? '' : ` --set '${JSON.stringify(shrunk)}'`
   return `npm run simulate -- --level ${job.level} --seed ${job.seed}${set} --replay`

@@ -1,4 +1,4 @@
-/** A thread of a campaign: one seed after the other, as they are handed in. */
+/** A worker thread of a campaign. It runs each job that it receives. */
 import { parentPort } from 'node:worker_threads'
 import { work, type Job } from './job.js'
 

@@ -1,37 +1,37 @@
-/** A program of this build as a child process with a time limit. */
+/** Runs a program of this build as a child process with a time limit. */
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
 export interface Ended {
-  /** Null when it was ended by a signal. */
+  /** Null if the process was killed by a signal. */
   readonly code: number | null
   readonly stdout: readonly string[]
-  /** The last lines that it wrote to stderr. */
+  /** The last lines of stderr. */
   readonly said: readonly string[]
   readonly seconds: number
   readonly timedOut: boolean
 }
 
 export interface ChildOptions {
-  /** Below `dist/`, e.g. `cluster/chaos/main.js`. */
+  /** The path under `dist/`, such as `cluster/chaos/main.js`. */
   readonly program: string
   readonly parameters: readonly string[]
   readonly limitSeconds: number
   readonly signal: AbortSignal
-  /** Now and then: how long it has run, and the last line of stderr. */
+  /** Called periodically with the elapsed time and the last line of stderr. */
   readonly progress: (seconds: number, said: string) => void
 }
 
 const progressEveryMs = 10_000
 const saidMax = 30
-/** A program that is told to end takes its own processes and folders with it; that needs time. */
+/** The time between SIGTERM and SIGKILL, in which a program cleans up its own processes and folders. */
 const graceMs = 90_000
 
-/** Resolves when the program has ended: by itself, by its limit, or since `signal` was aborted. */
+/** Resolves when the program has ended, whether by itself, at its time limit, or because `signal` was aborted. */
 export async function runChild(options: ChildOptions): Promise<Ended> {
   const startedMs = performance.now()
   const program = fileURLToPath(new URL(`../../../${options.program}`, import.meta.url))
-  // A group of its own: Ctrl-C reaches this program, which then ends its children in order.
+  // The child gets its own process group, so that Ctrl-C reaches only this process, which then stops it in order.
   const child = spawn(process.execPath, [program, ...options.parameters], {
     stdio: ['ignore', 'pipe', 'pipe'],
     detached: true,
@@ -74,7 +74,7 @@ export async function runChild(options: ChildOptions): Promise<Ended> {
   }
 }
 
-/** Text that comes in pieces, as lines; the first ones are forgotten above a number. */
+/** Splits streamed text into lines, and keeps only the last `max`. */
 class Lines {
   readonly #max: number
   #lines: string[] = []

@@ -1,24 +1,24 @@
-/** What the parts of a soak did, as their programs tell it in JSON. */
+/** The totals of a soak, read from the JSON output of its parts. */
 
 export interface Figures {
   seeds: number
   virtualHours: number
-  /** Of the simulation: crashes, partitions, disks, clocks, ...; each lost or late message apart. */
+  /** Simulated crashes, partitions, disk and clock faults. Faults of single messages are in `messageFaults`. */
   faults: number
   messageFaults: number
-  /** Of the simulation's named rare paths, how often each was taken. */
+  /** How often each of the simulation's rare paths was taken. */
   readonly sites: Map<string, number>
   nemesesPassed: number
-  /** Faults that real processes were put under. */
+  /** Faults injected into real processes. */
   strikes: number
   /** Real processes that were killed. */
   kills: number
-  /** Answers, refusals and silences that clients of real processes met. */
+  /** Client operations against real processes, whether they succeeded, failed or timed out. */
   operations: number
   mutants: number
   readonly surviving: string[]
   worlds: number
-  /** Points at which a life of a disk was ended, and files that were hurt. */
+  /** The crash points and corrupted files that the disk tests tried. */
   diskPoints: number
 }
 
@@ -30,7 +30,7 @@ export function noFigures(): Figures {
   }
 }
 
-/** Reads what one program printed; returns what is worth saying of it. */
+/** Adds one line of a part's output to the figures, and returns a short summary of it. */
 export type Reader = (line: string, figures: Figures) => string
 
 interface SimulationLine {
@@ -81,7 +81,7 @@ export const readChaos: Reader = (line, figures) => {
 }
 
 interface MutantLine {
-  /** Of the last line alone, which sums up what the others said. */
+  /** Present only on the last line. */
   readonly summary?: { readonly cutShort: readonly string[] }
   readonly name: string
   readonly scenarios: readonly number[]

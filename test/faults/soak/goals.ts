@@ -1,4 +1,4 @@
-/** What a soak of so many minutes is to reach: the goals of an hour, scaled. */
+/** The goals of a soak: those for one hour, scaled to its length. */
 import type { Figures } from './figures.js'
 import { hourGoals } from './parts.js'
 

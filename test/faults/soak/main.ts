@@ -1,11 +1,13 @@
 /**
- * `npm run soak`: all simulations and fault tests, for an hour or as long as is asked for.
- * Exit code 0: all passed and the goals for this time are reached; 1: a part failed; 2: none failed,
- * but a goal was missed or a part not exercised; 3: bad options. The last line sums up.
+ * `npm run soak`: runs all simulations and fault tests, for an hour by default. The last line is a summary.
  *
- *     --minutes M    scales all parts (60)          --only WORD[,WORD]   parts that begin so
- *     --seed N       of all parts; else a fresh one  --other-build DIR    for mixed-version
- *     --report FILE  writes what each part did, as Markdown
+ * Exits with 0 if all parts passed and the goals were reached, 1 if a part failed, 2 if a goal was missed or a part was
+ * not exercised, and 3 for invalid options.
+ * - `--minutes M`: scales all parts (default 60).
+ * - `--only WORD[,WORD]`: only parts whose name starts with one of the words.
+ * - `--seed N`: the seed of all parts (default: a fresh one).
+ * - `--other-build DIR`: the other build for the mixed-version test.
+ * - `--report FILE`: writes the results as Markdown.
  */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
@@ -36,7 +38,7 @@ function readOptions() {
 
 const values = readOptions()
 const minutes = Number(values.minutes)
-/** Seeds of a campaign follow each other: campaigns of different days shall not meet. */
+/** A campaign uses consecutive seeds, so the default is spaced out to keep different days from overlapping. */
 const seed = Number(values.seed ?? (Math.floor(Date.now() / 1000) % 100_000_000) * 10)
 if (!(minutes > 0) || !Number.isSafeInteger(seed) || seed < 1) {
   console.error('--minutes is a number above 0, --seed a whole number above 0.')
@@ -45,17 +47,17 @@ if (!(minutes > 0) || !Number.isSafeInteger(seed) || seed < 1) {
 
 const interrupted = new AbortController()
 for (const name of ['SIGINT', 'SIGTERM'] as const) {
-  // Stays registered: a second Ctrl-C must not leave processes and folders behind.
+  // The handler stays registered, so that a second Ctrl-C does not leave processes and folders behind.
   process.on(name, () => {
     interrupted.abort()
   })
 }
 
 const figures = noFigures()
-/** The checkout may move on while the parts run. */
+/** Read at the start, because the checkout may change while the parts run. */
 const startedAt = commit()
 
-/** What a part said last stands for it; a line that cannot be read is a failure of the part. */
+/** Reads all lines and returns the summary of the last. Throws on an unreadable line, which fails the part. */
 function read(part: Part, ended: Ended): string {
   let facts = ''
   for (const line of ended.stdout) facts = part.read(line, figures)
@@ -107,7 +109,7 @@ function commit(): string {
     const id = git('rev-parse', '--short', 'HEAD')
     return git('status', '--porcelain') === '' ? id : `${id} with changes`
   } catch {
-    // Outside of a checkout there is no commit to name.
+    // There is no commit outside a git checkout.
     return 'unknown'
   }
 }

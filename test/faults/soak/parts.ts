@@ -1,4 +1,4 @@
-/** The parts of a soak, each a program of its own, scaled to the minutes that it may take. */
+/** The parts of a soak. Each is a separate program, scaled to the length of the soak. */
 import { nemesisNames } from '../../../cluster/chaos/nemeses/index.js'
 import {
   readChaos,
@@ -17,7 +17,7 @@ export interface Part {
   readonly read: Reader
 }
 
-/** What an hour is to reach; less time, less of it. */
+/** The goals for a soak of one hour. */
 export const hourGoals = {
   seeds: 7200,
   faults: 216_000,
@@ -25,24 +25,23 @@ export const hourGoals = {
   operations: 100_000,
 } as const
 
-/** Shares of the time. The other parts are bounded by their work. */
+/** The simulator levels' shares of the time. The other parts are bounded by their amount of work. */
 const coreShare = 0.6
 const clusterShare = 0.2
-/** The rest of the seeds are the cluster level's, which are slower and see more of the program. */
+/** The cluster level runs fewer seeds, because they are slower and cover more code. */
 const clusterSeedsAnHour = 600
 const worldsAMinute = 10_000
 const slackSeconds = 120
-/** From here on all mutants, below it the ten of every merge. */
+/** A soak of at least this length tests all mutants. A shorter one tests the ten that run on every merge. */
 const allMutantsMinutes = 10
 
 export interface SoakOptions {
   readonly minutes: number
-  /** Of all parts. */
+  /** The seed of all parts. */
   readonly seed: number
-  /** Another version's `dist/`, for mixed-version; else the chaos program builds an older commit. */
+  /** Another version's `dist/` for the mixed-version test. Without it, the chaos program builds an older commit. */
   readonly otherBuild: string | undefined
-  /** Also the page of the mutants, when all of them are hunted. */
-  /** Words that names of the parts begin with; none: all. */
+  /** Prefixes of the names of the parts to run. Empty means all. */
   readonly only: readonly string[]
 }
 
@@ -71,7 +70,7 @@ function simulation(level: 'core' | 'cluster', { minutes, seed }: SoakOptions): 
       ...['--level', level, '--seed', String(seed), '--json'],
       ...['--seeds', String(scaled(anHour, minutes)), '--minutes', String(share)],
     ],
-    // A seed that has been started ends, and a failed one is shrunk.
+    // Allows time for the last seed to finish, and for a failed one to be shrunk.
     limitSeconds: Math.ceil(share * 60) + 3 * slackSeconds,
     read: readSimulation,
   }
@@ -104,7 +103,7 @@ function mutants({ minutes }: SoakOptions): Part {
 
 function searches({ minutes }: SoakOptions): Part[] {
   const worlds = String(Math.round(worldsAMinute * minutes))
-  // Other bounds than those of every merge: more messages under way, and no crash.
+  // These bounds differ from those used on every merge: more messages in flight, and no crashes.
   const bounds = ['--terms', '1', '--entries', '1', '--crashes', '0', '--messages', '2']
   const part = (name: string, parameters: readonly string[]): Part => ({
     name,
@@ -119,7 +118,7 @@ function searches({ minutes }: SoakOptions): Part[] {
   ]
 }
 
-/** The damage that disks do, point by point. */
+/** The exhaustive disk tests: every crash point, and the corruption sweep. */
 function disks({ minutes }: SoakOptions): Part[] {
   return ['crash-points', 'corruption-sweep'].map((name) => ({
     name,

@@ -1,4 +1,4 @@
-/** The report of a soak: what it did, on which commit and machine. */
+/** The report of a soak: its results, commit and machine. */
 import type { Figures } from './figures.js'
 import { goalsOf } from './goals.js'
 

@@ -1,16 +1,15 @@
 /**
- * Virtual time for code that awaits. One event of the schedule is one tick of Node's own queue:
- * Node drains every microtask before it takes the next tick, so all that an event sets off by
- * promises is over before the next event, and no real timer or socket takes part.
+ * Runs asynchronous code in virtual time. Each scheduled event runs in its own `process.nextTick`. Node drains all
+ * microtasks between ticks, so every promise chain that an event starts has run before the next event. No real timer or
+ * socket is involved.
  */
 import type { Schedule } from '../schedule.js'
 
-/** Between so many events the real event loop gets a turn: signals, messages of a worker. */
+/** After this many events the real event loop gets a turn, to handle signals and worker messages. */
 const eventsPerTurn = 20_000
 
 /**
- * Runs what is due until `endMs`, or until `isOver` says so; rejects with what an event throws.
- * Resolves with the number of events.
+ * Runs events until `endMs` or until `isOver` returns true, and resolves to their number. Rejects if an event throws.
  */
 export function runTurns(
   schedule: Schedule,
@@ -25,7 +24,7 @@ export function runTurns(
         else if (schedule.runNext(endMs)) {
           count += 1
           if (count % eventsPerTurn === 0) setImmediate(turn)
-          // From a microtask: a tick asked for by the event itself would run before its promises.
+          // Requests the next tick from a microtask. Requested directly, it would run before this event's promises.
           else queueMicrotask(nextTurn)
         } else {
           schedule.nowMs = endMs
@@ -38,7 +37,7 @@ export function runTurns(
     const nextTurn = (): void => {
       process.nextTick(turn)
     }
-    // The caller may stand in a tick or a callback, where ticks come before what it left to promises.
+    // The caller may itself be in a tick or callback, where a new tick would run before its pending promises.
     queueMicrotask(nextTurn)
   })
 }

@@ -1,4 +1,4 @@
-/** Clients that follow a prefix over every death of the node that serves them. */
+/** Clients that keep watching a prefix across crashes of the node that serves them. */
 import type { WatchBatch } from '../../../../src/node/ports/index.js'
 import { OracleViolation } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'
@@ -7,7 +7,7 @@ import { watchedPrefix, type Ledger } from './ledger.js'
 import type { ClusterMutant } from './options.js'
 import type { Server } from './server.js'
 
-/** Resumes after the last revision that it saw, on some node that lives, for ever. */
+/** Keeps resuming on a random live node, after the last revision that it saw. */
 export class Watcher {
   batches = 0
   private readonly name: string
@@ -17,7 +17,7 @@ export class Watcher {
   private readonly ledger: Ledger
   private readonly mutant: ClusterMutant | null
   private readonly violated: (thrown: unknown) => void
-  /** Activations delivered so far: the next one in the ledger must come next. */
+  /** The number of activations delivered, which is the position of the next expected one in the ledger. */
   private seen = 0
   private lastRevision = 0
 
@@ -44,7 +44,7 @@ export class Watcher {
   follow(): void {
     const server = this.random.pick(this.servers)
     const { node, process } = server
-    // As the API does: a node that was removed or knows no leader shows an old state.
+    // Like the API, this skips a node that is not ready: one that was removed or has no leader may be stale.
     if (node === null || process === null || !node.isReady()) {
       this.later()
       return
@@ -63,11 +63,11 @@ export class Watcher {
       this.later()
     }
     process.onDeath(leave)
-    // A client that moves on: it must find everything where it left.
+    // Also switches nodes voluntarily, to check that resuming misses nothing.
     this.schedule.after(this.random.between(500, 10_000), leave)
   }
 
-  /** All that the ledger knows has arrived. */
+  /** True if every watched activation in the ledger has been delivered. */
   get isUpToDate(): boolean {
     return this.seen === this.ledger.watched.length
   }
@@ -82,7 +82,7 @@ export class Watcher {
     this.batches += 1
     const expected = this.ledger.watched[this.seen]
     if (batch.revision !== expected?.index || batch.changeId !== expected.changeId) {
-      // A throw would only end the watch: the node shields itself from its subscribers.
+      // Reports instead of throwing, because the node catches a subscriber's error and only ends the watch.
       const facts = {
         watcher: this.name,
         revision: batch.revision,

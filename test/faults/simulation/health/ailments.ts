@@ -1,4 +1,4 @@
-/** What ails one node from now on, for good. */
+/** Permanent degradations of a single node. */
 import type { Network } from '../network.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'
@@ -22,7 +22,7 @@ export const ailments: readonly Ailment[] = [
     name: 'slow disk',
     what: 'a write takes 400 ms in the mean',
     befall: ({ node: { disk } }, { schedule }) => {
-      // Whatever else the disk does: it does not get faster any more.
+      // Reapplied repeatedly, because jitter would otherwise reset the disk's speed.
       const hold = (): void => {
         disk.slow = true
         disk.slowMeanMs = 400

@@ -1,6 +1,6 @@
 /**
- * Which nodes the others would isolate, and when: with the words that real detectors choose, under an autopilot
- * that allows it. Nothing follows from it here.
+ * Records which nodes the real detectors would isolate, and when, under an autopilot that allows it. No node is
+ * actually isolated.
  */
 import type { HealingView } from '../../../../src/state-machine/index.js'
 import { reportsOnNodes } from '../../../../src/node/incidents/healer.js'
@@ -9,11 +9,11 @@ import type { Schedule } from '../schedule.js'
 import type { WatchedNode } from './watched-node.js'
 
 const lookEveryMs = 1000
-/** The fewest that an autopilot may ask for. */
+/** The fewest agreeing detectors that an autopilot may require. */
 const agreeing = 2
 
 export class Isolations {
-  /** The first time that enough nodes wanted it. */
+  /** For each node, the first time that enough detectors wanted it isolated. */
   readonly wantedAtMs = new Map<NodeId, number>()
   readonly #schedule: Schedule
   readonly #all: ReadonlyMap<NodeId, WatchedNode>

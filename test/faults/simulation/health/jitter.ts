@@ -1,13 +1,10 @@
 /**
- * What machines do that are well: collect garbage, share their processor, disk and network with others. Each
- * machine has its own times, drawn anew.
- *
- * | | how often, in the mean | how long, how bad |
- * |---|---|---|
- * | a pause of the process | every 2 s | log-normal: half below 8 ms, one in a hundred above 80 ms |
- * | the machine stands still | every 10 min | 50 to 400 ms |
- * | the disk is busy | every 3 min | for 0.2 to 3 s a write takes 20 to 150 ms |
- * | the network is busy | every 3 min | for 0.1 to 2 s everything is 5 to 80 ms late |
+ * The jitter of healthy machines, which collect garbage and share their processor, disk and network. Each machine draws
+ * its own times.
+ * - A process pause, every 2 s on average: log-normal, with a median of 8 ms and 1% above 80 ms.
+ * - A machine freeze, every 10 min: 50 to 400 ms.
+ * - A busy disk, every 3 min: for 0.2 to 3 s, a write takes 20 to 150 ms.
+ * - A busy network, every 3 min: for 0.1 to 2 s, all messages are 5 to 80 ms late.
  */
 import type { Network } from '../network.js'
 import type { SeededRandom } from '../../../support/random.js'

@@ -1,7 +1,7 @@
 /**
- * `npm run simulate:health`: how soon a leader that fares badly hands over, what that costs, and how often
- * leadership moves in a cluster that is well. Exit code 0: no acknowledged write was lost; 1: one was; 2: the
- * arguments are wrong.
+ * `npm run simulate:health`: measures how soon an unhealthy leader hands over, what that costs, and how often
+ * leadership moves in a healthy cluster. Exits with 1 if an acknowledged write was lost, and with 2 for invalid
+ * arguments.
  */
 import { parseArgs } from 'node:util'
 import { ailments, type Ailment } from './ailments.js'
@@ -13,9 +13,9 @@ const usage = `npm run simulate:health -- [options]
   --seed N      the first seed (default 1)
   --json        one JSON line for each row instead of text`
 
-/** An ailment lasts that long. */
+/** The length of a run with a degraded leader. */
 const ailsMs = 60_000
-/** A cluster that is well is watched that long; then there is another one. */
+/** The length of a run with a healthy cluster. */
 const wellMs = 10 * 60_000
 
 interface Arguments {
@@ -42,7 +42,6 @@ function readArguments(): Arguments {
   return { seeds, minutes, seed, json: values.json }
 }
 
-/** The value that this part of them does not exceed. */
 function quantile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b)
   return sorted[Math.min(sorted.length - 1, Math.floor(part * sorted.length))] ?? Number.NaN

@@ -1,6 +1,6 @@
 /**
- * Three nodes in virtual time, with the real consensus core and the real watch over all nodes, on machines that are
- * well but for their jitter. After a while something befalls whoever leads, for good; or nothing does.
+ * Runs three nodes in virtual time with the real core and the real health watch, on healthy machines with jitter. Once
+ * the cluster has settled, the leader may be permanently degraded.
  */
 import type { NodeId } from '../../../../src/raft/index.js'
 import { Clients } from '../clients.js'
@@ -20,35 +20,35 @@ import { startJitter } from './jitter.js'
 import { WatchedNode } from './watched-node.js'
 
 const voters = ['n1', 'n2', 'n3']
-/** Whoever leads then has been elected for long, and everybody knows what is usual. */
+/** By this time the leader is long established, and every node has a baseline. */
 const settledMs = 60_000
 const thinkMs = 250
 
 export interface HealthRun {
   readonly seed: number
-  /** Null: all machines stay well. */
+  /** Null keeps all machines healthy. */
   readonly ailment: Ailment | null
-  /** After the cluster has settled. */
+  /** How long the run continues after the cluster has settled. */
   readonly lastsMs: number
-  /** False: nodes judge each other, and do nothing about it. */
+  /** If false, the nodes assess each other's health but do not act on it. */
   readonly acts: boolean
 }
 
 export interface HealthFigures {
-  /** From the beginning of the ailment until another node led; null: none did. */
+  /** The time from the degradation until another node became leader, or null if none did. */
   readonly leftAfterMs: number | null
-  /** Times that leadership moved after the cluster had settled. */
+  /** The number of leader changes after the cluster had settled. */
   readonly moves: number
-  /** Of them, as the watch wanted it. */
+  /** The leader changes that the health watch initiated. */
   readonly handovers: number
-  /** From the beginning of the ailment until enough nodes would have isolated it; null: they would not. */
+  /** The time from the degradation until enough nodes wanted to isolate the node, or null if they never did. */
   readonly isolatedAfterMs: number | null
-  /** Nodes that are well and would have been isolated. */
+  /** The number of healthy nodes that would have been isolated. */
   readonly wronglyIsolated: number
-  /** How long each write took, with all its attempts; those begun in the last half of the time. */
+  /** The latency, including retries, of each write begun in the second half of the run. */
   readonly writesMs: readonly number[]
   readonly acknowledged: number
-  /** Acknowledged, and not in the log of who leads in the end. */
+  /** Acknowledged writes that are missing from the final leader's log. */
   readonly lost: number
 }
 
@@ -157,7 +157,7 @@ class HealthSimulation {
     return [...this.watched.values()].reduce((sum, { watch }) => sum + watch.handovers, 0)
   }
 
-  /** One write after the other, each until it is acknowledged. */
+  /** Makes one write after another, retrying each until it is acknowledged. */
   private write(atMs = this.schedule.nowMs): void {
     const { schedule } = this
     const leader = this.leader()

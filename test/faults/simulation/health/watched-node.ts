@@ -1,4 +1,4 @@
-/** A node of the simulation with the watch over all nodes that a real one has. */
+/** A simulated node together with the real health watch. */
 import { pino } from 'pino'
 import { ClockWatch } from '../../../../src/node/health/clock-watch.js'
 import { DiskLatency } from '../../../../src/node/engine/latencies.js'
@@ -97,12 +97,12 @@ export class WatchedNode {
     })
   }
 
-  /** The event loop stands still; its timer tells how late it was, when that was long. */
+  /** Blocks the event loop. A pause longer than a heartbeat is reported to the health watch, as a late timer would. */
   stall(ms: number): void {
     this.node.stalledUntilMs = Math.max(this.node.stalledUntilMs, this.schedule.nowMs + ms)
     if (ms <= heartbeatTicks * tickMs) return
     this.schedule.after(ms, () => {
-      // In the mean the pause begins halfway to the next deadline.
+      // On average, the pause begins halfway to the timer's next deadline.
       this.watch.pauses.paused(ms - (heartbeatTicks * tickMs) / 2)
     })
   }
