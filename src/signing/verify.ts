@@ -104,10 +104,7 @@ function isAcceptablePoint(encoded: Uint8Array): boolean {
   return compareAt(encoded, 0, prime, yBits) < 0
 }
 
-/**
- * Compares the little-endian number in the 32 bytes at `at` with `other`, and is negative if it is smaller. `topBits`
- * masks its last byte.
- */
+/** Negative if the little-endian 32 bytes at `at` are less than `other`. `topBits` masks their last byte. */
 function compareAt(bytes: Uint8Array, at: number, other: Uint8Array, topBits = 0xff): number {
   let difference = ((bytes[at + 31] as number) & topBits) - (other[31] as number)
   for (let i = 30; i >= 0 && difference === 0; i--) {

@@ -1,4 +1,3 @@
-/** Describes what is damaged in a data directory, and what in it can still be trusted. */
 import type { Entry, LogIndex, Term } from '../raft/index.js'
 import type { Anchor, ChainPoint, GuardRecord, Identity } from './record.js'
 import type { SnapshotInfo, SnapshotStore } from './snapshots/snapshot-store.js'
@@ -65,9 +64,7 @@ export function soundEntry(report: DamageReport, index: LogIndex): Entry | null 
   return isSound ? (report.remains.entries.get(index)?.entry ?? null) : null
 }
 
-/**
- * Says whether a damaged node holds an entry. The answer is never `never`, because the node may have lost that entry.
- */
+/** A damaged node does not answer `never`, because it may have lost that entry. */
 export function holdingWithDamage(
   report: DamageReport,
   index: LogIndex,

@@ -1,6 +1,4 @@
-/**
- * Creates a node's data directory. A node never creates its own, because it would then forget its votes after a loss.
- */
+/** A node never creates its own data directory, because it would then forget its votes after a loss. */
 import { mkdir, mkdtemp, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -159,10 +157,7 @@ async function* inOrder(records: readonly SnapshotRecord[]): AsyncGenerator<Snap
   yield* records.toSorted(([a], [b]) => compareCodeUnits(a, b))
 }
 
-/**
- * Marks a data directory whose cluster was restored on other nodes, so that its node cannot start again. `nodes` names
- * those nodes for the error message.
- */
+/** Marks a directory whose cluster was restored on `nodes`, so that its node cannot start again. */
 export async function endDataDirectory(
   directory: string,
   epoch: number,

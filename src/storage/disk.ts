@@ -1,4 +1,3 @@
-/** The interface to files and LevelDB stores, and its implementation on the real disk. */
 import { Level } from 'level'
 import { systemFiles, type Files } from './files.js'
 

@@ -1,9 +1,7 @@
-/** Converts storage failures to the error codes that an operator can look up (docs/errors.md). */
 import { CountersignError, type ErrorDetails } from '../base/errors.js'
 import { lockHolder } from './lock-holder.js'
 import { codesOf, isDiskFull, isHeldByAnother, systemAdvice, textOf } from './system-errors.js'
 
-/** Returns an error that names the file, the key and the failed check. */
 export function damaged(
   file: string,
   key: string,
@@ -73,7 +71,6 @@ export function writeFailure(file: string, thrown: unknown): CountersignError {
   return new CountersignError('STORE_FAILED', message, { details: { file }, cause: thrown })
 }
 
-/** Awaits an operation on a file or folder, and converts its error with {@link writeFailure}. */
 export async function guarded<Result>(file: string, operation: Promise<Result>): Promise<Result> {
   try {
     return await operation

@@ -142,13 +142,11 @@ export function recordKeyText(key: Uint8Array): string {
   return textOfRecordKey(key.subarray(1))
 }
 
-/** The key range of all state records. */
 export const recordKeyRange = {
   gte: Buffer.of(recordPrefix),
   lt: Buffer.of(recordPrefix + 1),
 } as const
 
-/** Returns a readable name of a key, for damage reports. */
 export function describeRaftKey(key: Uint8Array): string {
   const index = entryIndexOf(key)
   if (index !== null) return `entry ${index}`

@@ -39,7 +39,6 @@ export async function damagedTables(
   return damaged
 }
 
-/** Returns true if the tables in this folder are larger than `bytesMax` in total. */
 export async function tablesExceed(
   directory: string,
   files: Files,

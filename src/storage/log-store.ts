@@ -1,4 +1,3 @@
-/** The interface to a node's durable Raft log. level-log-store.ts implements it. */
 import { invariant } from '../base/invariant.js'
 import type { Entry, HardState, LogAnchor, LogIndex, SnapshotMeta, Term } from '../raft/index.js'
 import type { SnapshotInfo } from './snapshots/snapshot-store.js'

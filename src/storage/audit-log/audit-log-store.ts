@@ -64,7 +64,6 @@ export interface AuditLogStore {
 
   /** Appends leaves. Calls must not overlap. Once it resolves, the leaves survive a killed process. */
   append(leaves: readonly AuditLeaf[]): Promise<void>
-  /** Makes all leaves durable. */
   flush(): Promise<void>
   /** Resolves once every leaf below `size`, outside the gap, survives a power cut. */
   durable(size: number): Promise<void>
@@ -91,7 +90,6 @@ export interface AuditLogStore {
    * TILES_DAMAGED. A root or frontier that they return always belongs to the tree that this node built.
    */
   rootAt(size: number): Promise<Uint8Array | null>
-  /** Returns the {@link TreePoint.frontier} of the tree with this many leaves. */
   frontierAt(size: number): Promise<readonly Uint8Array[] | null>
   entry(index: number): Promise<Uint8Array | null>
   inclusion(index: number, size: number): Promise<readonly Uint8Array[] | null>

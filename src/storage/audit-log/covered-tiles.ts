@@ -43,7 +43,6 @@ export class CoveredTiles {
     return this.#store !== null
   }
 
-  /** The tree that the head record covers. */
   get head(): TreeHead {
     return this.#head
   }

@@ -11,7 +11,6 @@ import { tilesDamaged } from './stored-tiles.js'
 /** Returns a digest in hex. */
 export type DigestOf = (bytes: Uint8Array) => string
 
-/** A store of detached parts, keyed by their digests. */
 export interface PartStore {
   /** Opens the store if it exists. Throws TILES_DAMAGED or STORE_FAILED. */
   open(): Promise<void>

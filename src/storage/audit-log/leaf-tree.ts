@@ -170,7 +170,6 @@ export class LeafTail {
     return this.#parts.get(digest)
   }
 
-  /** Replaces the whole tail. */
   place(base: Frontier, leaves: readonly PendingLeaf[]): void {
     this.#base = base
     this.#leaves = [...leaves]

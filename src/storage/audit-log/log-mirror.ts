@@ -94,7 +94,6 @@ export class LogMirror {
     return size > (this.#held?.checkpoint.size ?? 0n) ? this.#pending : null
   }
 
-  /** A reader for the mirrored tree. */
   get tiles(): StoredTiles {
     return new StoredTiles(this.directory, this.#held?.checkpoint.size ?? 0n, this.#files, {
       entriesFrom: () => this.entriesFrom,

@@ -30,7 +30,6 @@ export interface Reliance {
   readonly size: number
 }
 
-/** Stores the last tree that this node has cosigned, and whether it may cosign at all. */
 export interface SignedTreeStore {
   /** Returns null if no signed tree of this log is recorded. */
   last(origin: string): SignedTree | null

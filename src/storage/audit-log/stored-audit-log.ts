@@ -36,10 +36,7 @@ import {
  * so on a busy cluster flushing every bundle would cost more than the leaves themselves.
  */
 const flushThreshold = 4096
-/**
- * Pending leaves are flushed after one to two such periods without an append. So the steps of one change share a flush,
- * whose syncs do not delay theirs.
- */
+/** Pending leaves are flushed after one to two idle periods, so that a flush does not delay a change's steps. */
 const idleMs = 1500
 
 const partPath = /^parts\/([0-9a-f]{64})$/
@@ -267,7 +264,6 @@ export class StoredAuditLog implements AuditLogStore {
     })
   }
 
-  /** Loads the log from disk, up to the tree `target`. */
   async #load(target: Frontier): Promise<'ready' | 'behind'> {
     const { files, parts } = this.#options
     const directory = this.#directory
@@ -338,7 +334,6 @@ export class StoredAuditLog implements AuditLogStore {
       .catch(() => undefined)
   }
 
-  /** Moves the currently pending leaves into tiles. */
   async #flushPending(): Promise<void> {
     this.#endIdle()
     if (this.#hasGap || this.#tail.leaves.length === 0) return
@@ -351,7 +346,6 @@ export class StoredAuditLog implements AuditLogStore {
     if (this.#tail.leaves.length > 0) this.#flushSoon()
   }
 
-  /** Turns the tiles from this leaf on into a gap. */
   async #giveUp(from: bigint): Promise<void> {
     await this.#flushPending()
     await this.#tiles.giveUp(from, this.#tail.base)
@@ -367,10 +361,7 @@ export class StoredAuditLog implements AuditLogStore {
     await this.#tiles.append(entries, this.#tail.base)
   }
 
-  /**
-   * Saves the leaves that receipts need before their bundle is removed. A damaged bundle is skipped, since other nodes
-   * can serve its receipts.
-   */
+  /** Saves the leaves that receipts need before their bundle goes. A damaged bundle is skipped: other nodes have it. */
   async #keepLeavesOf(bundle: number): Promise<void> {
     if (bundle * tileWidthMax >= this.flushedTo) return
     const entries = await this.#tiles.stored.keptBundle(BigInt(bundle)).catch((thrown: unknown) => {

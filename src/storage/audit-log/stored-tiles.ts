@@ -71,10 +71,7 @@ export class StoredTiles {
     throw tilesDamaged(file, `has ${bytes.length} bytes, not ${width * hashBytes}`)
   }
 
-  /**
-   * Returns the 1 to 256 entries of a bundle. Throws TILES_DAMAGED if it is missing or malformed, or if an entry does
-   * not match its leaf hash.
-   */
+  /** Returns 1 to 256 entries. Throws TILES_DAMAGED for a missing or malformed bundle, or a wrong leaf hash. */
   async bundle(index: bigint): Promise<readonly Uint8Array[]> {
     const entries = await this.keptBundle(index)
     if (entries === null) throw this.#missing('entries', 0, index)
@@ -189,7 +186,6 @@ export async function strayBundle(
   return entries?.kind === 'ok' ? entries.value : null
 }
 
-/** Returns an error that names the file and the problem, and the entry if `index` is given. */
 export function tilesDamaged(file: string, problem: string, index?: bigint): CountersignError {
   const entry = index === undefined ? {} : { index: String(index) }
   return new CountersignError('TILES_DAMAGED', `${file} ${problem}.`, {
@@ -209,10 +205,7 @@ async function readFileOf(file: string, files: Files): Promise<Buffer | null> {
 /** About 2 MB. In a tree of a million leaves, that is every hash above the tiles of leaf hashes. */
 const hashesMax = 8192
 
-/**
- * An LRU cache of the hashes of perfect subtrees, which never change in an append-only log. Almost every proof needs
- * the same ones near the root.
- */
+/** An LRU cache of perfect subtrees' hashes, which never change. Most proofs need the same ones near the root. */
 export class HashCache {
   readonly #hashes = new Map<string, Uint8Array>()
 

@@ -83,12 +83,12 @@ export class TileStore {
     return new TileStore(directory, files, frontier, edge, await lastEntries(tiles))
   }
 
-  /** The head of the tree, including uncommitted appends. */
+  /** Includes uncommitted appends. */
   get head(): TreeHead {
     return { size: this.#frontier.size, root: rootOf(this.#frontier) }
   }
 
-  /** The frontier of the tree, including uncommitted appends. */
+  /** Includes uncommitted appends. */
   get frontier(): Frontier {
     return this.#frontier
   }
