@@ -273,7 +273,6 @@ const dateText = ({ year, month, day }: Day): string =>
 const timeOfDay = ({ hour, minute }: TimeOfDay): string => `${twoDigits(hour)}:${twoDigits(minute)}`
 const isoText = (ms: number): string => new Date(ms).toISOString().replace(/:00\.000Z$/, 'Z')
 
-/** Returns this machine's zone, or the one in TZ. */
 function localZone(): string {
   return new Intl.DateTimeFormat().resolvedOptions().timeZone
 }
@@ -319,7 +318,6 @@ function offsetText(ms: number): string {
   return `${ms < 0 ? '-' : '+'}${timeOfDay({ hour: Math.floor(minutes / 60), minute: minutes % 60 })}`
 }
 
-/** The local date and time in a zone. */
 interface WallClock {
   readonly year: number
   /** 1 is January. */
@@ -370,7 +368,6 @@ function utcOf({ year, month, day, hour, minute, second }: WallClock): number {
   return Date.UTC(year, month - 1, day, hour, minute, second)
 }
 
-/** Returns false for a date such as 30 February. */
 function isDate({ year, month, day }: Pick<WallClock, 'year' | 'month' | 'day'>): boolean {
   const date = new Date(Date.UTC(year, month - 1, day))
   return date.getUTCMonth() === month - 1 && date.getUTCDate() === day

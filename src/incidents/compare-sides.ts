@@ -4,7 +4,7 @@
  */
 import { mannWhitney, medianOf, shiftBetween, type Direction } from './statistics.js'
 
-/** Samples from the same period, of consumers with and without the change. */
+/** Both sides are sampled over the same period. */
 export interface Sides {
   readonly without: readonly number[]
   readonly with: readonly number[]
@@ -16,7 +16,6 @@ export interface Comparison {
   readonly shift: number
   /** The p-value of the difference. It is 1 if there is too little data. */
   readonly p: number
-  /** The number of samples that were compared. */
   readonly counted: { readonly without: number; readonly with: number }
 }
 

@@ -125,7 +125,6 @@ interface SignalContext {
 }
 
 interface Evaluation {
-  /** The changes that are not ruled out, in input order. */
   readonly suspects: readonly CandidateChange[]
   /** The reason why each other change is ruled out, by change id. */
   readonly vetoes: ReadonlyMap<string, string>
@@ -266,7 +265,6 @@ interface BlameRecord {
   readonly wrong: number
 }
 
-/** The facts that decide what a node may do automatically. */
 interface ActionContext {
   /** False if the change is only one of several suspects. */
   readonly isBlamed: boolean

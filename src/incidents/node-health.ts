@@ -22,7 +22,6 @@ export interface Vitals {
   readonly diskMs: number | null
   /** How long the event loop was blocked in the last {@link pauseWindowMs}. */
   readonly pausedMs: number
-  /** One link for each other member. */
   readonly links: readonly LinkVitals[]
 }
 

@@ -17,7 +17,6 @@ export interface WatchedSource {
   readonly id: string
   /** True while the source delivers samples. */
   readonly isHeard: boolean
-  /** The time of the latest sample. Null if there has never been one. */
   readonly lastAt: number | null
   readonly symptom: Symptom | null
 }
@@ -95,7 +94,6 @@ export function healthProblemOf(
   return isOverdue ? { since: last + intervalMs, confirmed: null } : null
 }
 
-/** The start of a signal's bad period. */
 export interface HealthProblem {
   /** The time of the first bad sample. */
   readonly since: number
@@ -111,7 +109,6 @@ export interface SignalState {
   readonly problem: HealthProblem | null
 }
 
-/** A signal as its document describes it. */
 interface WatchedSignal {
   readonly name: string
   readonly unit: string
@@ -131,7 +128,6 @@ export interface Symptom {
   readonly alert: string | null
 }
 
-/** Runs the detector for one source of one signal. */
 export class SourceWatch {
   readonly #signal: WatchedSignal
   readonly #detector: Pick<Detector, 'next'>

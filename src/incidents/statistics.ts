@@ -1,4 +1,3 @@
-/** One measurement of a signal, as a node collected it. */
 export interface Sample {
   /** Milliseconds since the Unix epoch. */
   readonly at: number
@@ -48,7 +47,7 @@ export function quantile(rising: ArrayLike<number>, share: number): number {
   return below + (place - Math.floor(place)) * (above - below)
 }
 
-/** Returns the median of a non-empty list. */
+/** The list must not be empty. */
 export function medianOf(values: readonly number[]): number {
   return quantile(Float64Array.from(values).sort(), 0.5)
 }

@@ -1,4 +1,3 @@
-/** Normalises people's accounts in other systems, such as `github:bob`. */
 import { isAccount, type Person } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { usage } from '../base/failures.js'
@@ -23,7 +22,7 @@ export function readAccounts(texts: readonly string[] = []): string[] {
   return [...new Set(accounts)].sort(compareCodeUnits)
 }
 
-/** Returns the person with exactly these accounts. Throws USAGE. */
+/** Replaces the person's accounts. Throws USAGE. */
 export function withAccounts(person: Person, texts: readonly string[]): Person {
   const { accounts: _before, ...rest } = person
   if (texts.length === 0) return rest

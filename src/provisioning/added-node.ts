@@ -46,7 +46,6 @@ export interface AddedNodeRequest {
   /** The current members. The new node dials them until it learns the membership from the log. */
   readonly members: readonly GenesisNode[]
   readonly nowMs: number
-  /** See `NodeFolder.dataLater`. */
   readonly dataLater?: true
 }
 
@@ -108,12 +107,9 @@ export async function enrolledNode(
 }
 
 const memberFile = 'member.json'
-/** The request to register the key with which the node signs risk reports. */
 const analyserRequestFile = 'analyser.key-request.json'
-/** The request to register the key with which the node blames changes. */
 const detectorRequestFile = 'detector.key-request.json'
 
-/** The service that signs the risk reports of an added node. */
 function analyserOf(nodeId: string): string {
   return `analyser-${nodeId}`
 }

@@ -54,7 +54,7 @@ export interface CreateClusterRequest {
   readonly listen?: string
   /** Additional names or addresses that clients may dial. They go into every node's certificate. */
   readonly alsoNames: readonly string[]
-  /** Node folders that are not at `<directory>/nodes/<id>`, keyed by node id. */
+  /** Node folders that are not at `<directory>/nodes/<id>`, by node id. */
   readonly elsewhere: ReadonlyMap<string, string>
   readonly founding: GenesisPlan
   /** People's private keys to write into the folder. Only the example cluster has any. */
@@ -229,7 +229,6 @@ function genesisNode(place: NodeEndpoints, keys: DocumentKeys): GenesisNode {
   return nodeDocument(place, keys, { owner: 'founder', role: 'voter' })
 }
 
-/** Builds the membership document of a node. */
 export function nodeDocument(
   place: Pick<NodeEndpoints, 'id' | 'host' | 'peerPort'>,
   keys: DocumentKeys,
@@ -261,7 +260,6 @@ export interface NodeFolder {
   readonly dataLater?: true
 }
 
-/** Writes all files from which one node starts. */
 export async function writeNodeFolder(folder: string, material: NodeFolder): Promise<void> {
   const { authority, genesisBytes, clusterId, id, keys, names, configuration } = material
   await mkdir(folder, { recursive: true, mode: 0o700 })
@@ -332,7 +330,6 @@ export function certificateNames(
   ]
 }
 
-/** Builds the genesis entry for a person's public key. */
 export function genesisKey(person: string, signer: PublicHalf, uses: PersonKey['uses']): PersonKey {
   return {
     keyId: signer.keyId,

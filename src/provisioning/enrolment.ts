@@ -41,7 +41,6 @@ export function memberOf({ id, address, incarnation, nodeKey }: Member): Member 
   return { id, address, incarnation, nodeKey }
 }
 
-/** Writes the enrolment into the cluster folder `directory`. */
 export async function writeEnrolment(
   directory: string,
   { place, ...rest }: Enrolment,

@@ -1,4 +1,3 @@
-/** Builds the genesis document, for the example cluster or from a hand-written file. */
 import {
   featureLevelMax,
   hasFeature,
@@ -126,7 +125,6 @@ export function exampleGenesisPlan(keys: readonly PersonKey[]): GenesisPlan {
   }
 }
 
-/** The agent that proposes deployments in the example cluster. */
 export const pipelineId = 'pipeline'
 
 /** Adds what `countersign gate` and `countersign admission` need: a pipeline, and the rules of docs/deployments.md. */
@@ -234,7 +232,6 @@ function sortedBy<T>(items: readonly T[], name: (item: T) => string): T[] {
   return [...items].sort((a, b) => compareCodeUnits(name(a), name(b)))
 }
 
-/** Returns warnings about weak settings, for the people who create the cluster. */
 export function warningsOf(genesis: Genesis, example: boolean): string[] {
   const warnings: string[] = []
   if (example) {

@@ -54,7 +54,6 @@ export function parseNodeEndpoints(text: string): NodeEndpoints {
   return { id, host, peerPort, clientPort, statusPort }
 }
 
-/** The inverse of {@link parseNodeEndpoints}. */
 export function endpointsText({
   id,
   host,
@@ -80,7 +79,6 @@ export function checkNodeEndpoints(places: readonly NodeEndpoints[]): void {
   }
 }
 
-/** Formats `host:port`, with brackets around an IPv6 address. */
 export function hostPort(host: string, port: number): string {
   return isIP(host) === 6 ? `[${host}]:${port}` : `${host}:${port}`
 }

@@ -57,7 +57,6 @@ export function eachNodeKey<Key>(
   return Object.fromEntries(nodeKeyNames.map((name) => [name, make(name)])) as EachNodeKey<Key>
 }
 
-/** Returns the content of the request file. */
 export function signNodeRequest(
   request: NodeRequest,
   signers: EachNodeKey<Signer>,

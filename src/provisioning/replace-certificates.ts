@@ -74,7 +74,6 @@ export async function useOf(node: ClusterNode, fingerprint: string, eachMs: numb
   }
 }
 
-/** The certificate files of a node or an edge. */
 export interface CertificateFiles {
   /** The node's id, or null for a server-only certificate such as an edge's. */
   readonly node: string | null
@@ -87,7 +86,6 @@ export interface CertificateFiles {
   readonly kept?: Certified
 }
 
-/** Returns the certificate files of the nodes in this cluster folder, keyed by node id. */
 export async function nodeCertificateFiles(
   directory: string,
 ): Promise<ReadonlyMap<string, CertificateFiles>> {

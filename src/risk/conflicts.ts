@@ -139,7 +139,6 @@ interface Writer {
 
 interface Overlap<Other extends Writer = OpenChange> {
   readonly other: Other
-  /** The paths that both changes write. */
   readonly same: readonly string[]
   /** The paths of this change that are a parent or child of a path of the other. */
   readonly nested: readonly string[]
@@ -178,8 +177,8 @@ function* parentsOf(path: string): Iterable<string> {
 }
 
 /**
- * Reports changes that are still baking and whose paths, or related values, this change writes. A problem could then
- * not be attributed to either change, and an overwritten change cannot be rolled back.
+ * Reports baking changes whose paths, or related values, this one writes. Neither could then be blamed, and an
+ * overwritten change cannot be rolled back.
  */
 function bakesBeside(
   subject: Pick<Subject, 'edits' | 'baking'>,

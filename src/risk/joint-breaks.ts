@@ -56,7 +56,7 @@ interface OpenChanges {
   readonly dependencies: Dependencies
 }
 
-/** Returns true if no path is written twice, so that no change makes another stale. */
+/** If no path is written twice, no change makes another stale. */
 function areDisjoint(changes: Iterable<OpenChange>): boolean {
   const written = new Set<string>()
   for (const { edits } of changes) {
@@ -89,7 +89,6 @@ function* choices(writers: readonly (readonly OpenChange[])[]): Iterable<Readonl
   }
 }
 
-/** The dependency graph of the open changes. Closures are cached. */
 export class Dependencies {
   readonly #open: ReadonlyMap<string, OpenChange>
   readonly #known = new Map<string, ReadonlySet<OpenChange> | null>()

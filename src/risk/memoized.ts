@@ -1,7 +1,4 @@
-/**
- * Memoizes a function of a string, because the same names and values recur in every analysis. The function must be
- * pure, and callers must not modify its results.
- */
+/** The function must be pure, and callers must not modify its results. */
 export function memoized<Result>(compute: (text: string) => Result): (text: string) => Result {
   const known = new Map<string, Result>()
   return (text) => {

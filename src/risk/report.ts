@@ -4,7 +4,6 @@ import { compareCodeUnits, type Json } from '../signing/index.js'
 import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
-/** A model's prediction for a change. */
 interface Forecast {
   /** The probability of a bad outcome, in parts per million. */
   readonly chancePpm: number
@@ -132,10 +131,7 @@ function bySeverity(a: Finding, b: Finding): number {
   )
 }
 
-/**
- * Parses a report from the log for display. Returns null if it is not a report. Unknown fields, which later versions
- * may add, are ignored.
- */
+/** Returns null if the JSON is not a report. Unknown fields, which later versions may add, are ignored. */
 export function readReport(json: Json | undefined): RiskReport | null {
   const { tier, scorePpm, findings, omitted, reasons, wayBack, models, analyser } = membersOf(json)
   const { restores, stays } = membersOf(wayBack)

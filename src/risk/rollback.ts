@@ -33,7 +33,6 @@ interface RollbackContext {
   readonly pastMs: readonly number[]
 }
 
-/** Plans the rollback of an active change. */
 export function planRollback(
   change: { readonly changeId: string; readonly edits: readonly Edit[] },
   { configuration, later, services, pastMs }: RollbackContext,

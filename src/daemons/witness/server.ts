@@ -1,7 +1,4 @@
-/**
- * Serves the two endpoints of C2SP tlog-witness over plain HTTP: add-checkpoint, and the latest checkpoint of each log.
- * TLS is left to a proxy.
- */
+/** Serves the two endpoints of C2SP tlog-witness over plain HTTP. TLS is left to a proxy. */
 import Fastify, { type FastifyInstance } from 'fastify'
 import {
   answerSubmission,
@@ -106,7 +103,6 @@ interface WitnessOptions {
 export class WitnessService {
   readonly #options: WitnessOptions
   readonly #latest = new Map<string, Witnessed>()
-  /** Origins, keyed by their SHA-256 in hex. */
   readonly #originByHash: ReadonlyMap<string, string>
   #last: Promise<unknown> = Promise.resolve()
 
@@ -132,7 +128,6 @@ export class WitnessService {
     return this.#enqueue(() => this.#answer(submission.value))
   }
 
-  /** Returns the latest cosigned checkpoint of the log with this origin hash, or null. */
   checkpoint(hash: string): string | null {
     const origin = this.#originByHash.get(hash)
     const witnessed = origin === undefined ? undefined : this.#latest.get(origin)

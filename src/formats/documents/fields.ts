@@ -26,7 +26,6 @@ export class Fields {
     return Object.hasOwn(this.#object, name)
   }
 
-  /** Returns the value of any type, or undefined if it is absent. */
   any(name: string): Json | undefined {
     return this.has(name) ? this.#object[name] : undefined
   }
@@ -43,7 +42,6 @@ export class Fields {
     throw badInput(`${this.place(name)} must be a string${quoteHint(value)}.`)
   }
 
-  /** Returns those of the named string fields that are present. */
   givenTexts<Name extends string>(names: readonly Name[]): Partial<Record<Name, string>> {
     const found: Partial<Record<Name, string>> = {}
     for (const name of names) {

@@ -8,7 +8,6 @@ import { inPlainWords } from '../settings/read-yaml.js'
 import { inFormat, ParseError } from '../settings/raw-value.js'
 import { findLookAlike } from '../settings/look-alikes.js'
 
-/** Reads a YAML (or JSON) document under the strict profile. */
 export async function readDocument(file: string): Promise<Json> {
   const parsed = parseYaml(await readTextFile(file))
   if (parsed.kind === 'ok') return parsed.value
@@ -82,10 +81,7 @@ interface Problem {
   readonly pos: readonly [number, number]
 }
 
-/**
- * Finds what the parser accepts but the profile forbids: other YAML versions, tags, aliases, non-string or repeated
- * keys.
- */
+/** Finds what the parser accepts but the profile forbids: other versions, tags, aliases, odd or repeated keys. */
 function findForbidden(document: Document.Parsed): Problem | undefined {
   // A `%YAML` directive can change the version, despite its declared type.
   const version: string = document.directives.yaml.version

@@ -1,4 +1,3 @@
-/** Reads files as bytes or text, with a size limit. */
 import { readFile, stat } from 'node:fs/promises'
 import { decodeText, jsonBytes } from '../../base/text.js'
 import { badInput, readFailure } from '../../base/failures.js'
@@ -21,7 +20,6 @@ export async function readJsonBytes(file: string, most?: number): Promise<Uint8A
   return jsonBytes(await readBytes(file, most))
 }
 
-/** Reads the raw bytes of a file of at most `most` bytes. */
 export async function readBytes(file: string, most = documentBytesMax): Promise<Uint8Array> {
   try {
     const { size } = await stat(file)

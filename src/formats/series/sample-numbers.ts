@@ -100,8 +100,7 @@ function decimalOf(
   if (open === undefined) return usual ?? '.'
   const { sign, row } = open
   if (sign === usual) return sign
-  // A fixed number of decimals would appear in every cell, and trimmed ones never end in zero. So this separates
-  // thousands.
+  // Fixed decimals would appear in every cell, and trimmed ones never end in zero, so this separates thousands.
   if (hasPlain && endsWithZero) return sign === ',' ? '.' : ','
   const cell = cells[row] ?? ''
   throw badInput(

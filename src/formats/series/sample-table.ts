@@ -80,10 +80,7 @@ function* recordsOf(text: string, delimiter: string): Generator<readonly string[
   }
 }
 
-/**
- * A leading `#` starts a comment, except in spreadsheet errors such as `#REF!` and `####` (a column that is too
- * narrow).
- */
+/** A leading `#` starts a comment, except in spreadsheet errors such as `#REF!` and `####`. */
 function isComment([first = '', ...others]: readonly string[]): boolean {
   if (!first.startsWith('#')) return false
   const isFault = /^#(#+|N\/?[AV]|[\p{Lu}\d/_]+[!?])$/u.test(first)
@@ -94,7 +91,6 @@ interface Counted {
   readonly info: { readonly lines: number }
 }
 
-/** Trims a cell and reduces any white space inside it to single spaces. */
 const plainCell = (cell: string): string =>
   /[^\w.:+-]/.test(cell)
     ? cell

@@ -11,7 +11,6 @@ export interface Column {
   readonly placeOf: (row: number) => string
 }
 
-/** Returns true if a cell is a date or a Unix timestamp. */
 export function looksLikeTime(text: string): boolean {
   return /^\d+([.,]\d+)?$/.test(text) ? scaleOf(text) !== undefined : partsOf(text) !== undefined
 }

@@ -72,7 +72,7 @@ function looksLikeYaml(text: string): boolean {
 
 export interface KnownGood {
   readonly files: readonly (readonly FileSetting[])[]
-  /** The names of the files that could not be read, or only in part. */
+  /** The files that could not be read in full. */
   readonly odd: readonly string[]
 }
 

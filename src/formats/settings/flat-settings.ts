@@ -12,7 +12,6 @@ export interface FileSetting extends Setting {
   readonly line: number
 }
 
-/** The settings of a file, and the lines that could not be read. */
 export interface ConfigurationFile {
   readonly settings: readonly FileSetting[]
   readonly odd: readonly OddLine[]

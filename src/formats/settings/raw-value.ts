@@ -71,10 +71,7 @@ export function valueAt(path: string, written: RawValue, inEffect?: Json): Json 
   return path.startsWith('/sys/') ? inFormat(written) : valueFor(written, inEffect)
 }
 
-/**
- * An active string stays a string even if the new text looks like a number. An active number implies nothing: 1.10
- * after 1.9 is a version.
- */
+/** An active string stays a string. An active number implies nothing: 1.10 after 1.9 is a version. */
 function valueFor(written: RawValue, inEffect?: Json): Json {
   if (written instanceof Plain) {
     if (written.value === null) return null

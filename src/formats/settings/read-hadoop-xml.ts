@@ -1,12 +1,8 @@
-/** Reads the XML configuration files of Hadoop and related systems. */
 import { definedFields } from '../../base/defined-fields.js'
 import type { OddLine } from './read-lines.js'
 import type { ConfigurationFile, FileSetting } from './flat-settings.js'
 
-/**
- * Reads `<property>` elements with `<name>`, `<value>` and `<description>`. No other XML is supported: no DTD, and only
- * the five predefined entities.
- */
+/** Reads `<property>` elements only. There is no support for a DTD, or for entities beyond the predefined five. */
 export function readHadoopXml(text: string): ConfigurationFile {
   const settings: FileSetting[] = []
   const odd: OddLine[] = []

@@ -47,7 +47,6 @@ export function parseJsonTree(text: string): ValueNode {
   return parse(text, { mode: 'jsonc', allowTrailingCommas: true }).body
 }
 
-/** Rewords an error of the JSON parser for people. */
 export function parseErrorOf(error: unknown): ParseError {
   // The parser is recursive, so deep nesting overflows the stack.
   if (error instanceof RangeError) return tooDeep()

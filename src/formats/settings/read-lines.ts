@@ -1,7 +1,4 @@
-/**
- * Readers for the formats with one setting per line: `.env`, `.properties` and INI. Each lists the lines that it cannot
- * read.
- */
+/** Reads `.env`, `.properties` and INI. Each reader lists the lines that it cannot read. */
 import { parseLines, Pair, type Node } from 'dot-properties'
 import { isWellFormed } from '../../signing/index.js'
 import { halfCharacter } from './raw-value.js'

@@ -1,7 +1,4 @@
-/**
- * Picks the reader for a file of values. `import`, `drift`, `check`, `--set-file` and change files all use these
- * readers.
- */
+/** Picks the reader for a file of values, for `import`, `drift`, `check`, `--set-file` and change files. */
 import path from 'node:path'
 import { compareCodeUnits } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'

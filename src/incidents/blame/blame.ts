@@ -32,7 +32,6 @@ export interface SuspectVerdict {
   /** The sum of the votes, in parts per million of the maximum. */
   readonly score: number
   readonly votes: readonly Vote[]
-  /** Reasons why this change cannot be the cause. Empty if there are none. */
   readonly vetoes: readonly string[]
 }
 

@@ -195,7 +195,6 @@ function measuredCallees(
 
 const total = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0)
 
-/** Adds several series, interval by interval. */
 const sumOf = (excesses: readonly Excess[]): Excess =>
   (excesses[0] ?? []).map((_, slot) => total(excesses.map((excess) => excess[slot] ?? 0)))
 

@@ -120,7 +120,6 @@ class TrimmedMean {
     if (oldest !== undefined) this.#rising.splice(sortedIndex(oldest, this.#rising), 1)
   }
 
-  /** Returns undefined until the window is full. */
   mean(): number | undefined {
     if (this.#rising.length < this.#length) return undefined
     let sum = 0

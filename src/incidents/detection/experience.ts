@@ -76,7 +76,6 @@ class KnownValues {
     this.#rising = [...rising]
   }
 
-  /** Returns undefined while no value is known. */
   nearestTo(value: number): number | undefined {
     const place = sortedIndex(value, this.#rising)
     const [below, above] = [this.#rising[place - 1], this.#rising[place]]

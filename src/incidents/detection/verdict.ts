@@ -1,6 +1,5 @@
 import { levelSamples, longLevelSamples, type Aspect } from './aspects.js'
 
-/** The classification of one sample. */
 export type Classification =
   | { readonly kind: 'usual' }
   | { readonly kind: 'missing' }
@@ -61,9 +60,8 @@ function roughly(samples: number): string {
 }
 
 export interface Persistence {
-  /** The number of suspicious samples that raise an alert. */
+  /** An alert takes `of` suspicious samples among the last `samples`. */
   readonly of: number
-  /** The length of the window in which they are counted. */
   readonly samples: number
 }
 

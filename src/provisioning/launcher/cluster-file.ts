@@ -1,4 +1,3 @@
-/** Reads the parts of a cluster folder that the launcher needs. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 
@@ -8,7 +7,6 @@ export interface ClusterNode {
   readonly client: string
   /** The `host:port` of the status endpoint. */
   readonly status: string
-  /** The node's configuration file. */
   readonly config: string
   /** True if the node was added after genesis. Its membership may still be waiting for approval. */
   readonly joined: boolean

@@ -15,11 +15,9 @@ import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-f
 import { NodeProcess } from './node-process.js'
 
 export interface LaunchOptions {
-  /** The cluster folder that `countersign init` created. */
   readonly directory: string
   /** The ids of the nodes to start. The default is all. */
   readonly nodes?: readonly string[]
-  /** Variables to add to every node's environment. */
   readonly environment?: Readonly<Record<string, string>>
   /** The time for each node to become ready. The default is that of {@link NodeProcess.ready}. */
   readonly readyWithinMs?: number
@@ -33,9 +31,7 @@ export interface RunningCluster {
   readonly file: ClusterFile
   readonly nodes: readonly NodeProcess[]
   node(id: string): NodeProcess
-  /** Returns the leader's id, or undefined while there is none. */
   leader(): Promise<string | undefined>
-  /** Stops every running node and waits for it to exit. */
   stop(): Promise<void>
 }
 

@@ -1,4 +1,3 @@
-/** Controls one node as a child process: start, wait until ready, stop, kill, freeze, and restart on the same data. */
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
 import { get, type IncomingMessage } from 'node:http'
@@ -18,20 +17,17 @@ const programPath = fileURLToPath(
 
 export interface NodeProcessOptions {
   readonly id: string
-  /** The path of the node's configuration file. */
   readonly config: string
   /** The `host:port` of the node's status endpoint. */
   readonly status: string
   /** The file to which the node's JSON log lines are appended. */
   readonly logFile: string
-  /** Variables to add to the node's environment. */
   readonly environment?: Readonly<Record<string, string>>
   /** The `src/cli/main.js` to run. The default is this build's. */
   readonly program?: string
 }
 
 export interface OtherBuild {
-  /** The other build's `src/cli/main.js`. */
   readonly program: string
   readonly config: string
 }
@@ -130,7 +126,6 @@ export class NodeProcess {
     })
   }
 
-  /** Resolves when the latest run has exited. */
   exited(): Promise<NodeExit> {
     if (this.#exited === undefined) throw new Error(`${this.id} was never started`)
     return this.#exited
@@ -182,7 +177,6 @@ export class NodeProcess {
     return this.#end('SIGTERM')
   }
 
-  /** Sends SIGKILL, so the node gets no clean shutdown. */
   kill(): Promise<NodeExit> {
     return this.#end('SIGKILL')
   }
@@ -192,7 +186,6 @@ export class NodeProcess {
     this.#child?.kill('SIGSTOP')
   }
 
-  /** Sends SIGCONT. */
   thaw(): void {
     this.#child?.kill('SIGCONT')
   }

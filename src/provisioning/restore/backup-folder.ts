@@ -22,7 +22,6 @@ import { replaceFile } from '../../base/replace-file.js'
 export const logFolder = (backup: string, epoch: number): string =>
   path.join(backup, epoch === 0 ? 'log' : `log-${epoch}`)
 
-/** Returns the folder of the latest epoch's log. */
 export async function latestLog(backup: string): Promise<string> {
   let epoch = 0
   while (await exists(logFolder(backup, epoch + 1))) epoch += 1

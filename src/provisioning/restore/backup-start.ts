@@ -61,10 +61,7 @@ interface StartSource {
   readonly entriesFrom: number
 }
 
-/**
- * Downloads the snapshot and receipt into an empty folder. It checks only that the pruning was approved; {@link
- * verifyStart} does the rest. Throws LOG_UNAVAILABLE.
- */
+/** Checks only that the pruning was approved; {@link verifyStart} does the rest. Throws LOG_UNAVAILABLE. */
 export async function fetchStart(
   folder: string,
   { log, client, clusterId, entriesFrom }: StartSource,

@@ -51,12 +51,10 @@ export interface EndedCluster extends EndedState {
 
 interface SourceContext {
   readonly cluster: ClusterDirectory
-  /** Turns a path as typed into an absolute one. */
   readonly resolve: (file: string) => string
   readonly onVerified: (leaves: number, size: bigint) => void
 }
 
-/** Loads the backup if one is named, and otherwise the survivors. */
 export async function endedCluster(
   { cluster, resolve, onVerified }: SourceContext,
   { backup, survivor: files = [] }: SourceOptions,

@@ -1,4 +1,3 @@
-/** Checks that the state to restore leads back to genesis, or to a restore that the cluster folder names. */
 import { isDrillName } from '../../approval/index.js'
 import { whyNotTrusted } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'

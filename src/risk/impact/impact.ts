@@ -77,7 +77,6 @@ function bottlenecks(
   return findings.map((finding) => (path === undefined ? finding : { ...finding, path }))
 }
 
-/** Returns a test for the edits on which the load model depends. */
 function isAmountOf({ byName }: Services): (edit: Edit) => boolean {
   const paths = new Set<string>()
   for (const service of byName.values()) for (const path of amountPaths(service)) paths.add(path)

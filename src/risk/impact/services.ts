@@ -18,11 +18,9 @@ export interface Services {
   readersOf(path: string): readonly Service[]
   /** Returns true if a service declares that a change of this value cannot be undone. */
   isOneWay(path: string): boolean
-  /** Returns the names of the services that call this one. */
   callersOf(name: string): readonly string[]
 }
 
-/** Builds the index. Reuse the result when several analyses need it. */
 export function readServices(configuration: ConfigurationView): Services {
   const byName = new Map<string, Service>()
   for (const [, value] of configuration.under(servicesPrefix)) {

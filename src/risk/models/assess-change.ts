@@ -114,7 +114,7 @@ export function modelDigest(model: object): string {
   return sha256Hex(encodeCanonical(modelJson(model)))
 }
 
-/** Converts a share or probability to parts per million, because signed data has only integers. */
+/** Signed data has only integers. */
 function toPpm(share: number): number {
   return Math.round(share * 1_000_000)
 }

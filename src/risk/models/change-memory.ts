@@ -40,7 +40,6 @@ interface FilePast {
 interface AuthorPast {
   readonly touches: { readonly at: number; readonly files: number }[]
   touchedFiles: number
-  /** The number of files that the author has touched in each service. */
   readonly filesOfService: Map<string, number>
 }
 

@@ -144,7 +144,6 @@ function leavesOf(value: Json | undefined): ReadonlyMap<string, number> {
   return leaves
 }
 
-/** Counts the leaves that are in `one` and not in `other`. */
 function leavesBeyond(
   one: ReadonlyMap<string, number>,
   other: ReadonlyMap<string, number>,

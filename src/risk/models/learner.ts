@@ -145,7 +145,6 @@ export class PendingLabels<T> {
     this.#waiting.push({ item, knownAt })
   }
 
-  /** Removes and returns the items that are available at `now`. */
   takeUntil(now: number): T[] {
     const firstUnknown = this.#waiting.findIndex(({ knownAt }) => knownAt > now)
     const count = firstUnknown === -1 ? this.#waiting.length : firstUnknown

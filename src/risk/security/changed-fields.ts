@@ -184,7 +184,7 @@ function isMixed(run: string): boolean {
   return words.some((word) => word.length >= 12 && /[0-9]/.test(word) && /[A-Za-z]/.test(word))
 }
 
-/** Returns the Shannon entropy of the text's own character frequencies, in bits per character. */
+/** Shannon entropy, in bits per character. */
 function entropyOf(text: string): number {
   const counts = new Map<string, number>()
   for (const letter of text) counts.set(letter, (counts.get(letter) ?? 0) + 1)

@@ -133,7 +133,6 @@ function isDenial({ name }: ChangedField): boolean {
   return hasAny(name, denyWords)
 }
 
-/** Returns true if the new list covers all of the old one and something more. */
 function isAbove<T>({ before, after }: Lists<T>, covers: (outer: T, inner: T) => boolean): boolean {
   const keepsAll = before.every((old) => after.some((now) => covers(now, old)))
   return keepsAll && after.some((now) => !before.some((old) => covers(old, now)))
