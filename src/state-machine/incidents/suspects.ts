@@ -34,10 +34,7 @@ export interface LiveChange {
   /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
   readonly mayFreeze: boolean
   /** For a staged change: its stages, and when each began. */
-  readonly rollout?: {
-    readonly stages: readonly Stage[]
-    readonly moves: readonly StageMove[]
-  }
+  readonly rollout?: { readonly stages: readonly Stage[]; readonly moves: readonly StageMove[] }
 }
 
 /** The list is read whenever a signal goes bad, and more suspects could not be told apart. */

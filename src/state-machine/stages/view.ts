@@ -30,10 +30,7 @@ export function rolloutSummary(
   const { rollout } = change
   if (rollout === undefined) return undefined
   const { stages } = stagedActivationOf(state, change)
-  return {
-    ...progressOf(stages, stageOf(rollout)),
-    state: stateOf(change, rollout, state.logTime),
-  }
+  return { ...progressOf(stages, stageOf(rollout)), state: stateOf(change, rollout, state.logTime) }
 }
 
 /** Returns undefined for a change without stages, or one that was closed before activation. */

@@ -12,10 +12,7 @@ export interface KeyLayout<Row> {
   /** Returns undefined for a key of another table. */
   idOf(key: string): string | undefined
   /** Set if a row's id holds more than the key of its record. */
-  readonly record?: {
-    nameOf(id: string): string
-    idOf(name: string, row: Row): string
-  }
+  readonly record?: { nameOf(id: string): string; idOf(name: string, row: Row): string }
 }
 
 /** Orders rows by id. */
