@@ -78,7 +78,6 @@ export function chainAfter(previous: Uint8Array, digest: Uint8Array): Buffer {
   return bufferOver(sha256(previous, digest))
 }
 
-/** Wraps the bytes in a Buffer without copying them. */
 function bufferOver({ buffer, byteOffset, byteLength }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, byteLength)
 }

@@ -32,7 +32,7 @@ export interface StateReader {
 }
 
 export interface StateStore {
-  /** Set if the stored data was discarded on opening, to the reason. */
+  /** Why the stored data was discarded on opening. Absent if it was kept. */
   readonly thrownAway?: string
   /** Returns null if nothing was ever applied. */
   readApplied(): Promise<AppliedPoint | null>

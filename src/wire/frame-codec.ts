@@ -63,7 +63,6 @@ export interface VitalsReport {
   }
 }
 
-/** The state of a node's disk. */
 export interface DiskReport {
   /** Counts writes. It decreases only if the disk was set back to an older copy. */
   readonly writes: number

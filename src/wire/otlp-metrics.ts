@@ -61,10 +61,7 @@ class AttributeBudget {
   }
 }
 
-/**
- * Decodes only the name of an unwanted metric. Exporters send everything that a process measures, and a signal uses
- * little of it.
- */
+/** Decodes only the name of an unwanted metric, because exporters send far more than the signals use. */
 function decodeWanted(metric: Uint8Array, isWanted: (metric: string) => boolean): unknown {
   const { name } = decodeBytes(opentelemetry.MetricName, metric, 'A metric')
   return isWanted(name) ? decodeBytes(opentelemetry.Metric, metric, 'A metric') : null

@@ -1,4 +1,3 @@
-/** Paths and codecs of the peer service's methods. */
 import type { NodeId, Term } from '../raft/index.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../signing/index.js'
 import {

@@ -15,7 +15,6 @@ import type { countersign } from './generated/countersign.js'
 
 export { countersign, google, opentelemetry } from './generated/countersign.js'
 
-/** The error for invalid input to a decoder. */
 export function malformed(message: string, cause?: unknown): CountersignError {
   return new CountersignError('MALFORMED_REQUEST', message, cause === undefined ? {} : { cause })
 }

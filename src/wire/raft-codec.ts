@@ -1,4 +1,3 @@
-/** Codecs for Raft messages. */
 import type { Configuration, Entry, LogIndex, Message, SnapshotMeta, Term } from '../raft/index.js'
 import { configurationIdsMax, wordLengthMax } from './limits.js'
 import { type countersign, malformed, ownBytes, safeInteger } from './protobuf.js'
@@ -226,7 +225,7 @@ export interface SnapshotDescription extends SnapshotMeta {
   /** The hash chain of the Raft log at `index`, in hex. */
   readonly chain: string
   readonly stateDigest: string
-  /** Size of the whole file in bytes, and its SHA-256 in hex. */
+  /** Size of the whole file in bytes, and the hex SHA-256 over the digests of its blocks. */
   readonly size: number
   readonly digest: string
 }

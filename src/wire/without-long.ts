@@ -1,6 +1,6 @@
 /**
- * Makes protobufjs decode uint64 as a number. The generated code fixes its defaults while it loads,
- * so this module must be evaluated before it: protobuf.ts imports both, in this order.
+ * Makes protobufjs decode uint64 as a number. The generated code fixes its defaults while it loads, so protobuf.ts
+ * imports this module first.
  */
 import protobuf from 'protobufjs/minimal.js'
 

@@ -52,7 +52,6 @@ interface SnapshotFolder {
   readonly nowMs?: () => number
 }
 
-/** Opens the folder and verifies its snapshots. */
 export async function openSnapshotStore(
   folder: SnapshotFolder,
 ): Promise<{ snapshots: FileSnapshotStore; damages: readonly SnapshotDamage[] }> {

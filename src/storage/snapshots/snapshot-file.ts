@@ -229,7 +229,6 @@ export class SnapshotScan {
   #bytes = 0
   #digest: string | null = null
 
-  /** The total size of the accepted blocks. */
   get bytes(): number {
     return this.#bytes
   }

@@ -1,4 +1,3 @@
-/** Service `Audit` (proto/countersign/v1/audit.proto). */
 import { countersign } from '../protobuf.js'
 import {
   answer,

@@ -1,4 +1,3 @@
-/** Codecs for the view of a change: summary, revisions, decisions, activation, explanation. */
 import type {
   ActionView,
   Activation,

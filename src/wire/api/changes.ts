@@ -1,4 +1,3 @@
-/** Service `Changes` (proto/countersign/v1/changes.proto): requests and answers. */
 import { isErrorCode, type Refusal } from '../../base/errors.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type { DiffView, MachineEvent, PreviewView } from '../../state-machine/index.js'

@@ -1,4 +1,3 @@
-/** Service `Cluster` (proto/countersign/v1/cluster.proto): a node's own view. */
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type { HealingView } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'

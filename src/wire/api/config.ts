@@ -1,4 +1,3 @@
-/** Service `Config` (proto/countersign/v1/config.proto): entries, history, watch. */
 import type { EntryView, HistoryView, Viewer, WrittenPath } from '../../state-machine/index.js'
 import { countersign, malformed } from '../protobuf.js'
 import {

@@ -1,4 +1,3 @@
-/** Service `Incidents` (proto/countersign/v1/incidents.proto). */
 import type {
   DetectionView,
   IncidentStep,

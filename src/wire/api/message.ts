@@ -49,7 +49,6 @@ const same = (value: unknown): never => value as never
 const always = (): boolean => true
 const never = (): boolean => false
 
-/** Defines a kind from two conversion functions. */
 export function custom<Value, Wire>(
   toWire: (value: Value) => Wire | null,
   fromWire: (wire: Wire | Absent, name: string) => Value,
@@ -262,10 +261,7 @@ export function message<Wire extends object, F extends object>(
   }
 }
 
-/**
- * True if a value can be encoded without a copy. Every field must be declared, or an undeclared one would be encoded
- * too.
- */
+/** True if a value can be encoded without a copy. That needs every field declared, or others would be sent too. */
 function hasFormOfWire(type: object, fields: readonly Field[]): boolean {
   const names = new Set(
     fields

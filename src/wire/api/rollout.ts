@@ -1,4 +1,3 @@
-/** Codecs for staged changes: readers, stages and progress. */
 import type { Reader, Stage } from '../../approval/index.js'
 import type {
   EntryRollout,

@@ -1,4 +1,3 @@
-/** Service `Signals` (proto/countersign/v1/signals.proto). */
 import { countersign } from '../protobuf.js'
 import {
   answer,

@@ -1,4 +1,3 @@
-/** Kinds that several messages share: signed messages, contents, rules. */
 import type { ChangeState } from '../../approval/index.js'
 import { decodeCanonical, encodeCanonical, type Json } from '../../signing/index.js'
 import type { ChangeView, EntryView, HistoryView } from '../../state-machine/index.js'
