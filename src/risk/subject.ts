@@ -15,7 +15,6 @@ export interface Edit {
 
 /** The configuration without the change. */
 export interface ConfigurationView {
-  /** Returns undefined if the path has no value. */
   valueAt(path: string): Json | undefined
   /** Yields all values under a prefix that ends with `/`, sorted by path. */
   under(prefix: string): Iterable<readonly [path: string, value: Json]>
@@ -66,7 +65,6 @@ interface Approvals {
 export interface Plan {
   /** `before` is the current value, as in the edits of the change. */
   readonly edits: readonly Edit[]
-  /** The paths at which the plan writes a sealed value, if any. */
   readonly sealed?: readonly string[]
   /** The combined effect of the change and its plan on later approvals. */
   readonly approvals?: Approvals
@@ -116,7 +114,7 @@ function isComposed(value: Json | undefined): value is Json {
   return typeof value === 'object' && value !== null
 }
 
-/** Wraps a map as a configuration. The map must not be modified afterwards. */
+/** The map must not be modified afterwards. */
 export function configurationOf(values: ReadonlyMap<string, Json>): ConfigurationView {
   let sorted: readonly string[] | undefined
   return {

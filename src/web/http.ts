@@ -14,7 +14,6 @@ export type Answer<T> =
   | { readonly kind: 'ready'; readonly value: T }
   | { readonly kind: 'failed'; readonly failure: Failure }
 
-/** An answer that has arrived or failed. */
 export type Settled<T> = Exclude<Answer<T>, { readonly kind: 'waiting' }>
 
 const unreachable: Failure = {

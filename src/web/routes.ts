@@ -43,7 +43,6 @@ const items = new Map<string, 'change' | 'node' | 'incident'>([
   ['incidents', 'incident'],
 ])
 
-/** Parses `location.hash`. */
 function routeIn(hash: string): Route {
   const [path = '', search = ''] = hash.replace(/^#?\/?/, '').split('?', 2)
   const query = Object.fromEntries(new URLSearchParams(search))
@@ -77,7 +76,6 @@ function decoded(part: string): string {
   }
 }
 
-/** Returns the current route, and rerenders when it changes. */
 export function useRoute(): Route {
   const [hash, setHash] = useState(location.hash)
   useEffect(() => {

@@ -1,7 +1,6 @@
 /** How long the object URL is kept. The download has started long before that. */
 const keptMs = 60_000
 
-/** Hands a file to the browser's downloads. */
 export function saveFile(name: string, content: BlobPart): void {
   const link = document.createElement('a')
   link.href = URL.createObjectURL(new Blob([content]))

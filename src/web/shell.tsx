@@ -1,4 +1,3 @@
-/** The frame around every view: cluster name, health, navigation and signer. */
 import type { ComponentChildren, RefObject } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { addressOf } from './addresses.js'

@@ -69,7 +69,6 @@ function choiceMismatch(text: string, accepted: readonly string[]): Mismatch | u
   return accepted.length >= 3 && once * 3 <= accepted.length ? fault(known) : undefined
 }
 
-/** Returns true if one word is the other with letters appended. */
 function isCutFrom(a: string, b: string): boolean {
   const [short, long] = a.length < b.length ? [a, b] : [b, a]
   return short.length >= 4 && long.startsWith(short) && /^[A-Za-z]+$/.test(long.slice(short.length))

@@ -96,10 +96,7 @@ const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
   ['full class', ['class']],
 ]
 
-/**
- * Infers a form from a name alone: `.port` holds a port and `-timeout-ms` a duration, in any system. Often the name
- * gives no hint, and the result is undefined.
- */
+/** `.port` holds a port and `-timeout-ms` a duration, in any system. Returns undefined if the name gives no hint. */
 export function formByName(name: string): Form | undefined {
   const words = headOf(wordsOf(name))
   const phrase = words.join(' ')

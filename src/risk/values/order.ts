@@ -127,7 +127,6 @@ export function learnOrders(
 /** Versions in which an order must hold, with at most one exception. Hardly any pair achieves that by chance. */
 const heldMin = 20
 
-/** Groups the numeric values by the parent of their keys. */
 function neighbours(version: readonly Setting[]): Iterable<readonly (readonly [string, number])[]> {
   const groups = new Map<string, (readonly [string, number])[]>()
   for (const { name, text } of version) {

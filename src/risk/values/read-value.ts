@@ -83,9 +83,7 @@ export function amountOf(reading: Reading): number | undefined {
 
 /** A unit of time (lower case only) or of size (any case). `m` is both a minute and a megabyte. */
 interface Unit {
-  /** The length in milliseconds, for a unit of time. */
   readonly ms?: number
-  /** The size in bytes, for a unit of size. */
   readonly bytes?: number
 }
 
@@ -138,7 +136,6 @@ const sizeUnits: ReadonlyMap<string, number> = new Map(
   ),
 )
 
-/** Returns undefined for an unknown unit. */
 function unitOf(written: string): Unit | undefined {
   const ms = timeUnits.get(written)
   const bytes = sizeUnits.get(written.toLowerCase())

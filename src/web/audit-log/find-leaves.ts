@@ -158,7 +158,6 @@ function isFirstOf({ fields }: FoundLeaf, { change }: LeafFilter): boolean {
   )
 }
 
-/** Returns the id of the change that a leaf is about, or an empty string. */
 export function changeIn({ subj, body }: LeafFields): string {
   if (subj.startsWith('change/')) return subj.slice('change/'.length)
   return typeof body['changeId'] === 'string' ? body['changeId'] : ''

@@ -8,7 +8,6 @@ import { createState } from '../state.js'
 import { callWorker } from './call-worker.js'
 import type { LogCheck, SeenCheckpoint } from './check-log.js'
 
-/** The genesis or policy file that the user has pinned. */
 export interface Pinned {
   readonly name: string
   readonly text: string

@@ -1,4 +1,3 @@
-/** Calls the worker that verifies receipts with the same code as `countersign audit verify`. */
 import type { PageReport } from '../../audit/receipt/in-browser.js'
 import { namedRestores } from '../named-restores.js'
 import { startWorker } from '../workers.js'

@@ -99,7 +99,6 @@ export function State({ change: { state, rollout } }: { readonly change: ChangeR
   )
 }
 
-/** Moves the focus between rows with the arrow keys. */
 export function walk(event: KeyboardEvent): void {
   const step = { ArrowDown: 1, ArrowUp: -1 }[event.key]
   if (step === undefined || !(event.currentTarget instanceof HTMLElement)) return
@@ -123,7 +122,6 @@ export function Signatures({
   missing,
 }: {
   readonly signed: readonly string[]
-  /** People who rejected it. */
   readonly refused?: readonly string[]
   readonly missing: readonly Missing[]
 }) {

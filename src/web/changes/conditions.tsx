@@ -24,7 +24,6 @@ import type { OpenedChange } from './open-answer.js'
 
 type Row = readonly [name: string, value: ComponentChildren]
 
-/** Returns the rows that say where the change comes from. */
 export function originRows(body: ProposeBody): readonly Row[] {
   const { provenance, origin, target, deploy } = body
   return [

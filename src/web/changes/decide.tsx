@@ -1,4 +1,3 @@
-/** The buttons for the actions that the user can sign, and the result of signing. */
 import { useEffect, useState } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
 import { consequenceOf, possibleActions, type ChangeAction } from '../../client/review/index.js'

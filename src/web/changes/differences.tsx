@@ -1,4 +1,3 @@
-/** All paths of a change or a preview, each with its risk findings. */
 import { useMemo, useState } from 'preact/hooks'
 import { contentLine } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'

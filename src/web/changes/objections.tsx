@@ -1,4 +1,3 @@
-/** Earlier rejections and revocations of the deployments that a change would approve. */
 import { earlierObjections, type ObjectionSource } from '../../client/in-browser.js'
 import type { ChangeAnswer, ChangesView } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'

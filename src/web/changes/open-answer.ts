@@ -79,7 +79,6 @@ export function changeIn(json: ChangeAnswer['change']): ChangeView {
   }
 }
 
-/** Returns the writes of the change's rollback. */
 export function rollbackWritesOf({ change, opened, diff }: OpenedChange): RollbackWrites {
   return rollbackWrites({ change, body: opened.body, diff, planned: diffWayBack(opened) })
 }

@@ -1,4 +1,3 @@
-/** Shows how the latest revision differs from an earlier one. */
 import { useMemo } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
 import {

@@ -1,4 +1,3 @@
-/** The results that the search offers for a text: views, changes and values. */
 import type { ComponentChildren } from 'preact'
 import { escapeLine } from '../../client/review/index.js'
 import type { ValuesAnswer } from '../../server/admin/index.js'

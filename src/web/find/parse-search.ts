@@ -1,4 +1,3 @@
-/** Parses the text of a search field into words, author, dates and id. */
 
 export interface ParsedSearch {
   readonly words: readonly string[]

@@ -1,4 +1,3 @@
-/** A notice that a change was rolled back, with the time, the cause and a link to the incident. */
 import { escapeLine } from '../../client/review/index.js'
 import type { RollbacksAnswer } from '../../server/admin/index.js'
 import { useAnswer } from '../http.js'

@@ -73,7 +73,7 @@ export function SearchField({
   )
 }
 
-/** An active filter from the URL, with a link that removes it. */
+/** A filter from the URL, with a link that removes it. */
 export function Filter({ text, without }: { readonly text: string; readonly without: string }) {
   return (
     <a class="button changes-filter" href={without}>

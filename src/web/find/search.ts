@@ -1,4 +1,3 @@
-/** Searches the changes for a typed text. */
 import type { ChangesView, SearchAnswer } from '../../server/admin/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import type { ChangeRow } from '../store.js'

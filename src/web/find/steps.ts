@@ -62,8 +62,7 @@ export function useSteps<S extends Step>(
   }, [path, first])
 
   const shown = useRef<readonly S[]>([])
-  // After a refresh, keep the earlier steps until the second new one arrives, because they are consistent with each
-  // other.
+  // After a refresh, keep the earlier steps, which are consistent, until the second new one arrives.
   const held = later?.path === path && first && missingAfter([first]) > 0 ? later : undefined
   if (answer.kind !== 'waiting' || path === null)
     shown.current = held?.steps ?? (first ? [first] : [])

@@ -1,4 +1,3 @@
-/** The open key: its short code, its state in the cluster, and its export. */
 import { useState } from 'preact/hooks'
 import { composeAck, notAfterBy } from '../../client/in-browser.js'
 import { keyKindText } from '../../client/review/index.js'

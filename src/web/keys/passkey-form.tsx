@@ -1,4 +1,3 @@
-/** The form to use a registered passkey, or to create one. */
 import { useState } from 'preact/hooks'
 import { features, hasFeature, type PersonKey } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'

@@ -85,7 +85,6 @@ function settled(request: IDBRequest): Promise<unknown> {
   })
 }
 
-/** The cluster's result for a message. */
 export interface Submitted {
   readonly changeId?: string
   readonly state?: string
@@ -107,7 +106,6 @@ export async function signed(
   return envelopeToJson({ type, body: bytes, signature, keyId })
 }
 
-/** Signs a composed message and sends it to the node. */
 export async function send(message: Composed<object>, signer: Signer): Promise<Settled<Submitted>> {
   return post('/messages', signed(message, signer), message)
 }
@@ -138,7 +136,6 @@ async function post<T>(
   })
 }
 
-/** Converts a rejection of {@link signed} into a failure. */
 export function failureOf(thrown: unknown): Failure {
   const { code, message } = CountersignError.from(thrown)
   return { code, message, retryable: false }

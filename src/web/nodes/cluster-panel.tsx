@@ -3,7 +3,6 @@ import { useLive } from '../store.js'
 import { ClusterMap, NodeTable } from './cluster-map.js'
 import { membersOf } from './members.js'
 
-/** The map of the cluster with its table. */
 export function ClusterPanel({ title = 'Nodes' }: { readonly title?: string }) {
   const status = useLive(({ nodeState }) => nodeState?.status)
   const others = useLive(({ nodeState }) => nodeState?.others) ?? []

@@ -1,4 +1,3 @@
-/** The status line and connection warning that every view shows. */
 import { Badge } from '../parts/badge.js'
 import { Time } from '../parts/time.js'
 import { linkTo } from '../routes.js'

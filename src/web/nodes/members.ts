@@ -22,7 +22,6 @@ export interface Member {
 type Facts = Omit<Member, 'id' | 'isSelf' | 'role'>
 
 export function membersOf(status: StatusView, others: readonly OtherNode[]): readonly Member[] {
-  /** The highest log index on any node. */
   const head = Math.max(status.indexes.last, ...others.map(({ last }) => last))
   return status.cluster.members.map((member) => {
     const { id } = member

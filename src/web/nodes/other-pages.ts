@@ -1,4 +1,3 @@
-/** Links to the pages of the other nodes. */
 import { isLoopback } from '../../base/address.js'
 import type { StatusView } from '../store.js'
 

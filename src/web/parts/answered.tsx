@@ -3,7 +3,6 @@ import { plainWords } from '../../client/review/index.js'
 import type { Answer, Failure } from '../http.js'
 import { linkTo } from '../routes.js'
 
-/** Shows an error message, followed by the code that docs/errors.md explains. */
 export function FailureNote({ failure }: { readonly failure: Failure }) {
   return (
     <p class="failure" role="alert">
@@ -40,7 +39,6 @@ export function Answered<T>({
   }
 }
 
-/** The placeholder text of an empty list or panel. */
 export function Empty({ children }: { readonly children: ComponentChildren }) {
   return <p class="empty">{children}</p>
 }

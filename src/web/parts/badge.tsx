@@ -41,7 +41,6 @@ const words: Readonly<Record<string, readonly [word: string, tone: Tone]>> = {
   undecided: ['missing', 'warn'],
 }
 
-/** Lists the steps of a receipt's verification with their results. */
 export function Findings({ findings }: Pick<PageReport, 'findings'>) {
   return (
     <ul class="findings">

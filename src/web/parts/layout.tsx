@@ -1,4 +1,3 @@
-/** Layout components that all views share. */
 import type { ComponentChildren } from 'preact'
 
 /** `trail` holds the breadcrumb links, and `children` a line of facts under the title. */
@@ -23,7 +22,6 @@ export function PageHeader({
   )
 }
 
-/** A card with a heading. */
 export function Panel({
   title,
   count,
@@ -65,7 +63,6 @@ export function Notice({
   )
 }
 
-/** An input with its label, and a hint or an error message under it. */
 export function Field({
   label,
   hint,

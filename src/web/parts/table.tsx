@@ -3,7 +3,6 @@ import type { ComponentChildren } from 'preact'
 export interface Column<Row> {
   readonly title: string
   readonly of: (row: Row) => ComponentChildren
-  /** Numbers are right-aligned. */
   readonly isNumber?: boolean
 }
 
@@ -48,7 +47,6 @@ export function Table<Row>({
   )
 }
 
-/** Names and values, in rows that line up. */
 export function Facts({
   label,
   rows,

@@ -33,9 +33,7 @@ export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'
 }
 
 interface Props extends PathDifference {
-  /** The findings about this path. */
   readonly findings?: readonly Finding[] | undefined
-  /** The link target of the path. */
   readonly href?: string | undefined
   /** A label in place of "new", "deleted" or "unchanged". */
   readonly note?: string | undefined

@@ -1,4 +1,3 @@
-/** The fields for one path of a proposal. */
 import { escapeLine } from '../../client/review/index.js'
 import { Field, Notice } from '../parts/layout.js'
 import { inForm, type Edit, type EditForm, type Problems } from './edits.js'

@@ -1,4 +1,3 @@
-/** The form state for one path, and its conversion to an op. */
 import { isPath, readSealedFor } from '../../approval/index.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/in-browser.js'
 import { escapeLine } from '../../client/review/index.js'

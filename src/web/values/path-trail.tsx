@@ -1,7 +1,6 @@
 import { escapeLine } from '../../client/review/index.js'
 import { linkTo } from '../routes.js'
 
-/** Breadcrumb links to the parent folders of a path or folder. */
 export function PathTrail({ of: place }: { readonly of: string }) {
   const names = place.replace(/\/$/, '').split('/').slice(1, -1)
   return (

@@ -13,7 +13,6 @@ import { preview, type Signer } from '../keys/signer.js'
 import { opOf, type Edit } from './edits.js'
 import { nodeValues, valueIn } from './node-values.js'
 
-/** The fields of the form. */
 export interface Draft {
   readonly edits: readonly Edit[]
   readonly title: string

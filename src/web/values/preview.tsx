@@ -1,4 +1,3 @@
-/** The preview of a proposal: everything that the signature covers, the cluster's verdict, and the button to sign. */
 import { useEffect, useState } from 'preact/hooks'
 import { lengthInWords } from '../../approval/index.js'
 import { escapeLine, groupApprovals, needText, plainWords } from '../../client/review/index.js'

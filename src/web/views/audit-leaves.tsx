@@ -1,4 +1,3 @@
-/** A page of audit log leaves, each with a description and the result of its inclusion proof. */
 import { useEffect, useState } from 'preact/hooks'
 import { shortId } from '../../base/short-id.js'
 import { escapeLine } from '../../client/review/index.js'

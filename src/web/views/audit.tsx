@@ -228,7 +228,6 @@ function Grown({
   )
 }
 
-/** Pins the user's trust policy, from a file or pasted text. */
 function TrustForm({ pinned }: { readonly pinned: Pinned | null }) {
   const [refusal, setRefusal] = useState<string | null>(null)
   const take = async (name: string, text: string): Promise<void> => {

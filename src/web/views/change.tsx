@@ -41,8 +41,7 @@ function FetchedChange({ id }: { readonly id: string }) {
   // Fetch again only when this change is updated, or after a reconnect that may have hidden an update.
   const updated = useLive(() => updatedIndexOf(id))
   const snapshot = useLive(({ nodeState }) => nodeState?.snapshotVersion) ?? 0
-  // No event is sent when a deadline is set or a wait ends. Both follow log time, so an open change is refetched with
-  // it.
+  // No event is sent when a deadline is set or a wait ends, so an open change is refetched as log time moves.
   const logTimeMs = useLive(({ nodeState }) => nodeState?.status.logTimeMs)
   const followed = useRef({ isOpen: true, logTimeMs })
   if (followed.current.isOpen) followed.current.logTimeMs = logTimeMs
@@ -165,7 +164,6 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
   )
 }
 
-/** Shows the reason and origin of the change. */
 function About({ opened: { body, rationale } }: Pick<OpenedChange, 'opened'>) {
   const rows = originRows(body)
   const hasReason = body.rationaleDigest !== undefined

@@ -1,7 +1,4 @@
-/**
- * The list of changes, newest first. It uses pages and not a virtual list, so that text search, screen readers and the
- * back button work. Every filter is kept in the URL.
- */
+/** The list of changes uses pages, not a virtual list, so that text search, screen readers and Back work. */
 import { openStates } from '../../approval/index.js'
 import { ChangeTable, decided, opened } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'

@@ -1,4 +1,3 @@
-/** The list of approved deployments, with their authors, approvers and receipts. */
 import { deploymentsPrefix, readReference, shortDigest } from '../../client/deployments/index.js'
 import type { RecordedDeployment } from '../../client/deployments/index.js'
 import { escapeLine } from '../../client/review/index.js'

@@ -1,4 +1,3 @@
-/** Plots the signals around an incident, each with a one-sentence summary. */
 import type { ComponentChildren } from 'preact'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import type uPlot from 'uplot'
@@ -112,10 +111,7 @@ function frameOf({ activatedAt, endedAt }: IncidentAnswer, { from, to }: Inciden
   return { from: Math.max(from, activatedAt - around), to: Math.min(to, endedAt + 2 * around) }
 }
 
-/**
- * Plots the evidence that detectors signed, about a minute of samples each. Unlike a node's samples, it is kept for
- * ever.
- */
+/** Plots the evidence that detectors signed, about a minute each. Unlike a node's samples, it never expires. */
 function signedPlots(
   { detections }: IncidentAnswer,
   { signals }: IncidentSignals,
@@ -162,7 +158,6 @@ function SeriesSummary({ shown, since }: { readonly shown: Shown; readonly since
 
 interface Line extends Series {
   readonly name: string
-  /** True for the line that is highlighted. */
   readonly isMain: boolean
 }
 

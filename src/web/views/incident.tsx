@@ -1,4 +1,3 @@
-/** The view of one incident: its timeline and the signals during it. */
 import { useEffect, useState } from 'preact/hooks'
 import { escapeLine, plainWords } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
@@ -192,7 +191,6 @@ interface Step {
   readonly text: string
 }
 
-/** Lists the events of the incident with their offsets from its start. */
 function Timeline({
   incident,
   began,
@@ -234,7 +232,6 @@ function afterText(ms: number, isLater: boolean): string {
   return `${ms < 0 ? '−' : '+'}${duration(Math.abs(ms))}`
 }
 
-/** Shows what each node's detector saw, and why it blamed this change. */
 function Detections({ incident }: { readonly incident: IncidentAnswer }) {
   const { detections } = incident
   if (detections.length === 0)

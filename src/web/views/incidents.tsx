@@ -1,4 +1,3 @@
-/** Changes that were blamed for harm or rolled back, newest first. */
 import type { IncidentSummary } from '../../state-machine/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'

@@ -1,4 +1,3 @@
-/** The view for the signing key: opened from a file, created here, or a passkey. */
 import { HeldKey } from '../keys/held-key.js'
 import { MakeKey } from '../keys/make-key.js'
 import { OpenKeyFile } from '../keys/open-key-file.js'

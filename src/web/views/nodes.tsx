@@ -1,4 +1,3 @@
-/** The view of all nodes and their log. */
 import { ClusterPanel } from '../nodes/cluster-panel.js'
 import { LogPanel } from '../nodes/log-panel.js'
 import { PageHeader } from '../parts/layout.js'

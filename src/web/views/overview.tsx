@@ -1,4 +1,3 @@
-/** The overview: alarms, waiting changes, recent decisions and the nodes. */
 import type { WaitingAnswer } from '../../server/admin/index.js'
 import { ChangeTable, decided } from '../changes/change-table.js'
 import { Alarms } from '../find/alarms.js'

@@ -1,7 +1,6 @@
 import type uPlot from 'uplot'
 import { upperMedianOf } from '../../base/numbers.js'
 
-/** A series of samples. */
 export interface Series {
   readonly times: readonly number[]
   /** Null where nothing was measured. */
