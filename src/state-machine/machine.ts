@@ -396,6 +396,7 @@ class ReplicatedMachine implements Machine {
       const { isAudited } = state
       result = run(context)
       state.setMeta({ appliedIndex: index })
+      state.loadMapPages()
       // The entry may have raised the feature level so that the audit log begins.
       drafts = unpaced(() =>
         isAudited ? draftLeaves(context, command) : beginLog(context, this.constants.clusterId),

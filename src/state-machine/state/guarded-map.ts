@@ -34,6 +34,11 @@ export class GuardedMap {
     this.#guarded((map) => (hash === null ? map.delete(key) : map.set(key, bytesOf(hash))))
   }
 
+  /** Reads the pages on the path to this key into the cache. */
+  load(key: string): void {
+    this.#guarded((map) => map.has(key, new Uint8Array(32)))
+  }
+
   root(): Uint8Array {
     return this.#guarded((map) => map.root())
   }

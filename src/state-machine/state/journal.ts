@@ -10,6 +10,7 @@ import type { RecordReader, StateWrite } from './record-reader.js'
 
 interface AnyTable {
   readonly name: string
+  keyOf(id: string): string
   restoreRow(id: string, before: unknown): void
   finishRow(id: string, before: unknown): StateWrite | undefined
 }
@@ -63,6 +64,16 @@ export class Journal {
   /** A table calls this during {@link commit} for each record that changed. */
   changed(table: AnyTable, key: string, hash: Hex32 | null): void {
     this.listener(table.name, key, hash)
+  }
+
+  /** Lists the records that the transaction has written, if they are at least `countMin`. */
+  *touchedKeys(countMin: number): Generator<readonly [table: string, key: string]> {
+    let count = 0
+    for (const rows of this.touched.values()) count += rows.size
+    if (count < countMin) return
+    for (const [table, rows] of this.touched) {
+      for (const id of rows.keys()) yield [table.name, table.keyOf(id)]
+    }
   }
 
   commit(): readonly StateWrite[] {

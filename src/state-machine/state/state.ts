@@ -5,6 +5,7 @@
 import { epochPath, isOpen, type Hex32, type Path } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 import { invariant } from '../../base/invariant.js'
+import { spend } from '../../base/pacing.js'
 import type { Json } from '../../signing/index.js'
 import { RecordIndex } from './record-index.js'
 import {
@@ -63,6 +64,10 @@ function signed<Row extends RevisionRow | DecisionRow | RiskRow | DetectionRow>(
 ): TableOptions<Row> {
   return { codec: signedRows(), layout: byChange(tag) }
 }
+
+const largeTransactionRecords = 64
+/** The cost of one path through the state map, in the unit of base/pacing.ts. */
+const mapPathBytes = 3072
 
 export class State {
   readonly recordReader: RecordReader
@@ -226,6 +231,16 @@ export class State {
       for (const [key, value] of table.records()) map.follow(key, recordHashHex(key, value))
     }
     this.followWith(map)
+  }
+
+  /** Reads the pages that a large transaction will change. Its commit cannot be paced, but this can. */
+  loadMapPages(): void {
+    if (!this.recordReader.isStored) return
+    for (const [table, key] of this.journal.touchedKeys(largeTransactionRecords)) {
+      if (!isProven(table)) continue
+      this.stateMap?.load(key)
+      spend(`map ${key}`, mapPathBytes)
+    }
   }
 
   private followWith(map: GuardedMap): void {

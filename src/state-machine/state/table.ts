@@ -324,7 +324,7 @@ export class Table<Row extends object> {
     for (const listener of this.listeners) listener(id, was, is)
   }
 
-  private keyOf(id: string): string {
+  keyOf(id: string): string {
     return `${this.name}/${this.layout.record?.nameOf(id) ?? id}`
   }
 
