@@ -1,7 +1,4 @@
-/**
- * A running node. It connects Raft, the state machine, the stores and the peers, and implements the port that server/
- * uses. All I/O goes through ports.
- */
+/** Connects Raft, the state machine, the stores and the peers, for server/ to use. All I/O goes through ports. */
 import type { NodeId } from '../raft/index.js'
 import { Analyser } from './analysis/analyser.js'
 import { Consumers, RiskReports } from './analysis/consumers.js'

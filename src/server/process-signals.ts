@@ -6,8 +6,7 @@ import { CountersignError } from '../base/errors.js'
 const reasons = {
   SIGTERM: 'SIGTERM',
   SIGINT: 'SIGINT',
-  // `countersign up` holds an IPC channel to each of its nodes. The channel closes however the parent exits, so no node
-  // is orphaned.
+  // `countersign up` holds an IPC channel to each node. It closes however the parent exits, so none is orphaned.
   disconnect: 'its parent process has exited',
 } as const
 

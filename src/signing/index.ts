@@ -1,7 +1,4 @@
-/**
- * Keys, DSSE envelopes and canonical JSON, all pure and synchronous. key-file.ts and ssh/ do I/O and are imported
- * directly.
- */
+/** Everything here is pure and synchronous. key-file.ts and ssh/ do I/O and are imported directly. */
 export type { AsyncSigner } from './async-signer.js'
 export { malformed, parsed, type Malformed, type Parsed } from './parsed.js'
 export {

@@ -121,10 +121,7 @@ export type VerifiedNote =
       readonly by: NoteVerifier | null
     })
 
-/**
- * Verifies the signatures whose name and key id are known, and ignores the others. One invalid signature by a known key
- * rejects the whole note.
- */
+/** Ignores signatures of unknown keys (by name and id). One invalid signature by a known key rejects the note. */
 export function verifyNote(note: Note, known: readonly NoteVerifier[]): VerifiedNote {
   const verified = new Map<NoteVerifier, NoteSignature>()
   for (const each of note.signatures) {

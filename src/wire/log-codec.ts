@@ -47,10 +47,7 @@ export function encodeCommand(command: Command, featureLevel?: number): Uint8Arr
   }
 }
 
-/**
- * Throws VERSION_UNKNOWN for a newer format or a level above `levelMax`. Malformed bytes give the command
- * `undecodable`.
- */
+/** Throws VERSION_UNKNOWN for a newer format or a level above `levelMax`. Malformed bytes give `undecodable`. */
 export function decodeCommand(bytes: Uint8Array, levelMax = Infinity): Command {
   // Check the format first, because a newer one may give the other fields another meaning.
   const format = peekVarint(bytes, 1)

@@ -1,7 +1,4 @@
-/**
- * Makes protobufjs decode uint64 as a number. The generated code fixes its defaults while it loads, so protobuf.ts
- * imports this module first.
- */
+/** Makes protobufjs decode uint64 as a number. Must load before the generated code, which fixes its defaults. */
 import protobuf from 'protobufjs/minimal.js'
 
 ;(protobuf.util as { Long: unknown }).Long = undefined

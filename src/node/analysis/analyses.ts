@@ -14,10 +14,7 @@ import {
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
 
-/**
- * The checks that run on a proposed change; docs/risk.md explains each. `secrets` are the scanner's findings in the
- * values that the change writes.
- */
+/** docs/risk.md explains each check. `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
     checkExtent,

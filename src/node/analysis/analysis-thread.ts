@@ -1,7 +1,4 @@
-/**
- * Analyses changes in a worker thread. The author of a change controls the input, and an analysis may take longer than
- * an election timeout.
- */
+/** Analyses run in a worker thread: the author controls their input, and one may outlast an election timeout. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import { CountersignError } from '../../base/errors.js'

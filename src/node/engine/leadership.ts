@@ -51,10 +51,7 @@ export class LeadershipTracker {
     return { before, now, lost, won }
   }
 
-  /**
-   * Resolves true as soon as `holds`, which is checked now and on each change. Resolves false when the timer set by
-   * `after` fires.
-   */
+  /** Resolves true once `holds` is true, checked now and on each change, or false when `after`'s timer fires. */
   until(
     holds: (record: LeadershipTracker) => boolean,
     after: (giveUp: () => void) => () => void,

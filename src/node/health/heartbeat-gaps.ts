@@ -1,7 +1,4 @@
-/**
- * Measures the gaps between the leader's messages, for adaptive election timeouts. A gap includes the leader's pauses,
- * this node's pauses, and network delay.
- */
+/** Measures gaps between the leader's messages, for adaptive timeouts. They include pauses and network delay. */
 import type { Message, NodeId } from '../../raft/index.js'
 
 const windowMs = 60_000

@@ -165,10 +165,7 @@ interface StatementRelayOptions {
   readonly submit: (command: Command) => Promise<CommandResult>
 }
 
-/**
- * Gets detector statements into the log. Followers forward them to the leader, which accepts only such statements this
- * way and limits their size and rate.
- */
+/** Forwards detector statements to the leader, which accepts nothing else this way and limits size and rate. */
 export class StatementRelay {
   readonly #options: StatementRelayOptions
   #window = { sinceMs: Number.NEGATIVE_INFINITY, taken: new Map<NodeId, number>() }

@@ -174,8 +174,7 @@ export class CanaryWatch {
       const harmful = changes
         .filter(({ triggers }) => triggers.includes(facts.name))
         .flatMap((change) => this.#harmOf(change, facts, { before, nowMs }) ?? [])
-      // Blame only the worst change, because the units of a harmless one may suffer from it too. The others are checked
-      // again once it is gone.
+      // Blame only the worst change, which may harm the units of others too. They are checked again once it is gone.
       const [worst] = harmful.sort((a, b) => b.harm - a.harm)
       return worst === undefined ? [] : [worst.bad]
     })

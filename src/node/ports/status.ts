@@ -246,10 +246,7 @@ export interface SignalsPort {
   readerOf(signal: string, source: string, unit: string): Reader | undefined
   /** Calls `listener` for every sample accepted from now on, in order for each source. */
   onSample(listener: (taken: TakenSample) => void): { close(): void }
-  /**
-   * Returns an outcome for each sample. Rejects, and accepts none, for an invalid message or signer, UNKNOWN_SIGNAL or
-   * NOT_A_POSTER.
-   */
+  /** Returns each sample's outcome. Rejects all for a bad message or signer, UNKNOWN_SIGNAL or NOT_A_POSTER. */
   post(envelope: Envelope): Promise<readonly Outcome[]>
   /** Returns null for an unknown token. */
   exporter(token: string): Exporter | null

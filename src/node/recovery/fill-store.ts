@@ -1,7 +1,4 @@
-/**
- * Fills a state store with the records of a state and the indexes derived from them. Records are streamed in portions,
- * so the state need not fit in memory.
- */
+/** Fills a state store with records and their indexes, in portions, so that the state need not fit in memory. */
 import { CountersignError } from '../../base/errors.js'
 import { noPauses, type Turns } from '../../base/turns.js'
 import { StateIndexer, type RecordSource } from '../../state-machine/index.js'

@@ -1,7 +1,4 @@
-/**
- * Recovers log, snapshot and state at startup. Work that a crash left unfinished between two stores is completed here,
- * before Raft sees any of it.
- */
+/** Recovers log, snapshot and state, and completes what a crash left unfinished before Raft sees any of it. */
 import { featureLevelMax, type Genesis } from '../../approval/index.js'
 import {
   decodeConfiguration,

@@ -164,10 +164,7 @@ async function readStored(options: RecoverStateOptions): Promise<Stored> {
   }
 }
 
-/**
- * Aligns the audit log with a state at startup. Damaged leaves do not stop the node: the stored log is set aside and
- * fetched again from the peers.
- */
+/** Aligns the audit log with a state at startup. A damaged log is set aside and fetched again from the peers. */
 class AuditLogAligner {
   readonly #store: AuditLogStore
   #setAside: string | null = null
@@ -191,10 +188,7 @@ class AuditLogAligner {
     return isThere
   }
 
-  /**
-   * Checks the state against the state hash in the last leaf. This detects a store that was altered together with its
-   * digest.
-   */
+  /** Checks the state hash in the last leaf, to detect a store that was altered together with its digest. */
   async namesStateOf(machine: Machine): Promise<boolean> {
     const facts = machine.audit()
     if (facts === null) return true

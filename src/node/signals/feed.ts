@@ -231,10 +231,7 @@ export class UnitRounds {
     for (const unit of [...this.#latest.keys()].slice(this.#unitsMax)) this.#latest.delete(unit)
   }
 
-  /**
-   * Adds one unit's sample. The first sample after a full interval ends the round, since every unit has had time to
-   * report.
-   */
+  /** The first sample after a full interval ends the round, since every unit has had time to report. */
   add(
     reader: Reader,
     { at, value }: Sample,

@@ -1,7 +1,4 @@
-/**
- * Turns the points of an OpenTelemetry metric into samples. A counter becomes a rate per second, like `rate()` in
- * Prometheus; a gauge is used as it is.
- */
+/** Turns OpenTelemetry points into samples. A gauge is used as it is; a counter becomes a rate per second. */
 import { parseMetricSelector, type MetricSelector, type Reader } from '../../approval/index.js'
 import type { Sample } from '../../incidents/index.js'
 import type { MetricPoint } from '../../wire/index.js'

@@ -185,10 +185,7 @@ async function nextAnswer(answers: AsyncIterator<FetchAnswer>): Promise<FetchAns
   return next.done === true ? null : next.value
 }
 
-/**
- * Checks a snapshot header. The offering peer must send exactly the offered snapshot, any other peer one at least as
- * recent.
- */
+/** The offering peer must send exactly the offered snapshot, and any other peer one at least as recent. */
 function checked(answer: FetchAnswer | null, source: Source, clusterId: string): SnapshotInfo {
   const { from, wanted, snapshot: offered } = source
   if (answer?.kind !== 'snapshot') throw cutShort(from)

@@ -18,10 +18,7 @@ import { parseAddress } from '../../base/address.js'
 import { probe } from './probe.js'
 import { MemberList } from './peer-identity.js'
 
-/**
- * Checks skipped while a peer is connected. A check runs both ends of a TLS handshake, which costs as much as seconds
- * of idling.
- */
+/** Checks skipped while a peer is connected, because each TLS handshake costs as much as seconds of idling. */
 const skippedWhileSeenMax = 5
 
 export class OwnAddress {

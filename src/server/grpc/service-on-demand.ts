@@ -43,8 +43,7 @@ export function addOnDemand(
       path,
       requestStream: isTwoWay,
       responseStream: kind !== 'unary',
-      // A stream is not read until its handler listens. A single request arrives before the library is loaded, so it is
-      // decoded later.
+      // A stream waits for its handler, but a single request arrives before the library loads and is decoded later.
       requestDeserialize: (bytes: Buffer) =>
         isTwoWay ? loaded().definition.requestDeserialize(bytes) : bytes,
       responseSerialize: (answer: unknown) => loaded().definition.responseSerialize(answer),

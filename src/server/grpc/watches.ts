@@ -238,8 +238,7 @@ class WatchStream {
       this.#outbox.sendKeepAlive()
       return
     }
-    // A client takes the first progress message to mean that it has caught up. Send it earlier only if the client would
-    // otherwise time out.
+    // To a client, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
     if (!this.#isCaughtUp && ++this.#catchingUpTicks <= silentTicksMax) return
     if (this.#held !== null) this.#outbox.sendKeepAlive()
     else this.#reportProgress()

@@ -1,7 +1,4 @@
-/**
- * Compiles each route's schema at its first request. Fastify would compile them all before it listens, which delays
- * probes and scrapes although they have no schema.
- */
+/** Compiles each route's schema at its first request. Compiling all before listening would delay probes. */
 import type { Ajv, ErrorObject, ValidateFunction } from 'ajv'
 import Fastify, { type FastifyHttpOptions, type FastifyInstance } from 'fastify'
 import type { Server } from 'node:http'

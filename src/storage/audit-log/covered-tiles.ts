@@ -1,7 +1,4 @@
-/**
- * The tiles of an audit log, together with the head record that says how many of their leaves are committed. Leaves
- * beyond the head are ignored.
- */
+/** An audit log's tiles, and the head record that says how many leaves are committed. Later leaves are ignored. */
 import { join } from 'node:path'
 import {
   emptyRoot,

@@ -157,8 +157,7 @@ export class StoredAuditLog implements AuditLogStore {
   ): Promise<void> {
     await this.#fill(from, async (most) => {
       const { parts } = this.#options
-      // The rest of this bundle arrives as hashes, so its stored entries will be dropped. Save those that receipts
-      // need.
+      // The rest of this bundle arrives as hashes, which drops its stored entries. Save those that receipts need.
       if (from % tileWidthMax > 0) await this.#keepLeavesOf(Math.floor(from / tileWidthMax))
       await parts.put(partsOf(kept))
       await keepLeaves(
@@ -276,8 +275,7 @@ export class StoredAuditLog implements AuditLogStore {
       this.#requireSame(await this.#tiles.frontierAt(target.size), target)
       return this.#place(target, [])
     }
-    // Pending leaves must continue the tiles or start at the end of a recorded gap. Any other run has lost its
-    // predecessors.
+    // Pending leaves must continue the tiles or start where a gap ends. Other runs have lost their predecessors.
     const first = gap === null || size >= gap.size ? frontier : gap
     const leaves = leavesBetween({ first, target }, runs, this.#requireSame)
     return leaves === null ? 'behind' : this.#place(first, leaves)
