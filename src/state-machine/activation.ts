@@ -194,7 +194,6 @@ function revisionsOf({
   return { path, modRevision, previousModRevision }
 }
 
-/** Stores the activation under its index and its position within the entry. */
 function storeActivation(context: ApplyContext, activation: Activation): string {
   const id = activationRowId(context.index, context.activated)
   context.activated++
@@ -219,8 +218,7 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
   const again = changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
-  // Paced work is interrupted while it reads from disk. Reading everything first keeps a retry from repeating the
-  // checks.
+  // Read everything first: paced work is interrupted by disk reads, and a retry would repeat the checks.
   for (const changeId of again) {
     const change = state.changes.get(changeId)
     if (change !== undefined) reader.body(change)

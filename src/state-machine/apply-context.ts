@@ -1,4 +1,3 @@
-/** The context of every step of an entry: the state, the constants from genesis, and the decoded changes. */
 import {
   boundBy,
   decodeBody,
@@ -36,7 +35,6 @@ import { revisionRowId, type ChangeRow, type RevisionRow } from './state/records
 import { checkValues, writesSchemas } from './check-values.js'
 import type { State } from './state/state.js'
 
-/** The context in which one log entry is applied. */
 export interface ApplyContext {
   readonly constants: ClusterConstants
   readonly state: State
@@ -131,7 +129,7 @@ export class ChangeReader {
     })
   }
 
-  /** Returns the current revision as it was signed. */
+  /** Returns the current revision. */
   body(change: ChangeRow): ProposeBody {
     return this.keep(change).body
   }
@@ -141,7 +139,6 @@ export class ChangeReader {
     this.kept.set(changeId, { contentDigest, body })
   }
 
-  /** Returns the rules that apply to the change under the current policies. */
   binding(change: ChangeRow): BindingRules {
     const kept = this.keep(change)
     const { policiesVersion } = this.state.governance
@@ -239,7 +236,6 @@ export class ChangeReader {
     return row
   }
 
-  /** Returns the values of the current revision's detached parts. */
   parts(change: ChangeRow): Parts {
     return partsOf(this.revision(change.changeId, change.revision).detached)
   }
@@ -271,7 +267,6 @@ function isInProgress(change: ChangeRow): boolean {
   return isOpen(change) || isRollingOut(change)
 }
 
-/** Returns the same rules as they apply at the highest risk tier. */
 export function atTopTier(binding: BindingRules): BindingRules {
   const { rules, terms, tier } = binding
   if (!terms.asksRisk || tier === 'high') return binding

@@ -15,10 +15,7 @@ import type { State } from './state/state.js'
 /** The empty log, which every signer can name. */
 const genesisHead: Seen = { size: 0, root: sha256Hex() }
 
-/**
- * Returns the challenge of a revision that this entry adds. It covers the audit log so far, the log index and the log
- * time.
- */
+/** The challenge covers the audit log so far, the log index and the log time. */
 export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
   if (!hasFeature(state.governance, 'safeguards')) return undefined
   const text = `${toHex(rootIn(state.tree))} ${index} ${state.logTime}`

@@ -16,8 +16,8 @@ export type Command =
   /** A checkpoint of the audit log as a signed note, cosigned by enough nodes. */
   | { readonly kind: 'checkpoint'; readonly note: Uint8Array }
   /**
-   * Bytes that are not a valid command of a known format version. They change nothing, and show that the leader was
-   * faulty. An unknown format version never gets here: the node halts.
+   * Invalid bytes of a known format version. They change nothing, and show that the leader was faulty. On an unknown
+   * format version the node halts instead.
    */
   | { readonly kind: 'undecodable'; readonly reason: string }
 

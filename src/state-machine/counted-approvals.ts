@@ -34,7 +34,6 @@ import { knownQuorum } from './quorum-cache.js'
 import type { ChangeRow, DecisionRow } from './state/records.js'
 import type { State } from './state/state.js'
 
-/** The signer of a decision and the digests that it names. */
 export type DecisionDigests = Pick<
   DecisionRow,
   'person' | 'keyId' | 'contentDigest' | 'rulesDigest' | 'riskDigest'
@@ -53,7 +52,6 @@ export function evaluateApprovals(context: ReadContext, change: ChangeRow): Appr
   return { reached, seats, floor, counted: reached ? countedOf(counting, quorum) : [] }
 }
 
-/** Returns why a decision does not count now, or null if it does. */
 export function whyDecisionFails(
   context: ReadContext,
   change: ChangeRow,
@@ -130,10 +128,7 @@ export function checkReachable(
   })
 }
 
-/**
- * Returns the humans who may approve the change: members of a required group who are not authors and have an old enough
- * key of the right kind.
- */
+/** The members of a required group who are human, are not authors, and have an old enough key of the right kind. */
 export function eligible(
   context: ReadContext,
   change: Pick<ChangeRow, 'authorSet' | 'openedAt'>,
@@ -166,10 +161,7 @@ function countingApprovals(
   return counting
 }
 
-/**
- * Returns why an approval does not count (docs/protocol.md#approval-model), or null. It does not check that this is the
- * person's latest decision.
- */
+/** Does not check that the approval is the person's latest decision (docs/protocol.md#approval-model). */
 export function whyApprovalFails(
   context: ReadContext,
   change: ChangeRow,
@@ -274,10 +266,7 @@ function quorumOf(
   return knownQuorum(governance, binding, [...approvers], floorNeed)
 }
 
-/**
- * Lists each counted approval with the required approvals that it fills, which are none if it counts only toward the
- * minimum.
- */
+/** Lists each counted approval with the required approvals that it fills: none if it counts only for the minimum. */
 export function countedOf(
   counting: ReadonlyMap<Id, DecisionRow>,
   quorum: Quorum,
@@ -294,7 +283,6 @@ export function countedOf(
   return counted
 }
 
-/** Returns one sentence that lists the missing approvals. */
 export function missingOf({ seats, floor }: Quorum): string {
   const empty = new Map<string, number>()
   for (const { policy, rule, group, filledBy } of seats) {
@@ -358,7 +346,7 @@ export function isReportTrusted({ state }: ReadContext, { changeId, risk }: Chan
   return key?.status === 'active' && key.uses.includes('analyse') && person?.status === 'active'
 }
 
-/** Returns a key together with its recorded state, or undefined if it is not registered. */
+/** Returns undefined if the key is not registered. */
 export function approverKey(state: State, keyId: Hex32): ApproverKey | undefined {
   const key = state.governance.key(keyId)
   const row = state.keys.get(keyId)

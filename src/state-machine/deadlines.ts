@@ -1,7 +1,4 @@
-/**
- * Computes the times at which a Tick is needed. The leader writes no Ticks in between, and followers check that it
- * writes these.
- */
+/** The times at which a Tick is needed. The leader writes none in between, and followers check that it writes these. */
 import {
   featureLevelPath,
   kindWritten,
@@ -126,10 +123,7 @@ function waitsForPeopleOnly({ state, reader, constants }: ReadContext): boolean 
   })
 }
 
-/**
- * Returns the earliest time at which an approved raise of the feature level may activate. If that is not known yet, it
- * may be the next Tick.
- */
+/** The earliest time at which an approved raise of the feature level may activate; the next Tick if unknown. */
 function raiseWaitsFor(context: ReadContext): Ms | undefined {
   const { changeIndex, changes, logTime } = context.state
   const moments = [...changeIndex.openOn([featureLevelPath])].flatMap((changeId) => {

@@ -1,7 +1,4 @@
-/**
- * Applies approve, reject, revoke, withdraw and activate: checks 9 to 12 (docs/protocol.md#approval-model), then the
- * effect.
- */
+/** Applies approve, reject, revoke, withdraw and activate, with checks 9 to 12 of docs/protocol.md#approval-model. */
 import type { Refusal } from '../base/errors.js'
 import { refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'

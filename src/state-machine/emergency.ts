@@ -98,10 +98,7 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
   return { ...quorum, counted: quorum.reached ? countedOf(counting, quorum) : [] }
 }
 
-/**
- * A ratification must meet the conditions of an approval: the same digests, an old enough key, and a signer who is not
- * an author.
- */
+/** A ratification must meet the conditions of an approval: same digests, an old enough key, and no author. */
 export function whyNoRatification(
   context: ReadContext,
   change: ChangeRow,
@@ -110,7 +107,6 @@ export function whyNoRatification(
   return whyApprovalFails(context, change, named, ratifyingBinding(context, change))
 }
 
-/** Returns the people who could still ratify the change. */
 export function mayRatify(
   context: ReadContext,
   change: ChangeRow,

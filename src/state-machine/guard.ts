@@ -33,7 +33,6 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
   )
 }
 
-/** Returns every obstacle, in the documented order. */
 export function allObstacles(context: ReadContext, change: ChangeRow): readonly Refusal[] {
   const timed = [riskObstacle, timingObstacle, freezeObstacle, dependencyObstacle, bakeObstacle]
   const possible = [
@@ -168,7 +167,6 @@ function afterStateObstacle(context: ReadContext, change: ChangeRow): Refusal | 
   )
 }
 
-/** Checks the risk timeout, schedule, delay, windows and freezes. */
 function timeObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
   return (
     riskObstacle(context, change) ??

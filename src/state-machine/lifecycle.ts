@@ -174,7 +174,6 @@ function unapproved(change: ChangeRow): ChangeRow {
   return rest
 }
 
-/** Returns the refusal details that say how the change was closed. */
 export function closingOf(change: ChangeRow): Readonly<Record<string, unknown>> {
   const { closed, state, activation } = change
   if (closed === undefined) return { state, ...definedFields({ activation }) }

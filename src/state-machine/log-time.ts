@@ -65,10 +65,7 @@ export function checkStamps(
   return { kind: 'ok', ms: smallest }
 }
 
-/**
- * Applies a verified Tick: starts waiting timers, expires changes, begins due stages, ends reviews, and then activates
- * changes.
- */
+/** Starts waiting timers, expires changes, begins due stages, ends reviews, and then activates changes. */
 export function advance(context: ApplyContext, ms: Ms): void {
   const { state } = context
   const previous = state.logTime

@@ -67,7 +67,6 @@ export interface Applied {
   /** Null for a no-op, and for an entry that has no caller to answer. */
   readonly result: CommandResult | null
   readonly events: readonly MachineEvent[]
-  /** All records that changed. */
   readonly writes: readonly StateWrite[]
   /** The state digest after this index, in hex. */
   readonly digest: Hex32
@@ -107,10 +106,7 @@ export interface Machine {
   check(command: Command, verify: Verify, builds?: readonly MemberBuild[]): Check
   /** Reports whether an open change could alter the result of {@link check} for this command (check-basis.ts). */
   isBasisOpen(command: Command): boolean
-  /**
-   * Reports whether this command could alter the result of {@link check} for a Tick or a checkpoint, without an open
-   * change.
-   */
+  /** Like `isBasisOpen`, for a command that could itself alter the check of a Tick or a checkpoint. */
   mayChangeNodes(command: Command): boolean
   /** Returns the refusal that the command would get as the next entry. It has no effect. */
   dryRun(command: Command, verify: Verify): Refusal | null
@@ -144,7 +140,6 @@ export interface Machine {
   records(): Iterable<readonly [key: string, value: Uint8Array]>
   /** Returns the records of a new state store. */
   genesisWrites(): readonly StateWrite[]
-  /** Returns the leaves that genesis produces. */
   genesisLeaves(): readonly Leaf[]
   /** Returns null below feature level 3. */
   audit(): AuditFacts | null
@@ -154,7 +149,6 @@ export interface Machine {
   restore(): Restore | null
   /** Returns the body of a later epoch's restore if enough people known here signed it, or else null. */
   laterEpoch(signed: Json): RecoverBody | null
-  /** Returns which leaves of the audit log must be kept. */
   retention(): Retention
   /** Returns the state map's proof for a record key, against `post` of the last leaf. Null without an audit log. */
   proveRecord(key: string): MapProof | null

@@ -1,4 +1,3 @@
-/** The cluster's membership according to the node documents, for the node runtime. */
 import {
   featureLevelMax,
   featureLevelPath,
@@ -17,7 +16,7 @@ import { writeRowId } from './state/records.js'
 import type { State } from './state/state.js'
 import type { Membership, NodeMember } from './reads/views.js'
 
-/** Returns the ids of the voters, in no defined order. */
+/** Returns them in no defined order. */
 export function votersOf(nodes: Iterable<Pick<GenesisNode, 'id' | 'role'>>): readonly Id[] {
   return [...nodes].filter(({ role }) => role === 'voter').map(({ id }) => id)
 }
@@ -68,7 +67,6 @@ export function lastDocument(state: State, id: Id): Membership['departed'] {
   return []
 }
 
-/** The build that a Raft member runs. */
 export interface MemberBuild {
   readonly id: string
   /** Null if this process has had no contact with the member. It is then assumed to support only the current level. */

@@ -75,10 +75,7 @@ export function remember(
   if (isKept) forgetOldest(state)
 }
 
-/**
- * Reports whether the message could be replayed after time is set back: it has no sequence number and leaves no other
- * trace in the state.
- */
+/** A message can be replayed after time is set back if it has no sequence number and leaves no other trace. */
 function canBeReplayed(state: State, { body }: Message, result: FirstResult): boolean {
   if (!hasFeature(state.governance, 'clockReset') || 'seq' in body) return false
   // Only the latest reports about nodes stay in the state.

@@ -99,7 +99,6 @@ const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
   ack: [],
 }
 
-/** The message types that only humans may send. */
 const humanOnly: ReadonlySet<Message['word']> = new Set([
   'approve',
   'reject',
@@ -109,7 +108,6 @@ const humanOnly: ReadonlySet<Message['word']> = new Set([
   'ratify',
 ])
 
-/** Checks that the person is active and the key is not revoked. */
 export function checkActive({ person, key }: Admitted): Refusal | null {
   if (person.status !== 'active') {
     return refusal('PERSON_INACTIVE', `${person.id} is ${person.status}.`, { person: person.id })

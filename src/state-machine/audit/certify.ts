@@ -133,7 +133,6 @@ function invalid(why: string): Refused {
   return refuse(refusal('BODY_INVALID', `The checkpoint does not count: ${why}`))
 }
 
-/** The keys with which a node signs the audit log. */
 export interface NodeLogKeys {
   readonly node: string
   /** Raw Ed25519 keys. */

@@ -17,7 +17,6 @@ import type { Command } from '../commands.js'
 import type { ChangeView } from '../reads/views.js'
 import type { Leaf } from './leaves.js'
 
-/** The part of {@link Machine} that a replay needs. */
 interface ReplayTarget {
   readonly logTime: number
   readonly reads: { change(changeId: string): Pick<ChangeView, 'explanation'> | undefined }
@@ -171,7 +170,6 @@ function differs(index: number, why: string): Extract<Replayed, { kind: 'differs
   return { kind: 'differs', index, why }
 }
 
-/** A decoded leaf with its index in the log. */
 export interface ReadLeaf {
   readonly index: number
   readonly bytes: Uint8Array
@@ -240,7 +238,6 @@ const words: Partial<Record<keyof LeafFields, string>> = {
   body: 'its body',
 }
 
-/** Names the first field that differs. */
 function otherLeaf({ index, bytes, fields }: ReadLeaf, made: Leaf | undefined): Difference | null {
   if (made === undefined || isSame(bytes, made.bytes)) return null
   const judged = fieldsOf(made.bytes)
@@ -302,7 +299,6 @@ function commandInLeaf(
   return { kind: 'command', command: { kind: 'submit', envelope, detached } }
 }
 
-/** Returns the signed envelope in a leaf, or null if it has none. */
 export function envelopeInLeaf({ body, sigs }: LeafFields): Envelope | null {
   const [signature] = sigs
   const { cmd, cmdType } = body

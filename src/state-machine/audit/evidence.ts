@@ -27,7 +27,6 @@ import type { State } from '../state/state.js'
 import { lineageOf } from './lineage.js'
 import { riskOf, signedBy } from './signed-messages.js'
 
-/** The index of an activation's leaf, and the signed content that the leaf names. */
 export interface ActivationEvidence {
   readonly leaf: number
   readonly revision: Envelope
@@ -36,7 +35,6 @@ export interface ActivationEvidence {
 }
 
 export interface ReceiptEvidence extends ActivationEvidence {
-  /** The approvals that were counted. */
   readonly approvals: readonly Envelope[]
   /** The effective rules, in the form that their digest covers. */
   readonly rules: Json
@@ -231,7 +229,6 @@ function documentRecords(
   })
 }
 
-/** Returns the activations since genesis that changed the nodes, in log order. */
 export function memberChanges(state: State): readonly ActivationEvidence[] {
   // Keyed by change id, because one entry may activate several changes.
   const changes = new Map<string, ChangeRow>()

@@ -31,10 +31,7 @@ export function keysAt(state: State, size: number): readonly LogKeyRow[] {
     .sort((a, b) => (a.node < b.node ? -1 : 1))
 }
 
-/**
- * Decodes a key from a row without validating it. That was done when the row was written, and costs as much as a
- * signature.
- */
+/** Skips validation, which was done when the row was written and costs as much as a signature. */
 export function rawKeyOf(spkiBase64: string): Uint8Array {
   const spki = fromBase64(spkiBase64)
   const publicKey = spki === null ? null : rawPublicKey(spki)
@@ -50,7 +47,6 @@ export function cosignQuorumOf(state: State): number {
   return Math.min(voters, Math.max(majority, asked))
 }
 
-/** Returns the origin of the cluster's current audit log. */
 export function logOriginOf({ genesis, clusterId }: ClusterConstants, state: State): string {
   return originOf(genesis, clusterId, state.epoch)
 }

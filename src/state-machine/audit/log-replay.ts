@@ -82,7 +82,6 @@ export class LogReplay {
     if (machine.audit() !== null) this.#begin(machine, resume ? [] : machine.genesisLeaves())
   }
 
-  /** The number of leaves taken so far. */
   get size(): number {
     return Number(this.#tree.size) + this.#start.length
   }
@@ -294,7 +293,6 @@ function keysProposedIn(body: Uint8Array): readonly KeyDescription[] {
   })
 }
 
-/** Returns no fields for a value that is not an object. */
 function fieldsOf(value: Json): Partial<JsonObject> {
   return typeof value === 'object' && value !== null ? (value as JsonObject) : {}
 }

@@ -81,10 +81,7 @@ export interface EpochStart {
   readonly signers: readonly Id[] | null
 }
 
-/**
- * Builds the machine of a restored cluster, whose state root people have signed. `leaves` are those of the log's first
- * entry.
- */
+/** People have signed a restored cluster's state root. `leaves` are those of the log's first entry. */
 export function epochMachine(
   options: Options,
   leaves: readonly ReadLeaf[],
@@ -119,10 +116,7 @@ interface Beginning extends Pick<MetaRow, 'appliedIndex' | 'logTime'> {
   readonly draft: (parts: readonly Uint8Array[]) => readonly LeafDraft[]
 }
 
-/**
- * Builds the machine from the records attached to these leaves, and checks that it would begin with exactly these
- * leaves.
- */
+/** Builds the machine from the records attached to these leaves, and checks that it would begin with them. */
 function machineFromParts(
   { genesis, clusterId, part }: Options,
   leaves: readonly ReadLeaf[],

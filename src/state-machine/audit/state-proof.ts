@@ -110,7 +110,6 @@ function checkState({ path, record, map, leaf, inclusion }: StateProof): Finding
     : wrong(`${path} did not have this record`)
 }
 
-/** Returns the key of a config path in the state map. */
 export const entryKey = (path: string): string => `entry/${path}`
 
 function objectIn(bytes: Uint8Array): Partial<JsonObject> | null {

@@ -59,7 +59,6 @@ import { stateFrom } from '../state/restore.js'
 import type { State } from '../state/state.js'
 import type { Table } from '../state/table.js'
 
-/** The state from which the cluster is restored. */
 export interface EndedState {
   readonly genesis: Genesis
   readonly clusterId: Hex32
@@ -80,7 +79,6 @@ export interface EpochRequest {
 
 export interface BegunEpoch {
   readonly body: RecoverBody
-  /** The people who signed the restore. */
   readonly signers: readonly string[]
   /** All records of the new state. */
   readonly records: readonly (readonly [key: string, value: Uint8Array])[]
@@ -275,10 +273,7 @@ function empty<Row extends object>(table: Table<Row>): void {
   for (const [id] of [...table.entries()]) table.delete(id)
 }
 
-/**
- * Returns the first leaves of an epoch's log: the signed restore and the whole state, so that this log can be verified
- * on its own.
- */
+/** An epoch's log begins with the signed restore and the whole state, so that it can be verified on its own. */
 export function epochLeaves(
   signed: JointEnvelope,
   { epoch, origin, size, root, index, term, logTime, reason }: RecoverBody,

@@ -29,7 +29,7 @@ export interface Restore {
   readonly replaced: Membership['departed']
 }
 
-/** Decodes a signed restore. Returns null for anything else. */
+/** Returns null for anything but a signed restore. */
 function readDocument(
   signed: Json,
 ): { readonly joint: JointEnvelope; readonly body: RecoverBody } | null {

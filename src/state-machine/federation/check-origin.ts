@@ -267,10 +267,7 @@ function rolledOutAt({ rollout }: JsonObject, { at }: ActivationFacts): Ms | nul
   return typeof begun === 'number' ? begun : null
 }
 
-/**
- * Maps the other cluster's ops to paths here by the `carry` prefixes, sorted by path. Ops under no prefix are dropped,
- * and so are schema ids, which mean nothing here.
- */
+/** Maps ops to local paths by the `carry` prefixes, sorted. Ops under no prefix are dropped, as are schema ids. */
 export function carriedOps(
   ops: readonly Op[],
   { carry }: Pick<FederatedCluster, 'carry'>,

@@ -91,7 +91,6 @@ function listOf(isolated: readonly IsolatedNode[]): Op {
   return { action: 'put', path: isolatedPath, value: value as unknown as Json }
 }
 
-/** Writes on behalf of the change that set the autopilot. */
 function write(
   context: ApplyContext,
   mode: HealingMode,

@@ -1,4 +1,3 @@
-/** The view of unhealthy nodes, for readers and for detectors. */
 import type { Id, IsolatedNode, Ms, Revision } from '../../approval/index.js'
 import { durationMs, later } from '../../approval/index.js'
 import type { EpisodeRow, ExperienceRow } from '../state/records.js'

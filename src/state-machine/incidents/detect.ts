@@ -69,7 +69,6 @@ export function detect(
   return result
 }
 
-/** The action to take once enough detectors agree. */
 type Effect =
   | {
       readonly kind: 'possible'

@@ -135,7 +135,6 @@ function timelineOf(
   return steps.sort((a, b) => a.index - b.index)
 }
 
-/** Returns the steps at which later stages began, and at which the rollout was paused or resumed. */
 function rolloutSteps(state: State, { changeId, rollout }: ChangeRow): readonly IncidentStep[] {
   if (rollout === undefined) return []
   const { moves, paused } = rollout

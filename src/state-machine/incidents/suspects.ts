@@ -81,10 +81,7 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
   })
 }
 
-/**
- * Returns a record's time, capped at the time to which log time was later set back. Records keep the times that they
- * got while log time was ahead.
- */
+/** Caps a record's time at the time to which log time was later set back, since records keep their times. */
 function recordedTime(
   state: State,
   { index, at }: { readonly index: Revision; readonly at: Ms },

@@ -1,4 +1,3 @@
-/** The views of a change: a summary for lists, and the full view with all its messages. */
 import { isOpen, limits, type Id, type Path } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
@@ -223,10 +222,7 @@ function decisionView(
   ]
 }
 
-/**
- * Returns undefined unless this is an emergency change that was activated. Also undefined if it was rolled back before
- * it was ratified.
- */
+/** Returns undefined except for an activated emergency change that was not rolled back before its ratification. */
 function reviewSummary(change: ChangeRow): ReviewSummary | undefined {
   const { review } = change
   if (review === undefined) return undefined

@@ -1,4 +1,3 @@
-/** Previews a command by running it in a transaction that is dropped. */
 import { decodeBody, type Op, type SignedBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { verifyPreview, type Verify } from '../../signing/index.js'
@@ -17,7 +16,6 @@ import type { ChangeRow } from '../state/records.js'
 import { explain, explainRefusal } from './explain.js'
 import type { DiffView, PreviewView } from './views.js'
 
-/** Runs a command in a transaction, passes the outcome to `look`, and drops the transaction. */
 export type Attempt = <Seen>(
   command: Command,
   verify: Verify,

@@ -123,16 +123,12 @@ export interface MachineReads {
   openChanges(): readonly OpenListed[]
   /** Returns undefined unless the change is open. */
   reported(changeId: Hex16): Reported | undefined
-  /**
-   * Gathers the input of a risk analysis. Undefined if all values are sealed, or if a snapshot replaces the state
-   * meanwhile.
-   */
+  /** Gathers the input of a risk analysis. Undefined if all values are sealed, or a snapshot intervenes. */
   subject(changeId: Hex16): Steps<Subject | undefined>
   /** Like `subject`, for a proposal that is not in the log. Undefined for any other message. */
   proposedSubject(command: Command): Steps<Subject | undefined>
   /** Returns the revisions lost in a restore, or null if the cluster was never restored. */
   lost(): ReturnType<typeof lostRevisions>
-  /** Returns the evidence for a receipt of this change. */
   evidence(changeId: Hex16, withLineage?: boolean): FoundEvidence
   /** Returns the latest changes that are still active, for detectors. */
   live(): readonly LiveChange[]

@@ -1,4 +1,3 @@
-/** Lists recent rollbacks and their causes. */
 import { isAtOrBelow, type Hex16, type Id, type Ms, type Path } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
 import type { ChangeRow } from '../state/records.js'
@@ -20,7 +19,6 @@ export interface RolledBack {
 export interface RollbackQuery extends Restricted {
   readonly limit: number
   readonly since?: Ms
-  /** Limits the result to this change. */
   readonly changeId?: Hex16
   /** Limits the result to rollbacks that restored this path or one under it. */
   readonly path?: Path

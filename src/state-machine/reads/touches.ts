@@ -11,10 +11,7 @@ export interface TouchMark {
 
 export interface Touched {
   readonly mark: TouchMark
-  /**
-   * Paths and change ids, some of which may be unchanged. Null if there are too many, or if the whole state was
-   * replaced.
-   */
+  /** Paths and change ids, some possibly unchanged. Null if there are too many, or the state was replaced. */
   readonly names: readonly string[] | null
 }
 

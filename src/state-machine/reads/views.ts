@@ -113,7 +113,6 @@ export interface KeyStanding {
   readonly countsFrom?: Ms
 }
 
-/** One past write of a path. */
 export interface HistoryView {
   readonly path: Path
   readonly modRevision: Revision
@@ -153,7 +152,6 @@ export interface DecisionView {
   readonly detached: readonly Uint8Array[]
   /** True if this is the person's latest decision and it counts now. */
   readonly counts: boolean
-  /** Why the decision does not count. */
   readonly whyNot?: Refusal
 }
 
@@ -254,7 +252,6 @@ export interface Milestones {
   /** When it had enough approvals. */
   readonly approvedAt?: Ms
   readonly activatedAt?: Ms
-  /** When it was closed. */
   readonly closedAt?: Ms
   /** Set for an open change. */
   readonly expiresAt?: Ms
@@ -366,7 +363,6 @@ export interface MachineStatus {
   readonly rollouts: readonly RunningRollout[]
 }
 
-/** A node as its document describes it. */
 export interface NodeMember {
   readonly id: Id
   /** The host:port of the peer protocol. */

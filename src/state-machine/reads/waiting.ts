@@ -18,10 +18,7 @@ export interface WaitingChange {
   readonly isEmergency: boolean
   /** `time`: the change is approved, but a window, a delay, a freeze or another change blocks it. */
   readonly needs: 'approval' | 'activation' | 'ratification' | 'time'
-  /**
-   * The people whose signature would advance it. Anyone may activate a change, but only its authors and approvers are
-   * listed.
-   */
+  /** The people whose signature would advance it. For an activation, only authors and approvers are listed. */
   readonly from: readonly Id[]
   /** When it expires, or an emergency change is rolled back. Absent until its first Tick. */
   readonly deadline?: Ms
@@ -98,10 +95,7 @@ function approversOf(context: ReadContext, change: ChangeRow, found: Approvals):
   return helping(candidates, seats, found)
 }
 
-/**
- * Returns the candidates whose approval would help. That is all of them if the minimum needs more people than the rules
- * still do.
- */
+/** The candidates whose approval would help: all of them if the minimum needs more people than the rules do. */
 function helping(
   candidates: readonly Id[],
   seats: readonly SeatView[],

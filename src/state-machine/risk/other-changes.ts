@@ -15,10 +15,7 @@ const openMax = 100
  * analysed itself.
  */
 const openBytesMax = 32 * 1024
-/**
- * The total weight of the open changes' edits. Beyond it, each change comes with one edit, which is enough to report
- * it.
- */
+/** The total weight of the open changes' edits. Beyond it each change comes with one edit, enough to report it. */
 const openWeightMax = 1_000_000
 
 /** The paths that a change writes, and their ancestors. */
@@ -46,10 +43,7 @@ function ancestorsOf(path: Path): readonly Path[] {
   return found
 }
 
-/**
- * Returns the open changes that overlap this one, with the overlapping edits, and its dependencies. In order of
- * opening.
- */
+/** Returns the overlapping open changes with those edits, and this change's dependencies, in order of opening. */
 export function* overlappingOpen(
   context: ReadContext,
   own: Pick<OpenChange, 'changeId' | 'dependsOn' | 'edits'>,
@@ -90,10 +84,7 @@ export function* overlappingOpen(
   return found.reverse()
 }
 
-/**
- * The index finds the writers of the same paths and their ancestors. Writers of descendants are sought among the latest
- * changes.
- */
+/** The index finds writers of the same paths and their ancestors. Those of descendants are sought in recent changes. */
 function* candidates(state: State, { paths, above }: Footprint): Steps<ReadonlySet<Hex16>> {
   const ids = new Set<Hex16>()
   for (const path of [...paths, ...above]) {

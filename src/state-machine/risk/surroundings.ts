@@ -18,10 +18,7 @@ const schemasPrefix = '/sys/schemas/'
 const valuesMax = 2000
 /** The most values from all folders of a change together. Each folder gets an equal share. */
 const inFoldersMax = 6000
-/**
- * The most values from a folder that exceeds its share. They are the neighbours of the written paths, where a mistyped
- * name sorts.
- */
+/** The most values from a folder that exceeds its share: neighbours of the written paths, where a typo sorts. */
 const nearestMax = 400
 /** The most paths that services name, and separately the most that have changed together with the written ones. */
 const relatedMax = 4000

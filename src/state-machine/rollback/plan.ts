@@ -43,7 +43,6 @@ export function grantOf(context: ReadContext, change: ChangeRow): GrantOf {
   return grantFor(context, context.reader.body(change), context.reader.binding(change))
 }
 
-/** Like {@link grantOf}, for a proposal that is not stored yet. */
 function grantFor(
   context: ReadContext,
   body: ProposeBody,
@@ -187,10 +186,7 @@ export function checkStaged(
     : cannotStage(machineText.stagePathsStay({ list: stays.join(', ') }))
 }
 
-/**
- * A path that both the change and its rollback delete would be gone for some readers, and the others would never be
- * told.
- */
+/** A path that both the change and its rollback delete would be gone for some readers and never for the others. */
 function deletedTwice({ ops, rollback }: ProposeBody): readonly Path[] {
   const gone = ops.filter(({ action }) => action === 'delete').map(({ path }) => path)
   const back = rollback?.ops?.filter(({ action }) => action === 'delete') ?? []

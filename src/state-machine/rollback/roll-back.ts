@@ -1,4 +1,3 @@
-/** Rolls a change back under its grant, by writing the previous values again. */
 import {
   hasFeature,
   isActiveHuman,
@@ -191,7 +190,6 @@ function checkOwnRemoval(
   return refusal('ROLLBACK_CONFLICT', message, { changeId: removal })
 }
 
-/** Checks that the person is in one of the grant's groups. */
 export function checkRequester({ state }: ReadContext, grant: Grant, person: Id): Refusal | null {
   const groups = groupsOf(grant)
   if (groups.some((group) => isMember(state.governance, group, person))) return null

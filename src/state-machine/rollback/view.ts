@@ -1,4 +1,3 @@
-/** The view of a change's rollback: what approvers sign with it, and later who may still use it. */
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import { isMember, isOpen, possibleApprovers } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'

@@ -16,7 +16,6 @@ import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
 import { stagedActivationOf, bakeOf, pause, resume, writtenByStage } from './rollout.js'
 
-/** Reports whether the current stage's time is over and nothing blocks the next. */
 function isNextDue(context: ReadContext, change: Staged): boolean {
   const { until } = change.rollout
   if (until === undefined || until > context.state.logTime) return false
@@ -70,10 +69,7 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
   return nextOpening(context.reader.binding(change).rules, from) ?? undefined
 }
 
-/**
- * Begins the due stages in changeId order. A Tick runs this before any write, so that readers get a path's values in
- * order.
- */
+/** Begins due stages in changeId order, before any write of the Tick, so that readers get values in order. */
 export function beginDueStages(context: ApplyContext): void {
   const { state } = context
   for (const changeId of [...state.stageIndex.rollingOut].sort(compareCodeUnits)) {

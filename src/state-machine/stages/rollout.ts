@@ -1,4 +1,3 @@
-/** The stages of an active change, and their progress. */
 import { durationMs, later, type Ms, type Revision, type Stage } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits } from '../../signing/index.js'
@@ -9,7 +8,6 @@ import { isRollingOut } from '../state/change-index.js'
 import { writeRowId, type ChangeRow, type Rollout, type Staged } from '../state/records.js'
 import type { State } from '../state/state.js'
 
-/** Returns the activation of a staged change, with its signed stages. */
 export function stagedActivationOf(
   state: State,
   change: ChangeRow,

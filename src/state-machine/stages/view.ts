@@ -1,4 +1,3 @@
-/** The views of staged rollouts, and the value that each reader gets during one. */
 import { isOpen, isReached, type Path } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'

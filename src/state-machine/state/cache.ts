@@ -11,10 +11,7 @@ export interface Sized {
 /** The values that have changed since the last call of `takeChanged`. */
 export interface Changed<Key, Value> {
   readonly values: ReadonlyMap<Key, Value>
-  /**
-   * Call this once the store has them, so that they can be evicted. Call it for batches in the order in which they were
-   * taken.
-   */
+  /** Call this once the store has them, so that they can be evicted. Keep the order of the batches. */
   readonly saved: () => void
 }
 

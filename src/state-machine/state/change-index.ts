@@ -33,7 +33,6 @@ export function isUnderReview(
 export class ChangeIndex {
   /** In no defined order. */
   readonly open = new Set<Hex16>()
-  /** The open changes that are APPROVED. */
   readonly approved = new Set<Hex16>()
   /** The changes with a deadline, bake, stage or review that starts at the next Tick. */
   readonly waiting = new Set<Hex16>()
@@ -181,7 +180,6 @@ function startsOf(change: ChangeRow | undefined): readonly StageStart[] {
   return rollout.moves.slice(1).map((move, i) => ({ changeId, stage: i + 1, ...move }))
 }
 
-/** An incident, with the log index at which it began. */
 interface IncidentStart {
   readonly changeId: Hex16
   readonly index: Revision

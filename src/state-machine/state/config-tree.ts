@@ -1,4 +1,3 @@
-/** Writes to the config tree. */
 import type { ChangeKind, Hex16, Hex32, Op } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Json } from '../../signing/index.js'

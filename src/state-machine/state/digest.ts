@@ -1,10 +1,8 @@
-/** The state digest, and the record hashes that it sums. */
 import type { Hex32 } from '../../approval/index.js'
 import { recordHashHex } from '../../audit/index.js'
 
 const digestBits = 256
 
-/** Returns the hash of a record as a number. */
 export function recordHash(key: string, value: Uint8Array): bigint {
   return numberOf(recordHashHex(key, value))
 }

@@ -18,7 +18,6 @@ import { decodePersonKey, type Json, type PublicKey } from '../../signing/index.
 import type { EntryRow, KeyRow } from './records.js'
 import type { Table } from './table.js'
 
-/** The documents of one kind, by name. */
 type Documents<Kind extends DocumentName> = Map<string, Exclude<HeldBy<Kind>, 'deleted'>>
 
 /**

@@ -33,7 +33,6 @@ export class Journal {
     this.listener = listener
   }
 
-  /** True during a transaction. */
   get isOpen(): boolean {
     return this.open
   }

@@ -15,7 +15,6 @@ export interface KeyLayout<Row> {
   readonly record?: { nameOf(id: string): string; idOf(name: string, row: Row): string }
 }
 
-/** Orders rows by id. */
 export function byId(table: string): KeyLayout<unknown> {
   const prefix = `${table}/`
   return {

@@ -64,10 +64,7 @@ export class RecordIndex {
   #pages = 0
   #removed: number[] = []
 
-  /**
-   * `top` is null for an empty index. `width` is the number of keys in a page. Throws STORE_DAMAGED, as may every
-   * method.
-   */
+  /** `top` is null for an empty index. `width` is the keys per page. Any method may throw STORE_DAMAGED. */
   constructor(recordReader: RecordReader, top: RecordIndexTop | null = null, width = usualWidth) {
     this.#recordReader = recordReader
     this.#cache = new Cache(recordReader.cacheBytes(cacheBytes))
@@ -143,7 +140,6 @@ export class RecordIndex {
     }
   }
 
-  /** Returns the writes of the changed pages. */
   unsaved(): Unsaved {
     return atOnce(this.unsavedInSteps())
   }
@@ -296,7 +292,6 @@ function between(left: string, right: string): string {
   return right.slice(0, commonLength(left, right) + 1)
 }
 
-/** Returns the length of the common prefix. */
 export function commonLength(one: string, other: string): number {
   let length = 0
   while (length < one.length && one.charCodeAt(length) === other.charCodeAt(length)) length++

@@ -86,7 +86,6 @@ export class RecordReader {
     return error
   }
 
-  /** Throws the error of an earlier failed read, if any. */
   requireUndamaged(): void {
     if (this.#failure !== null) throw this.#failure
   }

@@ -116,7 +116,6 @@ export interface ChangeRow {
 
 export type Staged = ChangeRow & { readonly rollout: Rollout }
 
-/** The progress of a staged change. */
 export interface Rollout {
   /** The number of stages. The activation has their signed definitions. */
   readonly stages: number
@@ -134,7 +133,6 @@ export interface Rollout {
   }
 }
 
-/** The ratification of an emergency change. */
 export interface Review {
   readonly withinMs: Ms
   /** The deadline, counted from the first Tick at or after the activation. */
@@ -334,7 +332,6 @@ export interface QuotaRow {
 
 export const dayMs = 86_400_000
 
-/** Returns the days since the Unix epoch. */
 export const dayOf = (at: Ms): number => Math.floor(at / dayMs)
 
 /** `tree/state`: the current tree of the audit log (feature level 3). Not in the state map. */
@@ -461,7 +458,6 @@ export const indexOfRowId = (id: string): Revision => Number(id.slice(id.indexOf
 export const writeRowId = (path: Path, modRevision: Revision): string =>
   `${path}@${padded(modRevision, 16)}`
 
-/** The inverse of {@link writeRowId}. */
 export function writeOfRowId(id: string): { readonly path: Path; readonly modRevision: Revision } {
   const at = id.lastIndexOf('@')
   return { path: id.slice(0, at), modRevision: Number(id.slice(at + 1)) }
