@@ -114,7 +114,7 @@ await t.test('only those open it for whom it is sealed, and only for its path', 
   await t.rejects(open(at, (await generateIdentity()).secret), { code: 'CANNOT_OPEN' })
   await t.rejects(open(at, '# nothing'), { code: 'CANNOT_OPEN', message: /holds no AGE/ })
   await t.rejects(open('/prod/web/banner', shop.secret), { message: /sealed for another path/ })
-  // Whoever writes another place into the header breaks its seal.
+  // Changing the path in the header breaks the seal.
   const moved = Buffer.from(sealed.ciphertext, 'base64').toString('latin1').replace(at, '/a/b')
   const content = { ...sealed, ciphertext: toBase64(Buffer.from(moved, 'latin1')) }
   t.equal(say('/a/b', content), 'ok', 'no node can tell')

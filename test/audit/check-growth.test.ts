@@ -1,4 +1,4 @@
-/** A log that only grows, one that was told anew, and hashes that lie about either. */
+/** A log that only grows, one that was rewritten, and forged hashes for either. */
 import fc from 'fast-check'
 import t from 'tap'
 import { checkGrowth, type SizedTree } from '../../src/audit/index.js'

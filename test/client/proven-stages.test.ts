@@ -104,7 +104,7 @@ await t.test('a node cannot say that a stage began when it did not', async (t) =
   const told = await toldTo(harness, undefined)
   const last = told.find((batch) => batch.changeId === changeId)
   if (last === undefined) throw new Error('The change reached nobody.')
-  // Whoever believed it would wait behind that revision, and miss all that comes before.
+  // A client that trusted this revision would wait for later ones, and miss all changes before it.
   const cursor = cursorOf(harness)
   for (const revision of [last.revision + 1, 1_000_000_000]) {
     t.match(cursor.takes({ ...last, revision }), { code: 'UNPROVEN' })

@@ -1,7 +1,6 @@
 /**
- * The properties of figure 3 of the paper, and the argument of its section 5.4.3: they say something
- * of all logs together, so they are judged over whole histories of a group. The table of what is
- * tested where stands in paper.test.ts.
+ * The properties of figure 3 of the paper, and the argument of its section 5.4.3. They are about all logs together, so
+ * they are checked over whole histories of a group. paper.test.ts has the table of what is tested where.
  */
 import t from 'tap'
 import { logIndex, term, type Entry } from '../../src/raft/index.js'

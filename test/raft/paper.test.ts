@@ -21,7 +21,7 @@
  *        asks for votes; wins, loses, or nobody wins         5.2 to begin; wins; hears; refuses; neither
  *        one vote a term, first come; the majority rule      5.2 each server; safety: Election Safety
  *        authority; heartbeats                               5.2 once elected; periodic
- *        random timeouts, at each election anew              5.2 random; in most cases
+ *        random timeouts, new for each election              5.2 random; in most cases
  *   5.3  command, append, commit, apply, answer              5.3 appended; committed
  *        sent until all have it, after the answer too        5.3 keeps sending
  *        an entry has command, term and index                5.3 an entry carries

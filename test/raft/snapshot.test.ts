@@ -7,7 +7,7 @@ import '../support/property-seed.js'
 
 const trio = ['a', 'b', 'c'] as const
 
-/** Nobody keeps a tail: whoever is behind a snapshot needs it. Timers are far from each other. */
+/** No node keeps entries behind a snapshot, so a lagging follower needs the snapshot. The timeouts are far apart. */
 function group(pinTicksMax = 6000): Group {
   const limits = { ...optionsOf('a', trio).limits, keptEntries: 0, pinTicksMax }
   return new Group(trio, (id) => ({
@@ -233,7 +233,7 @@ await t.test('whatever happens, what was committed is applied once and by all', 
       const acknowledged = new Set<string>()
       let count = 0
       joined.elect('a')
-      // Through whoever believes to lead: two, when one of them is cut off.
+      // Writes through every node that considers itself leader. There are two while one is cut off.
       const writeToAll = () => {
         count += 1
         for (const id of trio) {

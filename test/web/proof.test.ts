@@ -1,4 +1,4 @@
-/** The page believes no node: it judges the receipts itself, with the code of `audit verify`. */
+/** The page trusts no node: it verifies receipts itself, with the code of `audit verify`. */
 import t from 'tap'
 import { encodeCanonical, type Json } from '../../src/signing/index.js'
 import { approve, keyedHarness } from '../support/state-machine/authenticators.js'

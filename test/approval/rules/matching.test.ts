@@ -111,7 +111,7 @@ const seats = fc
   .array(fc.constantFrom(...groups), { maxLength: 5 })
   .map((names) => names.map((name, line) => seat(name, line)))
 
-/** Every assignment of different persons to the seats is tried. */
+/** Tries every assignment of different people to the required approvals. */
 function fillable(
   open: readonly RequiredApproval[],
   free: readonly Id[],

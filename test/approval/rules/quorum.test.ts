@@ -166,8 +166,8 @@ await t.test('property: monotone in approvals, rules, lines, counts and tiers', 
           'a higher tier': { ...one, tier: Math.min(2, one.tier + 1) },
           global: { ...one, rules: one.rules.map((r) => ({ ...r, distinct: 'global' })) },
         }
-        // The floor counts whoever holds a seat's group, so another rule may widen it; the seats of
-        // the rules that were there still fail.
+        // Members of any required group count towards the minimum number of approvals, so another rule may help to
+        // reach it. The required approvals of the earlier rules must still be missing.
         const seatsFail = !evaluateQuorum({
           rules: one.rules.map((r, i) => effective(`r${i}`, r)),
           tier: tiers[one.tier] as Tier,

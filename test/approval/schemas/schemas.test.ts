@@ -1,4 +1,4 @@
-/** The part of JSON Schema that is judged at apply: form, judgement, work, words. */
+/** The subset of JSON Schema that is checked at apply: valid schemas, validation, work limits and messages. */
 import { Ajv } from 'ajv'
 import fc from 'fast-check'
 import t from 'tap'

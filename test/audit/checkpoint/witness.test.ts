@@ -220,7 +220,7 @@ await t.test('a stored note vouches for itself by the own cosignature', (t) => {
   for (let at = 0; at < bytes.length; at++) {
     changed[at]! ^= 1
     const read = witnessedOf(changed, cosigner)
-    // The line of the log is not the witness's to judge any more; size and root are.
+    // The witness does not cover the log's own signature line, only the origin, size and root.
     if (read.kind === 'ok' && (read.value.size !== 20n || read.value.origin !== log.origin)) {
       t.fail(`byte ${at}`)
     }

@@ -1,4 +1,4 @@
-/** A receipt of a change whose rules asked for its risk: the report is judged with the rest. */
+/** If the rules of a change require a risk report, checking its receipt also checks the report. */
 import t from 'tap'
 import type { Tier } from '../../../src/approval/index.js'
 import { decodeReceiptFile, checkReceipt, renderReceipt } from '../../../src/audit/receipt/index.js'

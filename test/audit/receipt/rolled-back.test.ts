@@ -1,4 +1,4 @@
-/** The receipt of a change that was taken back proves what stands there since: the values of before. */
+/** The receipt of a rolled-back change proves the restored values. */
 import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
@@ -29,7 +29,7 @@ function harnessOf(): ReceiptHarness {
   return harness
 }
 
-/** Changes all of it, and it is taken back. */
+/** Activates a change of all three paths, and rolls it back. */
 function takenBack(harness: ReceiptHarness, fields: Partial<ProposeFields> = {}): string {
   const changeId = harness.activated({ '/prod/a': 2, '/prod/b': null, '/prod/c': 3 }, fields)
   harness.askRollback('alice', changeId)

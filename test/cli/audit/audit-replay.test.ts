@@ -1,4 +1,4 @@
-/** A cluster's log judged again from its genesis alone, over HTTP and out of a mirror. */
+/** Replays a cluster's log from its genesis alone, over HTTP and from a mirror. */
 import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t, { type Test } from 'tap'

@@ -1,4 +1,4 @@
-/** What stood at a path after a leaf: proved out of a mirror, and judged by whoever has the file alone. */
+/** Proves from a mirror what value a path had after a leaf, and verifies the proof from its file alone. */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import t from 'tap'

@@ -8,7 +8,7 @@ import { loneMachine } from '../lone-machine.js'
 import { run } from '../terminal.js'
 
 const day = 24 * 60 * 60
-/** Whoever runs the tests inside a hook has GIT_DIR set, and settings of his own. */
+/** Inside a git hook GIT_DIR is set, and a developer may have personal git settings. */
 const environment = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('GIT_'))),
   ...{ HOME: '/nowhere', GIT_CONFIG_NOSYSTEM: '1' },

@@ -1,4 +1,4 @@
-/** What approvers read of the way back before they sign it, and `countersign rollback`. */
+/** The rollback plan that approvers see before they sign, and `countersign rollback`. */
 import path from 'node:path'
 import t from 'tap'
 import { loneMachine } from '../lone-machine.js'

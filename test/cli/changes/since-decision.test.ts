@@ -1,4 +1,4 @@
-/** Whoever decided about an earlier revision reads what has changed since. */
+/** A person who decided on an earlier revision sees what has changed since. */
 import path from 'node:path'
 import t from 'tap'
 import { loneMachine } from '../lone-machine.js'

@@ -134,7 +134,7 @@ await t.test('XML as Hadoop writes it', async (t) => {
   ])
 })
 
-/** A folder with known-good files and some to judge. */
+/** A folder with known-good files and some to check. */
 const configurations = (t: Test): string =>
   t.testdir({
     good: {

@@ -15,7 +15,7 @@ await t.test('what follows here from where a change stands there', (t) => {
     ['ACTIVE', 'ACTIVE', '', 'none'],
     ['ACTIVE', 'STALE', '', 'propose'],
     ['ACTIVE', 'EXPIRED', '', 'propose'],
-    // People here have said no, or taken it back themselves.
+    // People in this cluster have rejected the change, or undone it themselves.
     ['ACTIVE', 'REJECTED', '', 'none'],
     ['ACTIVE', 'WITHDRAWN', '', 'none'],
     ['ACTIVE', 'ROLLED_BACK', '', 'none'],

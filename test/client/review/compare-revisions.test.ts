@@ -1,4 +1,4 @@
-/** Whoever has approved one revision of a change sees what the next one would do differently. */
+/** A person who approved one revision of a change sees how the next one differs. */
 import t from 'tap'
 import { openRevision } from '../../../src/client/index.js'
 import {

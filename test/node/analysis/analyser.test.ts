@@ -1,4 +1,4 @@
-/** The node that leads judges what is proposed; people see its report before they approve. */
+/** The leader analyses each proposal, and people see its report before they approve. */
 import t from 'tap'
 import { exampleGenesisPlan } from '../../../src/provisioning/genesis.js'
 import { keyDocument, makeKeyRequest } from '../../../src/provisioning/key-request.js'

@@ -1,4 +1,4 @@
-/** Nodes in one process that certify their audit log by themselves, judged as an outsider would. */
+/** Nodes in one process certify their audit log, and the tests verify it as an outsider would. */
 import t from 'tap'
 import {
   checkCheckpoint,
@@ -125,7 +125,7 @@ await t.test('a leader without audit keys has the log certified by the others', 
   await until(() => isCertified(cluster))
   for (const { id } of cluster.genesis.nodes) {
     const others = cluster.genesis.nodes.filter((node) => node.id !== id)
-    // Whoever has the key of one node alone to know the log by, as a witness may.
+    // The verifier identifies the log by the key of a single node, as a witness may.
     const logs = cluster.genesis.nodes.filter((node) => node.id === id)
     const { findings } = judge(cluster, leader, others, 1, logs)
     t.match(findings, [{ step: 'log', verdict: id === 'node-1' ? 'undecided' : 'valid' }, {}])

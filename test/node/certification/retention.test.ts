@@ -129,7 +129,7 @@ await t.test('a cluster removes them, and takes in a node that never had them', 
   t.equal(first?.length, 256 * 32)
   for (const tile of rest) t.same(tile, first, 'all have the hashes')
 
-  // Whoever leads and whoever came back: both go on after a restart.
+  // Both the leader and the node that came back continue after a restart.
   for (const id of [behind, nodeId]) {
     await cluster.kill(id)
     await cluster.start(id)

@@ -32,7 +32,7 @@ class Setup {
     return store
   }
 
-  /** Asks whoever leads until one answers: a busy machine has elections. */
+  /** Retries at the current leader until one answers, because a busy machine causes elections. */
   async ask<Answer>(call: (leader: ClusterNode) => Promise<Answer>): Promise<Answer> {
     for (;;) {
       const answer = await call(await this.anyLeader()).catch(() => null)

@@ -59,7 +59,7 @@ function clusterOf(skews: Readonly<Record<string, number>>) {
         }
       }
     },
-    /** What each node judges by, and how far that is from the truth. */
+    /** Returns how far the time that each node uses is from the true time. */
     offBy: () =>
       ids.map((id) => {
         const { clock, watch } = node(id)

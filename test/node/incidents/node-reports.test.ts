@@ -30,7 +30,7 @@ interface Case extends Partial<Omit<HealingView, 'autopilot'>> {
   readonly finding?: Partial<Finding>
 }
 
-/** Whoever is not named is well. */
+/** Nodes that the case does not name are healthy. */
 function say({ health, finding, ...view }: Case): readonly NodeReportDraft[] {
   const named = new Set(health.map(({ node }) => node))
   const others = ids.filter((id) => !named.has(id)).map((id) => well(id))

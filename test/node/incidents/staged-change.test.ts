@@ -12,7 +12,7 @@ const byUnit: Signal = {
       units: { total: 'sum', by: 'instance' },
     },
   ],
-  // All units together stay far below it while only some of them are sick.
+  // The total of all units stays far below this threshold while only some are unhealthy.
   threshold: { milli: 1_000_000, of: 2, samples: 3 },
 }
 

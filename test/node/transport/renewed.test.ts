@@ -1,4 +1,4 @@
-/** A renewed certificate is shown to whoever connects anew; the streams that stand do not notice. */
+/** New connections get a renewed certificate, and open streams are not affected. */
 import { connect } from 'node:tls'
 import t from 'tap'
 import { summaryOf, type Identity } from '../../../src/base/certificates.js'

@@ -1,4 +1,4 @@
-/** Whoever is asked to sign a restore sees what it says, and nothing that it makes of his terminal. */
+/** A person who is asked to sign a restore sees its content, which cannot control their terminal. */
 import fc from 'fast-check'
 import t from 'tap'
 import { stateOldCluster, type GenesisNode, type RecoverBody } from '../../../src/approval/index.js'

@@ -1,6 +1,6 @@
 /**
- * Somebody whose key or person counts for nothing any more reads exactly what nobody reads, and is told why; a
- * token that is at fault itself is refused, since its holder can mend it.
+ * A caller whose key or person is no longer valid reads exactly what an anonymous caller reads, and gets the reason. A
+ * token that is itself faulty is refused, because its holder can fix it.
  */
 import path from 'node:path'
 import t, { type Test } from 'tap'

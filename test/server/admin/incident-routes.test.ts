@@ -34,7 +34,7 @@ function serverOf(t: Test, harness: StateMachineHarness, signals?: Partial<Signa
   return server
 }
 
-/** Two detectors have taken it back. */
+/** Makes a bad change that two detectors roll back. */
 function incident(harness: AuditHarness): { readonly changeId: string; readonly began: number } {
   const changeId = badChange(harness)
   const began = harness.machine.logTime + 10 * second

@@ -1,6 +1,6 @@
 /**
- * A log judged again by whoever has its leaves and genesis: what colluding nodes did past the rules is
- * named with its leaf. Nodes collude here by a state that was altered behind the machine's back.
+ * Replays a log from its leaves and genesis. If colluding nodes broke the rules, the replay names the leaf. The tests
+ * simulate collusion by altering the state from outside the state machine.
  */
 import fc from 'fast-check'
 import t from 'tap'

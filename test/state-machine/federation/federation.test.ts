@@ -1,4 +1,4 @@
-/** What one cluster takes from another, and what it does not, whoever brings it. */
+/** What one cluster accepts from another and what it refuses, regardless of who submits it. */
 import t from 'tap'
 import type { Rule } from '../../../src/approval/index.js'
 import { excerptOf, renderExcerpt, type ReceiptExcerpt } from '../../../src/audit/receipt/index.js'
@@ -35,7 +35,7 @@ import {
 
 const courier = person('courier', { kind: 'service' })
 
-/** A lead takes a change back within the hour. */
+/** A lead may roll a change back within an hour. */
 const grants: Partial<Rule> = {
   bake: { for: '1h' },
   rollback: { plan: 'inverse', by: [{ count: 1, group: 'leads' }] },
@@ -262,7 +262,7 @@ await t.test(
     for (const by of usQuorum) us.approve(by, followed.changeId)
     t.equal(us.value('/prod/limit'), undefined)
 
-    // Whoever kept the proof of before can use it for a few minutes only, and not where it came already.
+    // An old proof is valid for a few minutes only, and never in a cluster that has already received it.
     t.equal(outcome(bring(both, proof)), 'ORIGIN_STALE')
     us.tick(11 * minute)
     t.equal(outcome(bring(both, proof)), 'ORIGIN_STALE')

@@ -1,4 +1,4 @@
-/** Nodes agree on what to do about a sick one: how many it takes, and what none of them can do alone. */
+/** Nodes agree on what to do about an unhealthy node: how many must agree, and what none can do alone. */
 import fc from 'fast-check'
 import t from 'tap'
 import { isProved } from '../../../src/state-machine/healing/autopilot.js'

@@ -1,4 +1,4 @@
-/** Detectors fire the way back of a change: how many it takes, and what none of them can do alone. */
+/** Detectors trigger the rollback of a change: how many must agree, and what none can do alone. */
 import t from 'tap'
 import { LogReplay } from '../../../src/state-machine/index.js'
 import { detachedDigest, verifyStrict } from '../../../src/signing/index.js'

@@ -1,4 +1,4 @@
-/** The way back that approvers sign with a change: who may use it, when, how often, and what it restores. */
+/** The rollback plan that approvers sign with a change: who may use it, when, how often, and what it restores. */
 import fc from 'fast-check'
 import t from 'tap'
 import type { Op, Rule } from '../../../src/approval/index.js'

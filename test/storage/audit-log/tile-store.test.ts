@@ -129,7 +129,8 @@ await t.test('the folder is laid out as C2SP tlog-tiles has it', async (t) => {
   const files = await grown([3, 300, 520])
   const names = [...files.contents.keys()].map((name) => name.slice('log/'.length)).sort()
   t.same(names, [
-    // Of 300: whoever has that checkpoint asks for 44 hashes. Those of 3 went when 000 was full.
+    // A reader of the checkpoint at size 300 asks for 44 hashes. The partial tile of size 3 was removed when 000 became
+    // full.
     ...['tile/0/000', 'tile/0/001', 'tile/0/002.p/8'],
     ...['tile/1/000.p/1', 'tile/1/000.p/2'],
     ...['tile/entries/000', 'tile/entries/001', 'tile/entries/002.p/8'],

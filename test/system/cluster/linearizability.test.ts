@@ -1,4 +1,4 @@
-/** The checker is judged by histories whose verdict is known, and by the definition itself. */
+/** Tests the checker against histories with a known verdict, and against the definition of linearizability. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { spawnSync } from 'node:child_process'
 import path from 'node:path'
@@ -188,7 +188,7 @@ await t.test('the verdict is that of trying every order', async (t) => {
 })
 
 await t.test('the workload that chaos runs produce is within its reach', async (t) => {
-  // Each key is judged alone: a run of twenty keys is four times that of five.
+  // Each key is checked separately, so twenty keys take four times as long as five.
   const keys = isThorough ? 5 : 1
   const big = { clients: 8, operations: 4000 * keys, keys, lost: 0.01 }
   const history = correctHistory(new SeededRandom(7), big)

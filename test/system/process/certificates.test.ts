@@ -1,6 +1,6 @@
 /**
- * Certificates on three running nodes: the CA is replaced by the steps of docs/operating.md#found-a-cluster while changes are
- * made and read without a break; and a node whose certificate has ended is mended without a restart.
+ * Certificates on three running nodes. The CA is replaced by the steps of docs/operating.md#found-a-cluster while
+ * changes and reads continue. A node whose certificate has expired is repaired without a restart.
  */
 import { readFile, writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-/** A node that was frozen still takes connections, and says nothing. Whoever asks it has to come to an end. */
+/** A frozen node still accepts connections, but never answers. Every call to it must still end. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import net, { type AddressInfo } from 'node:net'
