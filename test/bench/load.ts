@@ -143,11 +143,11 @@ function watchActivations(
   signal: AbortSignal,
   activated: (changeId: string) => void,
 ): { readonly started: Promise<void>; readonly ended: Promise<void> } {
-  const { promise: started, resolve: stands } = withResolvers()
+  const { promise: started, resolve: markStarted } = withResolvers()
   const ended = (async () => {
     try {
       for await (const event of client.watch({ prefix: '/prod/', signal })) {
-        if (event.kind === 'started') stands()
+        if (event.kind === 'started') markStarted()
         if (event.kind === 'batch') activated(event.changeId)
       }
     } catch (thrown) {

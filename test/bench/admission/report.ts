@@ -38,10 +38,10 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
   try {
     const api = await KubernetesApi.start()
     undo.push(() => api.stop())
-    const stage = await ProcessCluster.open()
-    undo.push(() => stage.close())
-    const revision = await approve(stage, size.approvals)
-    const webhook = await runWebhook(api, stage.directory, await api.issue('webhook'))
+    const cluster = await ProcessCluster.open()
+    undo.push(() => cluster.close())
+    const revision = await approve(cluster, size.approvals)
+    const webhook = await runWebhook(api, cluster.directory, await api.issue('webhook'))
     undo.push(() => webhook.stop())
     await webhook.caughtUp(revision)
     await api.create('/api/v1/namespaces', { metadata: { name: 'shop' } })
@@ -71,15 +71,15 @@ export async function runAdmission(flags: BenchFlags): Promise<number> {
 }
 
 /** Approves `count` images and a policy. Returns the revision of the last change. */
-async function approve(stage: ProcessCluster, count: number): Promise<number> {
+async function approve(cluster: ProcessCluster, count: number): Promise<number> {
   for (let first = 0; first < count; first += approvalsOfChange) {
     progress(`${first} of ${count} approvals`)
     const numbers = Array.from({ length: approvalsOfChange }, (_, n) => firstImage + first + n)
-    await stage.carry('Approve images', approvalsOf(numbers))
+    await cluster.carry('Approve images', approvalsOf(numbers))
   }
   const policy = { format: 1, namespaces: { shop: 'prod/shop' } }
-  const changeId = await stage.carry('Guard the shop', { '/admission/default': policy })
-  return (await stage.client.getChange(changeId)).value.activation?.index ?? Infinity
+  const changeId = await cluster.carry('Guard the shop', { '/admission/default': policy })
+  return (await cluster.client.getChange(changeId)).value.activation?.index ?? Infinity
 }
 
 /** Returns a pod with three containers, about 3 KiB in size. */

@@ -30,8 +30,8 @@ export interface AgentTimes {
 export async function agentTimes(changes: number, withEtcd: boolean): Promise<AgentTimes> {
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-agent-'))
   try {
-    const here = await ofCountersign(folder, changes)
-    return { ...here, etcdctl: withEtcd ? await ofEtcdctl(folder, changes) : [] }
+    const here = await measureCountersign(folder, changes)
+    return { ...here, etcdctl: withEtcd ? await measureEtcdctl(folder, changes) : [] }
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
@@ -62,7 +62,7 @@ export async function runAgent(flags: {
   return 0
 }
 
-async function ofCountersign(
+async function measureCountersign(
   folder: string,
   changes: number,
 ): Promise<Record<'watch' | 'agent', readonly number[]>> {
@@ -78,9 +78,9 @@ async function ofCountersign(
       const { activatedAt } = await client.decide(approval(cluster, 'carol', proposed, rules))
       modRevision = activatedAt ?? 0
     }
-    const watch = await ofProvenWatch(cluster, changes, write)
+    const watch = await measureVerifiedWatch(cluster, changes, write)
 
-    const told = path.join(folder, 'told')
+    const outputFile = path.join(folder, 'told')
     await writeFile(path.join(folder, 'template'), `{{ ${key} or 0 }}\n`)
     await writeFile(
       path.join(folder, 'agent.yaml'),
@@ -92,7 +92,7 @@ async function ofCountersign(
       [programPath, 'agent', path.join(folder, 'agent.yaml'), '--dir', directory],
       { stdio: ['ignore', 'ignore', 'inherit'] },
     )
-    return { watch, agent: await follow(agent, { told, changes, write }) }
+    return { watch, agent: await follow(agent, { outputFile, changes, write }) }
   } finally {
     client.close()
     await cluster.remove()
@@ -100,7 +100,7 @@ async function ofCountersign(
 }
 
 /** Returns the milliseconds from each write's response until a verifying client delivers the value. */
-async function ofProvenWatch(
+async function measureVerifiedWatch(
   { running: { file } }: BenchCluster,
   changes: number,
   write: (value: number) => Promise<void>,
@@ -121,10 +121,10 @@ async function ofProvenWatch(
     await next()
     const times = []
     for (let n = 1; n <= changes; n += 1) {
-      const heard = next().then(() => performance.now())
+      const received = next().then(() => performance.now())
       await write(n)
       const committed = performance.now()
-      times.push((await heard) - committed)
+      times.push((await received) - committed)
     }
     return times
   } finally {
@@ -132,7 +132,7 @@ async function ofProvenWatch(
   }
 }
 
-async function ofEtcdctl(folder: string, changes: number): Promise<readonly number[]> {
+async function measureEtcdctl(folder: string, changes: number): Promise<readonly number[]> {
   const etcd = await startEtcd()
   try {
     const address = etcd.members[0]?.address ?? ''
@@ -142,15 +142,15 @@ async function ofEtcdctl(folder: string, changes: number): Promise<readonly numb
       const answer = await fetch(`http://${address}/v3/kv/put`, { method: 'POST', body })
       if (!answer.ok) throw new Error(await answer.text())
     }
-    const told = path.join(folder, 'told-by-etcdctl')
+    const outputFile = path.join(folder, 'told-by-etcdctl')
     const command = 'echo $ETCD_WATCH_VALUE > "$0.new" && mv "$0.new" "$0" && cp "$0" "$1"'
     const made = path.join(folder, 'made-by-etcdctl')
     const watch = spawn(
       'etcdctl',
-      ['watch', '--endpoints', address, key, '--', 'sh', '-c', command, made, told],
+      ['watch', '--endpoints', address, key, '--', 'sh', '-c', command, made, outputFile],
       { stdio: ['ignore', 'ignore', 'inherit'], env: { ...process.env, ETCDCTL_API: '3' } },
     )
-    return await follow(watch, { told, changes, write })
+    return await follow(watch, { outputFile, changes, write })
   } finally {
     await etcd.remove()
   }
@@ -160,14 +160,14 @@ async function ofEtcdctl(folder: string, changes: number): Promise<readonly numb
 async function follow(
   follower: ChildProcess,
   options: {
-    readonly told: string
+    readonly outputFile: string
     readonly changes: number
     readonly write: (value: number) => Promise<void>
   },
 ): Promise<readonly number[]> {
-  const { told, changes, write } = options
+  const { outputFile, changes, write } = options
   const value = async () =>
-    Number.parseInt((await readFile(told, 'utf8').catch(() => '')).replace('"', ''))
+    Number.parseInt((await readFile(outputFile, 'utf8').catch(() => '')).replace('"', ''))
   try {
     // Writes negative values until one arrives, which shows that the watcher is running.
     for (let n = -1; !((await value()) < 0); n -= 1) {

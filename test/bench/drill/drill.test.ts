@@ -49,17 +49,17 @@ await t.test(
     const plan = planIncident('step', 101)
     const outcome = await runIncident(plan)
     t.same(
-      outcome.takenBack.map(({ change }) => change),
+      outcome.rolledBack.map(({ change }) => change),
       [plan.guilty],
     )
     const { median, right, wrong } = figuresOf([outcome])
     t.ok(median !== null && median > 0, 'nobody acts on what was not measured')
     t.same([right, wrong], [1, 0])
-    t.same((await runIncident(plan)).takenBack, outcome.takenBack)
+    t.same((await runIncident(plan)).rolledBack, outcome.rolledBack)
   },
 )
 
 await t.test('what went wrong before every change takes none back', async (t) => {
-  const { takenBack, firstBadMs } = await runIncident(planIncident('began before the change', 100))
-  t.same([takenBack, firstBadMs], [[], undefined])
+  const { rolledBack, firstBadMs } = await runIncident(planIncident('began before the change', 100))
+  t.same([rolledBack, firstBadMs], [[], undefined])
 })

@@ -19,11 +19,11 @@ import {
 } from '../../support/state-machine/harness.js'
 import type { HarnessOptions } from '../../support/state-machine/harness.js'
 import { SeededRandom } from '../../support/random.js'
-import type { Asked } from './measured.js'
+import type { SampleQuery } from './measured.js'
 import { VirtualTime } from './virtual-time.js'
 
 /** Returns the current value of a source, or null if the source does not answer. */
-export type Measure = (asked: Asked) => number | null
+export type Measure = (request: SampleQuery) => number | null
 
 export interface DrillOptions extends HarnessOptions {
   readonly nodes: number
@@ -56,11 +56,11 @@ export const byDetectors: Required<Rule>['rollback'] = {
 
 /** Reports each applied entry, as a node does. */
 class ObservedHarness extends StateMachineHarness {
-  told: (applied: Applied, index: number) => void = () => undefined
+  onApplied: (applied: Applied, index: number) => void = () => undefined
 
   override apply(command: Command): Applied {
     const applied = super.apply(command)
-    this.told(applied, this.index)
+    this.onApplied(applied, this.index)
     return applied
   }
 }
@@ -69,7 +69,7 @@ export class DrilledCluster {
   readonly time = new VirtualTime()
   readonly harness: ObservedHarness
   /** The time of each rollback, by change id. */
-  readonly takenBack = new Map<string, number>()
+  readonly rolledBack = new Map<string, number>()
   /** Changes whose paths detectors have frozen. */
   readonly frozen = new Set<string>()
   readonly #random: SeededRandom
@@ -96,7 +96,7 @@ export class DrilledCluster {
     const listeners = numbers.map(() => new Set<AppliedListener>())
     // The first node is the leader.
     const behindMs = numbers.map((number) => (number === 1 ? 0 : this.#draw(hopMs)))
-    this.harness.told = ({ events }, index) => {
+    this.harness.onApplied = ({ events }, index) => {
       for (const event of events) this.#note(event)
       behindMs.forEach((ms, at) => {
         this.time.after(ms, () => {
@@ -204,7 +204,7 @@ export class DrilledCluster {
   #note(event: MachineEvent): void {
     if (event.kind !== 'activated') return
     const { changeId, mode } = event.activation
-    if (mode === 'rollback') this.takenBack.set(changeId, this.time.nowMs)
+    if (mode === 'rollback') this.rolledBack.set(changeId, this.time.nowMs)
     if (mode === 'freeze') this.frozen.add(changeId)
   }
 

@@ -30,8 +30,8 @@ export async function drill(
 }
 
 export function figuresOf(outcomes: readonly Outcome[]): DrillFigures {
-  const back = outcomes.flatMap(({ plan, takenBack, firstBadMs = NaN }) =>
-    takenBack.map(({ change, atMs }) => ({
+  const back = outcomes.flatMap(({ plan, rolledBack, firstBadMs = NaN }) =>
+    rolledBack.map(({ change, atMs }) => ({
       isRight: change === plan.guilty,
       intervals: (atMs - firstBadMs) / intervalMs,
     })),
@@ -44,7 +44,7 @@ export function figuresOf(outcomes: readonly Outcome[]): DrillFigures {
     guilty: outcomes.filter(({ plan }) => plan.guilty !== undefined).length,
     right: times.length,
     wrong: back.length - times.length,
-    frozen: outcomes.filter(({ takenBack, isFrozen }) => takenBack.length === 0 && isFrozen).length,
+    frozen: outcomes.filter(({ rolledBack, isFrozen }) => rolledBack.length === 0 && isFrozen).length,
     median: quantile(times, 0.5),
     p95: quantile(times, 0.95),
   }

@@ -11,12 +11,12 @@ const bakeMs = 3 * 60_000
 /** The number of bake windows in one run. */
 export const windowsInRun = services * changesEach
 
-export async function runHealthyWindows(seed: number): Promise<{ readonly takenBack: number }> {
+export async function runHealthyWindows(seed: number): Promise<{ readonly rolledBack: number }> {
   const names = Array.from({ length: services }, (_, at) => `service-${at}`)
   const formOf = new Map<string, Form>(names.map((name, at) => [name, forms[at % 2] ?? 'errors']))
   const cluster = new DrilledCluster({
     ...{ nodes: 3, seed },
-    measure: (asked) => measuredValue(formOf.get(asked.query) ?? 'errors', seed, asked),
+    measure: (request) => measuredValue(formOf.get(request.query) ?? 'errors', seed, request),
     prod: { paths: ['/prod/nobody/**'] },
     policies: names.map((name) => ({
       name,
@@ -41,5 +41,5 @@ export async function runHealthyWindows(seed: number): Promise<{ readonly takenB
     }
   }
   await cluster.pass(bakeMs)
-  return { takenBack: cluster.takenBack.size }
+  return { rolledBack: cluster.rolledBack.size }
 }

@@ -47,10 +47,10 @@ export interface Plan {
   readonly changes: readonly PlannedChange[]
   /** The change that causes the incident, if any. */
   readonly guilty: PlannedChange | undefined
-  readonly sick: string
+  readonly faulty: string
   readonly beginsMs: number
   /** Returns how bad a service is at a time, in multiples of its signal's threshold, or null if it sends no samples. */
-  readonly trouble: (asked: {
+  readonly trouble: (request: {
     readonly service: string
     readonly node: number
     readonly sinceMs: number
@@ -78,9 +78,9 @@ export function planIncident(kind: DrillKind, seed: number): Plan {
 }
 
 /** Checks that the trouble shows in a signal that watches the guilty change. Otherwise no detector could notice it. */
-function isSeen({ guilty, watch, services, sick, kind }: Plan): boolean {
+function isSeen({ guilty, watch, services, faulty, kind }: Plan): boolean {
   if (guilty === undefined || watch !== 'front') return true
-  return kind !== 'silence' && shareOf(services, services[0]?.name ?? '', sick) > 0.6
+  return kind !== 'silence' && shareOf(services, services[0]?.name ?? '', faulty) > 0.6
 }
 
 function tryPlan(kind: DrillKind, seed: number, random: SeededRandom): Plan {
@@ -92,11 +92,11 @@ function tryPlan(kind: DrillKind, seed: number, random: SeededRandom): Plan {
       .filter((_, far) => random.chance(far === 0 ? 0.8 : 0.3))
       .map((service) => ({ service, share: random.between(0.3, 1) })),
   }))
-  const sick = random.pick(names)
+  const faulty = random.pick(names)
   const isGuilty = drillKinds.indexOf(kind) < 8
   const changedMs = calmMs + random.between(4 * minute, 5 * minute)
   const beginsMs = isGuilty ? changedMs + random.between(0, 8 * second) : changedMs
-  const guilty = isGuilty ? { service: sick, atMs: changedMs } : undefined
+  const guilty = isGuilty ? { service: faulty, atMs: changedMs } : undefined
   const [earliest, latest] =
     kind === 'began before the change' ? [15 * second, 2 * minute] : [-4 * minute, minute]
   const others = Array.from({ length: random.int(1, 3) }, () => ({
@@ -105,18 +105,18 @@ function tryPlan(kind: DrillKind, seed: number, random: SeededRandom): Plan {
   }))
   const nodes = random.pick([3, 5])
   return {
-    ...{ kind, seed, nodes, services, sick, beginsMs, guilty },
+    ...{ kind, seed, nodes, services, faulty, beginsMs, guilty },
     form: kind === 'latency' ? 'latency' : 'errors',
     rule: random.pick(rules),
     areDescribed: random.chance(0.5),
     watch: random.pick(['own', 'front', 'both'] as const),
     changes: [...others, ...(guilty === undefined ? [] : [guilty])].sort((a, b) => a.atMs - b.atMs),
-    trouble: troubleOf({ kind, services, sick, nodes }, random),
+    trouble: troubleOf({ kind, services, faulty, nodes }, random),
   }
 }
 
 function troubleOf(
-  { kind, services, sick, nodes }: Pick<Plan, 'kind' | 'services' | 'sick' | 'nodes'>,
+  { kind, services, faulty, nodes }: Pick<Plan, 'kind' | 'services' | 'sick' | 'nodes'>,
   random: SeededRandom,
 ): Plan['trouble'] {
   const size = random.between(1.8, 6)
@@ -127,7 +127,7 @@ function troubleOf(
     Array.from({ length: nodes }, (_, at) => at + 1),
     random.int(2, nodes - 1),
   )
-  const shares = new Map(services.map(({ name }) => [name, shareOf(services, name, sick)]))
+  const shares = new Map(services.map(({ name }) => [name, shareOf(services, name, faulty)]))
   const bad = (sinceMs: number): number => {
     if (kind === 'slow leak') return (size * sinceMs) / (2 * minute)
     if (kind === 'delayed') return sinceMs > delayMs ? size : 0
@@ -138,15 +138,15 @@ function troubleOf(
   return ({ service, node, sinceMs }) => {
     if (sinceMs < 0) return 0
     if (kind === 'everything slows down') return bad(sinceMs)
-    if (kind === 'silence' && service === sick) return null
+    if (kind === 'silence' && service === faulty) return null
     if (kind === 'only some nodes see it' && !seenBy.includes(node)) return 0
     return bad(sinceMs) * (shares.get(service) ?? 0)
   }
 }
 
 /** Returns the share of the faulty service's trouble that reaches `service`, along the strongest call path. */
-function shareOf(services: readonly PlannedService[], service: string, sick: string): number {
-  if (service === sick) return 1
+function shareOf(services: readonly PlannedService[], service: string, faulty: string): number {
+  if (service === faulty) return 1
   const calls = services.find(({ name }) => name === service)?.calls ?? []
-  return Math.max(0, ...calls.map((call) => call.share * shareOf(services, call.service, sick)))
+  return Math.max(0, ...calls.map((call) => call.share * shareOf(services, call.service, faulty)))
 }

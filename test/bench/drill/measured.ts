@@ -8,7 +8,7 @@ import { SeededRandom } from '../../support/random.js'
 export const forms = ['errors', 'latency'] as const
 export type Form = (typeof forms)[number]
 
-export interface Asked {
+export interface SampleQuery {
   readonly node: number
   readonly query: string
   readonly atMs: number
@@ -24,16 +24,16 @@ const unansweredShare = 0.01
 const outageMs = 60_000
 const outageShare = 2 * (outageMs / dayMs)
 
-export function measuredValue(form: Form, seed: number, asked: Asked): number | null {
-  const { node, query, atMs } = asked
+export function measuredValue(form: Form, seed: number, request: SampleQuery): number | null {
+  const { node, query, atMs } = request
   const slot = Math.floor(atMs / slotMs)
-  const signal = numberOf(query)
-  const own = drawsOf(seed, signal, slot, node)
-  const isDown = drawsOf(seed, node, Math.floor(atMs / outageMs)).chance(outageShare)
+  const signal = hashOf(query)
+  const own = seededBy(seed, signal, slot, node)
+  const isDown = seededBy(seed, node, Math.floor(atMs / outageMs)).chance(outageShare)
   if (isDown || own.chance(unansweredShare)) return null
-  const shared = drawsOf(seed, signal, slot)
+  const shared = seededBy(seed, signal, slot)
   const spike = shared.chance(spikeShare) ? shared.between(1, 4) : 0
-  const hours = atMs / dayMs + drawsOf(seed).next()
+  const hours = atMs / dayMs + seededBy(seed).next()
   const load = 1 + 0.4 * Math.sin(2 * Math.PI * hours)
   const usual =
     form === 'latency'
@@ -47,13 +47,13 @@ const noise = (random: SeededRandom): number =>
   (random.next() + random.next() + random.next() + random.next() - 2) * Math.sqrt(3)
 
 /** Returns a generator that depends only on the numbers, so the order of queries does not matter. */
-const drawsOf = (...of: readonly number[]): SeededRandom =>
+const seededBy = (...of: readonly number[]): SeededRandom =>
   new SeededRandom(of.reduce((mixed, one) => Math.imul(mixed ^ one, 0x9e3779b1), 7))
 
 const numbers = new Map<string, number>()
 
 /** Hashes a text with FNV-1a. */
-function numberOf(text: string): number {
+function hashOf(text: string): number {
   const known = numbers.get(text)
   if (known !== undefined) return known
   const bytes = new TextEncoder().encode(text)

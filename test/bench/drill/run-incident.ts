@@ -5,14 +5,14 @@ import { byDetectors, DrilledCluster, signalOf, type Measure } from './drilled-c
 import { intervalMs, type PlannedChange, type Plan } from './incidents.js'
 import { measuredValue } from './measured.js'
 
-export interface TakenBack {
+export interface Rollback {
   readonly change: PlannedChange
   readonly atMs: number
 }
 
 export interface Outcome {
   readonly plan: Plan
-  readonly takenBack: readonly TakenBack[]
+  readonly rolledBack: readonly Rollback[]
   /** True if detectors froze the paths of a change, which notifies people. */
   readonly isFrozen: boolean
   /** When a node got the first sample beyond the threshold of a signal that watches the guilty change. */
@@ -26,12 +26,12 @@ const aftermathMs = 2 * 60_000
 const fadesMs = 15_000
 
 export async function runIncident(plan: Plan): Promise<Outcome> {
-  const { seed, nodes, services, guilty, sick } = plan
+  const { seed, nodes, services, guilty, faulty } = plan
   const ids = new Map<PlannedChange, string>()
   let firstBadMs: number | undefined
-  const watching = new Set(watchedBy(plan, sick))
+  const watching = new Set(watchedBy(plan, faulty))
   const measure: Measure = ({ node, query, atMs }) => {
-    const endMs = cluster.takenBack.get((guilty && ids.get(guilty)) ?? '')
+    const endMs = cluster.rolledBack.get((guilty && ids.get(guilty)) ?? '')
     const isOver = endMs !== undefined && atMs > endMs + fadesMs
     const service = query.slice(0, -suffix.length)
     const trouble = isOver ? 0 : plan.trouble({ service, node, sinceMs: atMs - plan.beginsMs })
@@ -54,15 +54,15 @@ export async function runIncident(plan: Plan): Promise<Outcome> {
     })
   })
   const isRunning = (): boolean => {
-    const back = guilty && cluster.takenBack.get(ids.get(guilty) ?? '')
+    const back = guilty && cluster.rolledBack.get(ids.get(guilty) ?? '')
     return cluster.time.nowMs < Math.min(plan.beginsMs + lastsMs, (back ?? Infinity) + aftermathMs)
   }
   while (isRunning()) await cluster.pass(intervalMs)
-  const takenBack = [...ids].flatMap(([change, id]) => {
-    const atMs = cluster.takenBack.get(id)
+  const rolledBack = [...ids].flatMap(([change, id]) => {
+    const atMs = cluster.rolledBack.get(id)
     return atMs === undefined ? [] : [{ change, atMs }]
   })
-  return { plan, firstBadMs, takenBack, isFrozen: cluster.frozen.size > 0 }
+  return { plan, firstBadMs, rolledBack, isFrozen: cluster.frozen.size > 0 }
 }
 
 const suffix = '-errors'

@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { percentile } from '../cost.js'
-import { nowMs, type CrowdHeard } from './crowd.js'
+import { nowMs, type ArrivalTimes } from './crowd.js'
 
 /** The backlog of a listening socket is limited. */
 const openedAtOnce = 200
@@ -13,9 +13,9 @@ const openedAtOnce = 200
 const [host = '', port = '', path = '', count = ''] = process.argv.slice(2)
 const size = Number(count)
 const request = `GET ${path} HTTP/1.1\r\nhost: ${host}:${port}\r\naccept: text/event-stream\r\n\r\n`
-let heardAt: number[] = []
+let arrivals: number[] = []
 
-function tell(message: CrowdHeard | 'open'): void {
+function report(message: ArrivalTimes | 'open'): void {
   process.send?.(message)
 }
 
@@ -25,10 +25,10 @@ async function follow(): Promise<void> {
   await once(socket, 'data')
   socket.on('data', (bytes: Buffer) => {
     if (!bytes.includes('event: change')) return
-    heardAt.push(nowMs())
-    if (heardAt.length < size) return
-    tell({ first: heardAt[0] ?? 0, p99: percentile(heardAt, 0.99), last: heardAt.at(-1) ?? 0 })
-    heardAt = []
+    arrivals.push(nowMs())
+    if (arrivals.length < size) return
+    report({ first: arrivals[0] ?? 0, p99: percentile(arrivals, 0.99), last: arrivals.at(-1) ?? 0 })
+    arrivals = []
   })
   socket.on('close', () => {
     throw new Error('the edge closed a stream')
@@ -38,4 +38,4 @@ async function follow(): Promise<void> {
 for (let open = 0; open < size; open += openedAtOnce) {
   await Promise.all(Array.from({ length: Math.min(openedAtOnce, size - open) }, follow))
 }
-tell('open')
+report('open')

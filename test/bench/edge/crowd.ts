@@ -3,7 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 
 /** The times at which readers received a change, by {@link nowMs}. */
-export interface CrowdHeard {
+export interface ArrivalTimes {
   readonly first: number
   readonly p99: number
   readonly last: number
@@ -14,7 +14,7 @@ export function nowMs(): number {
   return Number(process.hrtime.bigint()) / 1e6
 }
 
-export class Crowd {
+export class ReaderPool {
   readonly #child: ChildProcess
 
   private constructor(child: ChildProcess) {
@@ -22,15 +22,15 @@ export class Crowd {
   }
 
   /** Resolves when all readers are connected. `program` is crowd-process.ts, or one that sends the same messages. */
-  static async open(program: string, parameters: readonly string[]): Promise<Crowd> {
-    const crowd = new Crowd(fork(program, parameters))
-    await crowd.#next()
-    return crowd
+  static async open(program: string, parameters: readonly string[]): Promise<ReaderPool> {
+    const pool = new ReaderPool(fork(program, parameters))
+    await pool.#next()
+    return pool
   }
 
   /** Resolves when all readers have the next change. Call it before making the change. */
-  heard(): Promise<CrowdHeard> {
-    return this.#next() as Promise<CrowdHeard>
+  received(): Promise<ArrivalTimes> {
+    return this.#next() as Promise<ArrivalTimes>
   }
 
   async close(): Promise<void> {

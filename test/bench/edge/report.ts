@@ -12,7 +12,7 @@ import type { EdgeStatus } from '../../../src/daemons/edge/index.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 import { diskMiB } from '../disk-use.js'
-import { Crowd, nowMs } from './crowd.js'
+import { ReaderPool, nowMs } from './crowd.js'
 import { changeWriter } from './writer.js'
 
 const full = { paths: 100_000, readers: 10_000, changes: 200 }
@@ -85,7 +85,7 @@ async function measure(
   const memoryBefore = residentMiB(edge.pid)
   progress(`${readers} readers`)
   const { hostname, port } = new URL(edge.url)
-  const crowd = await Crowd.open(readersProgram, [
+  const pool = await ReaderPool.open(readersProgram, [
     hostname,
     port,
     '/config/prod/bench/',
@@ -95,17 +95,17 @@ async function measure(
   const cpuBefore = cpuSeconds(edge.pid)
   for (let done = 0; done < changes; done += 1) {
     progress(`${done} of ${changes} changes`)
-    const heard = crowd.heard()
+    const received = pool.received()
     await write(1)
     const committed = nowMs()
-    const at = await heard
+    const at = await received
     for (const [name, found] of Object.entries(times)) {
       found.push(at[name as keyof typeof times] - committed)
     }
   }
   const cpu = cpuSeconds(edge.pid) - cpuBefore
   const memoryAfter = residentMiB(edge.pid)
-  await crowd.close()
+  await pool.close()
   await edge.kill('SIGTERM')
   client.close()
   return {

@@ -9,7 +9,7 @@ import {
   type SuspectVerdict,
 } from '../../../src/incidents/index.js'
 import { readCases, type Case } from './changerca-data.js'
-import { rankFigures, rankOf, sayBetween, type RankFigures } from './ranks.js'
+import { rankFigures, rankOf, formatInterval, type RankFigures } from './ranks.js'
 import type { Section } from './section.js'
 
 type Ranker = (incident: Incident, guilty: string) => number
@@ -17,20 +17,20 @@ type Ranker = (incident: Incident, guilty: string) => number
 export async function evaluateChangeRca(folder: string): Promise<Section> {
   const cases = readCases(folder)
   const days = [...new Set(cases.map(dayOf))].sort()
-  const judge = (from: readonly Case[], ranker: Ranker): RankFigures =>
+  const evaluate = (from: readonly Case[], ranker: Ranker): RankFigures =>
     rankFigures(from.map(({ incident, guilty }) => ranker(incident, guilty)))
   const rows: Record<string, RankFigures> = {
     ...Object.fromEntries(
       days.map((day) => [
         `blame, ${day}`,
-        judge(
+        evaluate(
           cases.filter((one) => dayOf(one) === day),
           byBlame,
         ),
       ]),
     ),
-    blame: judge(cases, byBlame),
-    'most recent change first': judge(cases, byRecency),
+    blame: evaluate(cases, byBlame),
+    'most recent change first': evaluate(cases, byRecency),
   }
   return {
     title: 'changerca: which of several changes at once did it',
@@ -48,7 +48,7 @@ export async function evaluateChangeRca(folder: string): Promise<Section> {
           name,
           String(figures.cases),
           figures.hitAt1,
-          sayBetween(figures.hitAt1Between),
+          formatInterval(figures.hitAt1Between),
           figures.hitAt3,
           figures.meanRank,
         ]),

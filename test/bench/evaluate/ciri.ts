@@ -31,18 +31,18 @@ interface Figures {
 export async function evaluateCiri(folder: string): Promise<Section> {
   const byKind = new Map<string, Count>()
   const systems = readdirSync(path.join(folder, 'synthesize_config')).sort()
-  const judged = systems.map((system) => judgeSystem(folder, system, byKind))
+  const results = systems.map((system) => evaluateSystem(folder, system, byKind))
   const pooled = {
     system: 'pooled',
-    files: sum(judged.map(({ files }) => files)),
-    parameters: sum(judged.map(({ parameters }) => parameters)),
-    millisAFile: mean(judged.map(({ millisAFile }) => millisAFile)),
+    files: sum(results.map(({ files }) => files)),
+    parameters: sum(results.map(({ parameters }) => parameters)),
+    millisAFile: mean(results.map(({ millisAFile }) => millisAFile)),
   }
   const means = {
-    file: mean(judged.map(({ files }) => f1(files))),
-    parameter: mean(judged.map(({ parameters }) => f1(parameters))),
+    file: mean(results.map(({ files }) => f1(files))),
+    parameter: mean(results.map(({ parameters }) => f1(parameters))),
   }
-  const rows = [...judged, pooled]
+  const rows = [...results, pooled]
   const kinds = [...byKind].sort(([a], [b]) => (a < b ? -1 : 1))
   return {
     title: 'Ciri: which parameter of a configuration file is wrong',
@@ -102,7 +102,7 @@ export async function evaluateCiri(folder: string): Promise<Section> {
   }
 }
 
-function judgeSystem(folder: string, system: string, byKind: Map<string, Count>): Figures {
+function evaluateSystem(folder: string, system: string, byKind: Map<string, Count>): Figures {
   const good = readShots(path.join(folder, 'shot_pool', system))
   const truths = readTruth(path.join(folder, 'ground_truth', `${system}.tsv`))
   const files: Count = { found: 0, missed: 0, wrong: 0 }

@@ -1,7 +1,7 @@
 /** Evaluates the whole response, from samples to rollback, on synthetic incidents and healthy hours. */
 import { drill, figuresOf, type DrillFigures } from '../drill/figures.js'
 import { runHealthyWindows, windowsInRun } from '../drill/healthy-windows.js'
-import { sayBetween, wilson } from './ranks.js'
+import { formatInterval, wilson } from './ranks.js'
 import type { Section } from './section.js'
 
 /** Each seed gives one incident of each kind. These seeds were not used while the rules were developed. */
@@ -12,7 +12,7 @@ export async function evaluateDrill(): Promise<Section> {
   const byKind = await drill(seeds)
   const all = figuresOf([...byKind.values()].flat())
   let takenBack = 0
-  for (const seed of healthyRuns) takenBack += (await runHealthyWindows(seed)).takenBack
+  for (const seed of healthyRuns) takenBack += (await runHealthyWindows(seed)).rolledBack
   const healthy = { windows: healthyRuns.length * windowsInRun, takenBack }
   const between = wilson(all.right, all.right + all.wrong)
   const precision = all.right / (all.right + all.wrong)
@@ -27,7 +27,7 @@ export async function evaluateDrill(): Promise<Section> {
     protocol: [
       'Three or five nodes with the real intake of samples, detectors and state machine; samples every 5 s (test/bench/drill/).',
       `${seeds.length} incidents of each kind, in each up to three innocent changes at about the same time. Half of the clusters describe their services.`,
-      `Precision ${precision.toFixed(3)} (95 %: ${sayBetween(between)}), recall ${recall.toFixed(3)}.`,
+      `Precision ${precision.toFixed(3)} (95 %: ${formatInterval(between)}), recall ${recall.toFixed(3)}.`,
       `In ${healthy.windows} healthy windows, each with a change that goes live, ${takenBack} were rolled back.`,
     ],
     tables: [

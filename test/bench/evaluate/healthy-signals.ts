@@ -3,7 +3,7 @@ import { Detector, settingsFor, usualSettings } from '../../../src/incidents/ind
 import { noise, samplesOf, uniform } from '../../incidents/signals.js'
 
 /** The number of warm-up samples. A node has watched a signal before it watches a change. */
-const known = 1000
+const warmUpSamples = 1000
 
 /** Each entry makes a fresh signal from a seed. */
 const signals: Readonly<Record<string, (seed: number) => (at: number) => number>> = {
@@ -41,8 +41,8 @@ export function falseAlarms(samples: number): readonly FalseAlarms[] {
   return Object.entries(signals).map(([signal, valuesOf], seed) => {
     const rate = (settings = usualSettings): number => {
       const detector = new Detector(settings)
-      const alerts = samplesOf(known + samples, valuesOf(seed + 1)).filter(
-        (sample, at) => detector.next(sample).alert && at >= known,
+      const alerts = samplesOf(warmUpSamples + samples, valuesOf(seed + 1)).filter(
+        (sample, at) => detector.next(sample).alert && at >= warmUpSamples,
       )
       return (10_000 * alerts.length) / samples
     }

@@ -1,7 +1,7 @@
 /** Measures on synthetic incidents how often blame names the guilty change, and how often an innocent one. */
 import { blame } from '../../../src/incidents/index.js'
 import { kinds, makeIncident } from '../../incidents/incidents.js'
-import { sayBetween, wilson } from './ranks.js'
+import { formatInterval, wilson } from './ranks.js'
 import type { Section } from './section.js'
 
 /** Twenty incidents of each kind. These seeds were not used while the method was developed. */
@@ -9,19 +9,19 @@ const seeds = Array.from({ length: 20 }, (_, at) => 5000 + at)
 
 export async function evaluateIncidents(): Promise<Section> {
   const rows = kinds.map((kind) => {
-    const judged = seeds.map((seed) => {
+    const results = seeds.map((seed) => {
       const { guilty, incident } = makeIncident(kind, seed)
       const { culprit, ranking } = blame(incident)
       return { guilty, culprit, first: ranking[0]?.id }
     })
     return {
       kind,
-      first: judged.filter(({ guilty, first }) => guilty !== undefined && first === guilty).length,
-      right: judged.filter(({ guilty, culprit }) => culprit !== undefined && culprit === guilty)
+      first: results.filter(({ guilty, first }) => guilty !== undefined && first === guilty).length,
+      right: results.filter(({ guilty, culprit }) => culprit !== undefined && culprit === guilty)
         .length,
-      wrong: judged.filter(({ guilty, culprit }) => culprit !== undefined && culprit !== guilty)
+      wrong: results.filter(({ guilty, culprit }) => culprit !== undefined && culprit !== guilty)
         .length,
-      guilty: judged.filter(({ guilty }) => guilty !== undefined).length,
+      guilty: results.filter(({ guilty }) => guilty !== undefined).length,
     }
   })
   const sum = (of: 'right' | 'wrong' | 'guilty'): number =>
@@ -34,7 +34,7 @@ export async function evaluateIncidents(): Promise<Section> {
     protocol: [
       `Ten services that call each other, rollouts at once, ${seeds.length} incidents of each kind (test/incidents/incidents.ts).`,
       'They show what the method does with faults of known kinds, not how often such faults are.',
-      `Precision ${figures.precision.toFixed(3)} (95 %: ${sayBetween(between)}), recall ${figures.recall.toFixed(3)}.`,
+      `Precision ${figures.precision.toFixed(3)} (95 %: ${formatInterval(between)}), recall ${figures.recall.toFixed(3)}.`,
     ],
     tables: [
       {

@@ -37,20 +37,20 @@ export async function readProjects(folder: string): Promise<readonly Project[]> 
 function changesOf(file: string, text: string): CodeChange[] {
   const [head = '', ...lines] = text.trimEnd().split('\n')
   const names = head.trimEnd().split(',')
-  const placeOf = (name: string): number => {
-    const place = names.indexOf(name)
-    if (place === -1) throw new Error(`${file} has no column ${name}`)
-    return place
+  const columnOf = (name: string): number => {
+    const column = names.indexOf(name)
+    if (column === -1) throw new Error(`${file} has no column ${name}`)
+    return column
   }
-  const features = columns.map(placeOf)
-  const [date, bug] = [placeOf('date'), placeOf('bug')]
+  const features = columns.map(columnOf)
+  const [date, bug] = [columnOf('date'), columnOf('bug')]
   return lines
     .map((line) => {
       const cells = line.split(',').map(Number)
       return {
         date: cells[date]!,
         bad: cells[bug]! > 0,
-        features: features.map((place) => cells[place]!),
+        features: features.map((column) => cells[column]!),
       }
     })
     .sort((a, b) => a.date - b.date)

@@ -5,39 +5,39 @@
  */
 import { PendingLabels, RiskLearner } from '../../../src/risk/models/learner.js'
 import { LinearModel } from '../../../src/risk/models/linear-model.js'
-import { calibrationError, type Judged } from './measures.js'
+import { calibrationError, type Scored } from './measures.js'
 import type { CodeChange } from './jit-data.js'
 
 const delaySeconds = 90 * 24 * 60 * 60
 /** The base rate of bad changes is taken over this many recent labels. */
-const usualOf = 1000
+const baseRateLabels = 1000
 
-export function judgeOnline(changes: readonly CodeChange[], judgedFrom: number) {
+export function scoreOnline(changes: readonly CodeChange[], scoredFrom: number) {
   const learner = new RiskLearner(LinearModel.blank(changes[0]!.features.length).state())
   const labels = new PendingLabels<boolean>()
   const known: boolean[] = []
-  const judged: (Judged & { readonly flagged: boolean })[] = []
+  const scored: (Scored & { readonly flagged: boolean })[] = []
   changes.forEach((change, at) => {
     known.push(...labels.takeUntil(change.date))
-    const judgement = learner.estimate(change.features, change.date)
-    if (at >= judgedFrom) {
-      const latest = known.slice(-usualOf)
+    const estimate = learner.estimate(change.features, change.date)
+    if (at >= scoredFrom) {
+      const latest = known.slice(-baseRateLabels)
       const usual = latest.filter((bad) => bad).length / Math.max(1, latest.length)
-      const score = judgement.chance
-      judged.push({ score, bad: change.bad, flagged: score > usual })
+      const score = estimate.chance
+      scored.push({ score, bad: change.bad, flagged: score > usual })
     }
-    learner.expect(judgement, change, change.date + delaySeconds)
+    learner.expect(estimate, change, change.date + delaySeconds)
     labels.add(change.bad, change.date + delaySeconds)
   })
   const recall = (bad: boolean): number => {
-    const those = judged.filter((each) => each.bad === bad)
+    const those = scored.filter((each) => each.bad === bad)
     return those.filter(({ flagged }) => flagged === bad).length / Math.max(1, those.length)
   }
   const [recallBad, recallGood] = [recall(true), recall(false)]
   return {
-    judged,
+    scored,
     figures: {
-      error: calibrationError(judged),
+      error: calibrationError(scored),
       ...{ recallBad, recallGood, gMean: Math.sqrt(recallBad * recallGood) },
     },
   }

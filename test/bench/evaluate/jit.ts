@@ -5,9 +5,9 @@
  */
 import { calibrate, chanceOf } from '../../../src/risk/models/learner.js'
 import { LinearModel, type Example } from '../../../src/risk/models/linear-model.js'
-import { areaUnderCurve, calibrationError, captureAtGate, type Judged } from './measures.js'
+import { areaUnderCurve, calibrationError, captureAtGate, type Scored } from './measures.js'
 import { linesAdded, readProjects, type Project } from './jit-data.js'
-import { judgeOnline } from './jit-online.js'
+import { scoreOnline } from './jit-online.js'
 import { fitLogistic } from './logistic-fit.js'
 import { standardised } from './moments.js'
 import { fitPrior, priorLogOdds } from './prior-fit.js'
@@ -28,7 +28,7 @@ export async function evaluateJit(folder: string): Promise<Section> {
   const projects = await readProjects(folder)
   const results = projects.map((project) => ({
     name: project.name,
-    ...judgeProject(
+    ...evaluateProject(
       project,
       projects.filter((other) => other !== project),
     ),
@@ -75,21 +75,21 @@ export async function evaluateJit(folder: string): Promise<Section> {
   }
 }
 
-function judgeProject({ changes }: Project, others: readonly Project[]) {
+function evaluateProject({ changes }: Project, others: readonly Project[]) {
   const start = Math.floor(changes.length * 0.8)
-  const [known, judged] = [changes.slice(0, start), changes.slice(start)]
-  const score = (scoreOf: (features: readonly number[]) => number): Judged[] =>
-    judged.map(({ features, bad }) => ({ score: scoreOf(features), bad }))
+  const [known, scored] = [changes.slice(0, start), changes.slice(start)]
+  const score = (scoreOf: (features: readonly number[]) => number): Scored[] =>
+    scored.map(({ features, bad }) => ({ score: scoreOf(features), bad }))
   const byLines = score((features) => features[linesAdded]!)
   const batch = score(fitBatch(known))
-  const online = judgeOnline(changes, start)
+  const online = scoreOnline(changes, start)
   const prior = others.length === 0 ? undefined : fitPrior(others)
   return {
     auc: {
       'lines added': aucOf(byLines),
-      'LR-JIT': aucOf(byLogisticRegression(known, judged)),
+      'LR-JIT': aucOf(byLogisticRegression(known, scored)),
       batch: aucOf(batch),
-      online: aucOf(online.judged),
+      online: aucOf(online.scored),
       ...(prior === undefined
         ? {}
         : { cold: aucOf(score((features) => priorLogOdds(prior, features))) }),
@@ -101,8 +101,8 @@ function judgeProject({ changes }: Project, others: readonly Project[]) {
   }
 }
 
-function aucOf(judged: readonly Judged[]): number {
-  const area = areaUnderCurve(judged)
+function aucOf(scored: readonly Scored[]): number {
+  const area = areaUnderCurve(scored)
   if (area === undefined)
     throw new Error('A project has no bad change, or no good one, to judge by.')
   return area
@@ -131,13 +131,13 @@ function fitBatch(known: readonly Example[]): (features: readonly number[]) => n
 }
 
 /** The baseline as published: it uses the raw features, and scales the test set by its own mean and deviation. */
-function byLogisticRegression(known: readonly Example[], judged: readonly Example[]): Judged[] {
+function byLogisticRegression(known: readonly Example[], scored: readonly Example[]): Scored[] {
   const { weights } = fitLogistic(
     standardised(known.map(({ features }) => features)),
     known.map(({ bad }) => bad),
   )
-  return standardised(judged.map(({ features }) => features)).map((row, at) => ({
+  return standardised(scored.map(({ features }) => features)).map((row, at) => ({
     score: row.reduce((sum, value, feature) => sum + value * weights[feature]!, 0),
-    bad: judged[at]!.bad,
+    bad: scored[at]!.bad,
   }))
 }

@@ -18,7 +18,7 @@ import { evaluatePetShop } from './petshop.js'
 import { sectionLines, type Evaluate, type Section } from './section.js'
 
 /** The evaluation of each data set, by its folder in DIR. Null means that it has none. */
-const judges: Readonly<Record<string, Evaluate | null>> = {
+const evaluations: Readonly<Record<string, Evaluate | null>> = {
   jit: evaluateJit,
   ciri: evaluateCiri,
   nab: evaluateNab,
@@ -31,7 +31,7 @@ const { values: flags } = parseArgs({
 })
 if (flags.data !== undefined && !existsSync(flags.data)) {
   console.error(`npm run evaluate -- [--data DIR] [--json]
-  DIR holds some of the folders ${Object.keys(judges).join(', ')}`)
+  DIR holds some of the folders ${Object.keys(evaluations).join(', ')}`)
   process.exit(2)
 }
 
@@ -41,7 +41,7 @@ const show = (name: string, section: Section): void => {
   figures[name] = { protocol: section.protocol, ...section.json }
   if (!flags.json) console.log(`${sectionLines(section).join('\n')}\n`)
 }
-for (const [name, evaluate] of Object.entries(judges)) {
+for (const [name, evaluate] of Object.entries(evaluations)) {
   const folder = path.join(flags.data ?? '', name)
   if (evaluate !== null && flags.data !== undefined && existsSync(folder)) {
     show(name, await evaluate(folder))

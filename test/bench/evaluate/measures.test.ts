@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { areaUnderCurve, calibrationError, captureAtGate, type Judged } from './measures.js'
+import { areaUnderCurve, calibrationError, captureAtGate, type Scored } from './measures.js'
 import { exp, log, magnitude } from '../../../src/risk/models/portable-math.js'
 import '../../support/property-seed.js'
 
 /** Few different scores, so that most samples have ties. */
-const judgedChanges = (lengthMax: number): fc.Arbitrary<Judged[]> =>
+const scoredChanges = (lengthMax: number): fc.Arbitrary<Scored[]> =>
   fc.array(fc.record({ score: fc.integer({ min: 0, max: 4 }), bad: fc.boolean() }), {
     minLength: 1,
     maxLength: lengthMax,
@@ -13,15 +13,15 @@ const judgedChanges = (lengthMax: number): fc.Arbitrary<Judged[]> =>
 
 await t.test('the area under the curve is the share of pairs in the right order', (t) => {
   fc.assert(
-    fc.property(judgedChanges(30), (judged) => {
+    fc.property(scoredChanges(30), (scored) => {
       let [pairs, right] = [0, 0]
-      for (const bad of judged.filter((each) => each.bad)) {
-        for (const good of judged.filter((each) => !each.bad)) {
+      for (const bad of scored.filter((each) => each.bad)) {
+        for (const good of scored.filter((each) => !each.bad)) {
           pairs += 1
           right += bad.score > good.score ? 1 : bad.score === good.score ? 0.5 : 0
         }
       }
-      const area = areaUnderCurve(judged)
+      const area = areaUnderCurve(scored)
       return pairs === 0 ? area === undefined : Math.abs((area ?? 9) - right / pairs) < 1e-12
     }),
   )
@@ -30,16 +30,16 @@ await t.test('the area under the curve is the share of pairs in the right order'
 
 await t.test('a gate catches what it catches on average over all orders of the ties', (t) => {
   fc.assert(
-    fc.property(judgedChanges(5), fc.integer({ min: 0, max: 5 }), (judged, held) => {
-      const bad = judged.filter((each) => each.bad).length
-      const room = Math.min(held, judged.length)
-      const caught = ordersOf(judged)
+    fc.property(scoredChanges(5), fc.integer({ min: 0, max: 5 }), (scored, held) => {
+      const bad = scored.filter((each) => each.bad).length
+      const room = Math.min(held, scored.length)
+      const caught = ordersOf(scored)
         .filter((order) =>
           order.every((each, at) => at === 0 || each.score <= order[at - 1]!.score),
         )
         .map((order) => order.slice(0, room).filter((each) => each.bad).length)
       const mean = caught.reduce((sum, count) => sum + count, 0) / caught.length
-      const capture = captureAtGate(judged, room / judged.length)
+      const capture = captureAtGate(scored, room / scored.length)
       return bad === 0 ? capture === undefined : Math.abs((capture ?? 9) - mean / bad) < 1e-9
     }),
     { numRuns: 50 },
@@ -48,7 +48,7 @@ await t.test('a gate catches what it catches on average over all orders of the t
 })
 
 await t.test('chances that come true as often as they say have no error', (t) => {
-  const group = (score: number, bad: number): Judged[] =>
+  const group = (score: number, bad: number): Scored[] =>
     Array.from({ length: 10 }, (_, at) => ({ score, bad: at < bad }))
   t.ok(calibrationError([...group(0.2, 2), ...group(0.7, 7)], 2) < 1e-12)
   t.ok(Math.abs(calibrationError([...group(0.2, 5), ...group(0.7, 7)], 2) - 0.15) < 1e-12)

@@ -2,7 +2,7 @@
 import { invariant } from '../../../src/base/invariant.js'
 
 /** A change's score (higher is riskier) and its true label. */
-export interface Judged {
+export interface Scored {
   readonly score: number
   readonly bad: boolean
 }
@@ -11,8 +11,8 @@ export interface Judged {
  * Returns the area under the ROC curve: the probability that a bad change scores higher than a good one, with a tie
  * counting half (Mann-Whitney). It is undefined unless there are both bad and good changes.
  */
-export function areaUnderCurve(judged: readonly Judged[]): number | undefined {
-  const ranked = judged.toSorted((a, b) => a.score - b.score)
+export function areaUnderCurve(scored: readonly Scored[]): number | undefined {
+  const ranked = scored.toSorted((a, b) => a.score - b.score)
   let rankSum = 0
   let bad = 0
   for (const { from, to, badInside } of ties(ranked)) {
@@ -27,8 +27,8 @@ export function areaUnderCurve(judged: readonly Judged[]): number | undefined {
  * Returns the share of bad changes that a gate catches if it holds back the riskiest `gate` (0 to 1) of all changes. A
  * tie at the cut-off counts by its expected share, so the order does not matter.
  */
-export function captureAtGate(judged: readonly Judged[], gate: number): number | undefined {
-  const ranked = judged.toSorted((a, b) => b.score - a.score)
+export function captureAtGate(scored: readonly Scored[], gate: number): number | undefined {
+  const ranked = scored.toSorted((a, b) => b.score - a.score)
   const room = gate * ranked.length
   let caught = 0
   let bad = 0
@@ -42,7 +42,7 @@ export function captureAtGate(judged: readonly Judged[], gate: number): number |
 
 /** Yields the runs of equal scores, as index ranges [from, to). */
 function* ties(
-  ranked: readonly Judged[],
+  ranked: readonly Scored[],
 ): Generator<{ from: number; to: number; badInside: number }> {
   for (let from = 0, to = 0; from < ranked.length; from = to) {
     let badInside = 0
@@ -58,9 +58,9 @@ function* ties(
  * Returns the expected calibration error: the distance between predicted and observed rates, over `bins` equal groups
  * in score order. The scores must be probabilities.
  */
-export function calibrationError(judged: readonly Judged[], bins = 10): number {
-  invariant(judged.length > 0, 'calibration is judged on examples')
-  const ranked = judged.toSorted((a, b) => a.score - b.score)
+export function calibrationError(scored: readonly Scored[], bins = 10): number {
+  invariant(scored.length > 0, 'calibration is judged on examples')
+  const ranked = scored.toSorted((a, b) => a.score - b.score)
   let error = 0
   for (let bin = 0; bin < bins; bin += 1) {
     const group = ranked.slice(

@@ -1,5 +1,5 @@
 /** Computes the figures that the `nab` tables show for a set of alerts. */
-import { falseAlerts, nabScore, profiles, unjudgedRows, type Judged } from './nab-score.js'
+import { falseAlerts, nabScore, profiles, warmUpRows, type Detections } from './nab-score.js'
 
 export interface Figures {
   readonly scores: readonly (number | null)[]
@@ -9,7 +9,7 @@ export interface Figures {
 }
 
 /** `byProfile` has the alerts for each profile, or a single element if all profiles use the same threshold. */
-export function figuresOf(byProfile: readonly (readonly Judged[])[]): Figures {
+export function figuresOf(byProfile: readonly (readonly Detections[])[]): Figures {
   const [standard = []] = byProfile
   const windows = standard.reduce((sum, each) => sum + each.windows.length, 0)
   const delays = standard
@@ -21,7 +21,7 @@ export function figuresOf(byProfile: readonly (readonly Judged[])[]): Figures {
     )
     .sort((a, b) => a - b)
   const falses = standard.reduce((sum, each) => sum + falseAlerts(each).length, 0)
-  const rows = standard.reduce((sum, each) => sum + each.rows - unjudgedRows(each.rows), 0)
+  const rows = standard.reduce((sum, each) => sum + each.rows - warmUpRows(each.rows), 0)
   return {
     scores: profiles.map((profile, at) =>
       windows === 0 ? null : nabScore(byProfile[at] ?? standard, profile),

@@ -16,7 +16,7 @@ export const profiles: readonly Profile[] = [
   { name: 'low FN', falsePositive: 0.11, falseNegative: 2 },
 ]
 
-export interface Judged {
+export interface Detections {
   readonly rows: number
   readonly windows: readonly Window[]
   /** The rows at which the detector alerted, in ascending order. */
@@ -24,7 +24,7 @@ export interface Judged {
 }
 
 /** Returns the number of warm-up rows, in which alerts are not scored. */
-export function unjudgedRows(rows: number): number {
+export function warmUpRows(rows: number): number {
   return Math.floor(Math.min(0.15 * rows, 750))
 }
 
@@ -34,7 +34,7 @@ const worth = (position: number): number => 2 / (1 + Math.exp(5 * position)) - 1
 /**
  * Returns the normalized score: 0 for no detection at all, 100 for each anomaly at its first row without false alerts.
  */
-export function nabScore(all: readonly Judged[], profile: Profile): number {
+export function nabScore(all: readonly Detections[], profile: Profile): number {
   const windows = all.reduce((sum, one) => sum + one.windows.length, 0)
   const raw = all.reduce((sum, one) => sum + rawScore(one, profile), 0)
   return scaled(raw, windows, profile)
@@ -44,10 +44,10 @@ export function scaled(raw: number, windows: number, { falseNegative }: Profile)
   return (100 * (raw + falseNegative * windows)) / ((1 + falseNegative) * windows)
 }
 
-export function rawScore({ rows, windows, alerts }: Judged, profile: Profile): number {
-  const judged = alerts.filter((row) => row >= unjudgedRows(rows))
+export function rawScore({ rows, windows, alerts }: Detections, profile: Profile): number {
+  const scored = alerts.filter((row) => row >= warmUpRows(rows))
   const ofWindows = windows.map(({ first, last }) => {
-    const row = judged.find((alert) => alert >= first && alert <= last)
+    const row = scored.find((alert) => alert >= first && alert <= last)
     if (row === undefined) return -profile.falseNegative
     return worth(-(last - row + 1) / (last - first + 1)) / worth(-1)
   })
@@ -60,9 +60,9 @@ export function rawScore({ rows, windows, alerts }: Judged, profile: Profile): n
   return [...ofWindows, ...ofFalse].reduce((sum, value) => sum + value, 0)
 }
 
-export function falseAlerts({ rows, windows, alerts }: Judged): readonly number[] {
+export function falseAlerts({ rows, windows, alerts }: Detections): readonly number[] {
   return alerts.filter(
     (row) =>
-      row >= unjudgedRows(rows) && !windows.some(({ first, last }) => row >= first && row <= last),
+      row >= warmUpRows(rows) && !windows.some(({ first, last }) => row >= first && row <= last),
   )
 }

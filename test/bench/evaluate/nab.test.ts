@@ -1,7 +1,7 @@
 import t from 'tap'
 import { noise } from '../../incidents/signals.js'
 import { evaluateNab } from './nab.js'
-import { nabScore, profiles, scaled, type Judged } from './nab-score.js'
+import { nabScore, profiles, scaled, type Detections } from './nab-score.js'
 
 const [standard, lowFalsePositive, lowFalseNegative] = profiles
 
@@ -10,7 +10,7 @@ const windows = [
   { first: 3000, last: 3399 },
 ]
 const scoreOf = (alerts: readonly number[], profile = standard!): number =>
-  nabScore([{ rows: 4000, windows, alerts } satisfies Judged], profile)
+  nabScore([{ rows: 4000, windows, alerts } satisfies Detections], profile)
 
 await t.test('the score: perfect is 100, silence 0, and published figures agree', async (t) => {
   for (const profile of profiles) {

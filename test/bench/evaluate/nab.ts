@@ -8,7 +8,7 @@ import { Detector, settingsFor, usualSettings } from '../../../src/incidents/ind
 import { falseAlarms } from './healthy-signals.js'
 import { readSeries, type Series } from './nab-data.js'
 import { figuresOf, tableOf, type Figures } from './nab-figures.js'
-import { nabScore, profiles, type Judged, type Profile } from './nab-score.js'
+import { nabScore, profiles, type Detections, type Profile } from './nab-score.js'
 import type { Section } from './section.js'
 
 const thresholds = [100, 300, 1000, 3000, 10_000, 30_000, 100_000, 1_000_000]
@@ -29,7 +29,7 @@ const captions: Readonly<Record<string, string>> = {
 }
 
 /** A series with the rarity of each row, which is computed once and then compared with many thresholds. */
-interface Watched extends Series {
+interface RatedSeries extends Series {
   readonly onceIn: readonly number[]
 }
 
@@ -41,18 +41,18 @@ export async function evaluateNab(folder: string, healthySamples = 100_000): Pro
   const microsASample = (1000 * (performance.now() - begin)) / rows
   const persistent = series.map((each) => watch(each, usualSettings.persistence))
   const { persistence } = usualSettings
-  const across = acrossHalves(watched, judgedAt)
-  const acrossSlow = acrossHalves(persistent, judgedAlone)
+  const across = acrossHalves(watched, detectAt)
+  const acrossSlow = acrossHalves(persistent, detectAlone)
   const results: Readonly<Record<string, Figures>> = {
     ...(across === undefined ? {} : { otherHalf: across.all }),
-    shipped: figuresOf([judgedAt(usualSettings.onceIn, watched)]),
+    shipped: figuresOf([detectAt(usualSettings.onceIn, watched)]),
     persistent: figuresOf([
-      persistent.map((each) => judged(each, { onceIn: usualSettings.onceIn, persistence })),
+      persistent.map((each) => detectionsOf(each, { onceIn: usualSettings.onceIn, persistence })),
     ]),
-    slow: figuresOf([judgedAlone(settingsFor(slowIntervalMs).aloneOnceIn, persistent)]),
+    slow: figuresOf([detectAlone(settingsFor(slowIntervalMs).aloneOnceIn, persistent)]),
     ...(acrossSlow === undefined ? {} : { slowOtherHalf: acrossSlow.all }),
     optimum: figuresOf(
-      profiles.map((profile) => judgedAt(best(watched, profile, judgedAt), watched)),
+      profiles.map((profile) => detectAt(best(watched, profile, detectAt), watched)),
     ),
     clock: figuresOf([watched.map(clock)]),
   }
@@ -61,7 +61,7 @@ export async function evaluateNab(folder: string, healthySamples = 100_000): Pro
     groups.map((group) => [
       group,
       figuresOf([
-        judgedAt(
+        detectAt(
           usualSettings.onceIn,
           watched.filter((each) => each.group === group),
         ),
@@ -115,7 +115,7 @@ export async function evaluateNab(folder: string, healthySamples = 100_000): Pro
   }
 }
 
-function watch(series: Series, persistence: Persistence): Watched {
+function watch(series: Series, persistence: Persistence): RatedSeries {
   // With an infinite threshold nothing alerts, so the detector reports the rarest aspect of each row.
   const detector = new Detector({
     ...usualSettings,
@@ -135,10 +135,10 @@ interface Rule {
   readonly persistence: Persistence
 }
 
-function judged(
-  { samples, windows, onceIn: rarities }: Watched,
+function detectionsOf(
+  { samples, windows, onceIn: rarities }: RatedSeries,
   { onceIn, aloneOnceIn = Infinity, persistence }: Rule,
-): Judged {
+): Detections {
   const alarm = new AlarmTrigger({ persistence, refractory: usualSettings.refractory })
   const alerts = rarities.flatMap((each, row) =>
     alarm.next(row, each >= onceIn, each >= aloneOnceIn).alert ? [row] : [],
@@ -146,32 +146,32 @@ function judged(
   return { rows: samples.length, windows, alerts }
 }
 
-type Judge = (threshold: number, some: readonly Watched[]) => readonly Judged[]
+type Detect = (threshold: number, some: readonly RatedSeries[]) => readonly Detections[]
 
-const judgedAt: Judge = (onceIn, some) =>
-  some.map((each) => judged(each, { onceIn, persistence: eachSample }))
+const detectAt: Detect = (onceIn, some) =>
+  some.map((each) => detectionsOf(each, { onceIn, persistence: eachSample }))
 
-const judgedAlone: Judge = (aloneOnceIn, some) => {
+const detectAlone: Detect = (aloneOnceIn, some) => {
   const { onceIn, persistence } = usualSettings
-  return some.map((each) => judged(each, { onceIn, aloneOnceIn, persistence }))
+  return some.map((each) => detectionsOf(each, { onceIn, aloneOnceIn, persistence }))
 }
 
-function best(some: readonly Watched[], profile: Profile, judge: Judge): number {
-  const scores = thresholds.map((onceIn) => nabScore(judge(onceIn, some), profile))
+function best(some: readonly RatedSeries[], profile: Profile, detect: Detect): number {
+  const scores = thresholds.map((onceIn) => nabScore(detect(onceIn, some), profile))
   return thresholds[scores.indexOf(Math.max(...scores))]!
 }
 
 /**
  * Scores each half with the threshold that is best on the other half. Each profile has its own threshold, as published.
  */
-function acrossHalves(series: readonly Watched[], judge: Judge) {
+function acrossHalves(series: readonly RatedSeries[], detect: Detect) {
   const [one, other] = halves(series)
   // If only one group has anomalies, there is no other half to learn a threshold from.
   if (!other.some(({ windows }) => windows.length > 0)) return undefined
-  const judgedBy = (known: readonly Watched[], unseen: readonly Watched[]) =>
-    profiles.map((profile) => judge(best(known, profile, judge), unseen))
-  const [first, second] = [judgedBy(other, one), judgedBy(one, other)]
-  const named = (half: readonly Watched[]): string =>
+  const detectedWith = (known: readonly RatedSeries[], unseen: readonly RatedSeries[]) =>
+    profiles.map((profile) => detect(best(known, profile, detect), unseen))
+  const [first, second] = [detectedWith(other, one), detectedWith(one, other)]
+  const named = (half: readonly RatedSeries[]): string =>
     [...new Set(half.map(({ group }) => group))].join(', ')
   return {
     all: figuresOf(profiles.map((_, at) => [...first[at]!, ...second[at]!])),
@@ -180,19 +180,19 @@ function acrossHalves(series: readonly Watched[], judge: Judge) {
 }
 
 /** A baseline that alerts at fixed intervals and ignores the data. */
-function clock({ samples, windows }: Series): Judged {
+function clock({ samples, windows }: Series): Detections {
   const alerts = samples.flatMap((_, row) => (row % clockRows === 0 ? [row] : []))
   return { rows: samples.length, windows, alerts }
 }
 
 /** Splits the series by whole groups. Each group, largest first, goes to the half that has fewer windows. */
-function halves(series: readonly Watched[]): readonly [readonly Watched[], readonly Watched[]] {
-  const windowsOf = (some: readonly Watched[]): number =>
+function halves(series: readonly RatedSeries[]): readonly [readonly RatedSeries[], readonly RatedSeries[]] {
+  const windowsOf = (some: readonly RatedSeries[]): number =>
     some.reduce((sum, { windows }) => sum + windows.length, 0)
   const groups = [...new Set(series.map(({ group }) => group))]
     .map((group) => series.filter((each) => each.group === group))
     .sort((a, b) => windowsOf(b) - windowsOf(a))
-  const [one, other]: [Watched[], Watched[]] = [[], []]
+  const [one, other]: [RatedSeries[], RatedSeries[]] = [[], []]
   for (const group of groups) (windowsOf(one) <= windowsOf(other) ? one : other).push(...group)
   return [one, other]
 }

@@ -27,7 +27,7 @@ export async function evaluatePetShop(folder: string): Promise<Section> {
       ...new Set(scenario.issues.map(({ symptom }) => symptom.metric)),
     ].sort()) {
       const issues = scenario.issues.filter(({ symptom }) => symptom.metric === metric)
-      rows.set(`${scenario.name}, ${metric}`, judge(scenario, issues))
+      rows.set(`${scenario.name}, ${metric}`, evaluate(scenario, issues))
     }
   }
   return {
@@ -57,16 +57,16 @@ export async function evaluatePetShop(folder: string): Promise<Section> {
   }
 }
 
-function judge(scenario: Scenario, issues: readonly Issue[]): Figures {
+function evaluate(scenario: Scenario, issues: readonly Issue[]): Figures {
   const ranks = issues.map(({ symptom, rootCause, metrics }) => {
-    const origins = placesOf(scenario, symptom, [scenario.calm, following(scenario.calm, metrics)])
+    const origins = originsOf(scenario, symptom, [scenario.calm, following(scenario.calm, metrics)])
     const right = origins.find(({ service }) => service === rootCause)
     if (right === undefined) return scenario.calm.services.length
     return rankOf(origins, right, (other) => other.share >= right.share)
   })
   const symptoms = new Map(issues.map(({ symptom }) => [JSON.stringify(symptom), symptom]))
   const calm = [...symptoms.values()].flatMap((symptom) =>
-    calmWindows(scenario.calm).map((known) => placesOf(scenario, symptom, [known]).length === 0),
+    calmWindows(scenario.calm).map((known) => originsOf(scenario, symptom, [known]).length === 0),
   )
   return {
     ...rankFigures(ranks),
@@ -76,7 +76,7 @@ function judge(scenario: Scenario, issues: readonly Issue[]): Figures {
 }
 
 /** Returns the services in which the symptom of the last window may originate. */
-function placesOf(
+function originsOf(
   { calls }: Scenario,
   symptom: Symptom,
   known: readonly Metrics[],

@@ -35,5 +35,5 @@ export function wilson(hits: number, of: number): readonly [low: number, high: n
   return [Math.max(middle - half, 0), Math.min(middle + half, 1)]
 }
 
-export const sayBetween = ([low, high]: readonly [number, number]): string =>
+export const formatInterval = ([low, high]: readonly [number, number]): string =>
   `${low.toFixed(2)}-${high.toFixed(2)}`

@@ -8,7 +8,7 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { startBenchCluster } from '../bench-cluster.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
-import { Crowd, nowMs } from '../edge/crowd.js'
+import { ReaderPool, nowMs } from '../edge/crowd.js'
 import { etcdVersion } from '../peer/etcd-process.js'
 import { edgeSource, etcdSource } from './sources.js'
 import type { Source } from './watched.js'
@@ -44,21 +44,21 @@ type Figures = Awaited<ReturnType<typeof measure>>
 
 async function measure(source: Source, { watchers, changes }: typeof full) {
   const memoryBefore = residentMiB(source.pid)
-  const crowd = await Crowd.open(program, [JSON.stringify(source.watched), String(watchers)])
+  const pool = await ReaderPool.open(program, [JSON.stringify(source.watched), String(watchers)])
   const memoryAfter = residentMiB(source.pid)
   const times: Record<'first' | 'p99' | 'last', number[]> = { first: [], p99: [], last: [] }
   const cpuBefore = cpuSeconds(source.pid)
   for (let done = 0; done < changes; done += 1) {
-    const heard = crowd.heard()
+    const received = pool.received()
     await source.write()
     const committed = nowMs()
-    const at = await heard
+    const at = await received
     times.first.push(at.first - committed)
     times.p99.push(at.p99 - committed)
     times.last.push(at.last - committed)
   }
   const cpu = cpuSeconds(source.pid) - cpuBefore
-  await crowd.close()
+  await pool.close()
   await source.stop()
   const spread = (values: readonly number[]) => {
     const sorted = values.toSorted((a, b) => a - b)

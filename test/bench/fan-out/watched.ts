@@ -1,5 +1,5 @@
 /** Describes a server to the watcher program, which is the same for both systems. */
-export interface Watched {
+export interface WatchTarget {
   readonly url: string
   /** The CA certificate in PEM. Without it the connection is plain text. */
   readonly ca?: string
@@ -17,7 +17,7 @@ export interface Watched {
 
 export interface Source {
   readonly name: string
-  readonly watched: Watched
+  readonly watched: WatchTarget
   /** The process that serves the watchers. */
   readonly pid: number
   /** Resolves when the change is committed. */

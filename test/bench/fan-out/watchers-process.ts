@@ -5,18 +5,18 @@
  */
 import http2 from 'node:http2'
 import { percentile } from '../cost.js'
-import { nowMs, type CrowdHeard } from '../edge/crowd.js'
-import type { Watched } from './watched.js'
+import { nowMs, type ArrivalTimes } from '../edge/crowd.js'
+import type { WatchTarget } from './watched.js'
 
-const watched = JSON.parse(process.argv[2] ?? '') as Watched
+const watched = JSON.parse(process.argv[2] ?? '') as WatchTarget
 const size = Number(process.argv[3])
 /** Watchers share connections, like services that have several watches each. */
 const connections = 100
 const openedAtOnce = 500
 
-let heardAt: number[] = []
+let arrivals: number[] = []
 
-function tell(message: CrowdHeard | 'open'): void {
+function report(message: ArrivalTimes | 'open'): void {
   process.send?.(message)
 }
 
@@ -35,11 +35,11 @@ const sessions = Array.from({ length: connections }, () =>
   http2.connect(watched.url, watched.ca === undefined ? {} : { ca: watched.ca }),
 )
 
-function heard(): void {
-  heardAt.push(nowMs())
-  if (heardAt.length < size) return
-  tell({ first: heardAt[0] ?? 0, p99: percentile(heardAt, 0.99), last: heardAt.at(-1) ?? 0 })
-  heardAt = []
+function received(): void {
+  arrivals.push(nowMs())
+  if (arrivals.length < size) return
+  report({ first: arrivals[0] ?? 0, p99: percentile(arrivals, 0.99), last: arrivals.at(-1) ?? 0 })
+  arrivals = []
 }
 
 /** Resolves on the first response, which shows that the watch is established. */
@@ -59,7 +59,7 @@ function follow(session: http2.ClientHttp2Session): Promise<void> {
       while (unread.length >= headBytes) {
         const end = headBytes + unread.readUInt32BE(1)
         if (unread.length < end) return
-        if (unread.subarray(headBytes, end).includes(marker)) heard()
+        if (unread.subarray(headBytes, end).includes(marker)) received()
         unread = unread.subarray(end)
       }
     })
@@ -77,4 +77,4 @@ for (let open = 0; open < size; open += openedAtOnce) {
   })
   await Promise.all(some)
 }
-tell('open')
+report('open')

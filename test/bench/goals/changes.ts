@@ -33,8 +33,8 @@ export async function measureChanges(
   const cluster = await startBenchCluster()
   const client = cluster.connect()
   const failover = async (loss: Loss, trials: number) => {
-    const told = (done: number) => progress(`leader ${loss}: ${done} of ${trials}`)
-    const times = await failoverTimes(cluster, client, { loss, trials, progress: told })
+    const report = (done: number) => progress(`leader ${loss}: ${done} of ${trials}`)
+    const times = await failoverTimes(cluster, client, { loss, trials, progress: report })
     return { value: median(times) }
   }
   try {

@@ -1,6 +1,6 @@
 /** The table of goals says "met" only of what was measured and is within its bound. */
 import t from 'tap'
-import { goals, judge, tableOf, type GoalName, type Measured } from './goals.js'
+import { goals, checkGoals, tableOf, type GoalName, type Measured } from './goals.js'
 
 await t.test('a time stays within its bound, a rate reaches it, a ratio needs both sides', (t) => {
   const cases: readonly [GoalName, Measured | undefined, boolean | null][] = [
@@ -18,7 +18,7 @@ await t.test('a time stays within its bound, a rate reaches it, a ratio needs bo
     ['memoryOfHistory', { value: 241, beside: 200 }, false],
   ]
   for (const [name, measured, isMet] of cases) {
-    const row = judge({ [name]: measured }).find((each) => each.name === name)
+    const row = checkGoals({ [name]: measured }).find((each) => each.name === name)
     t.equal(row?.isMet, isMet, `${name} ${JSON.stringify(measured)}`)
   }
   t.end()
@@ -26,7 +26,7 @@ await t.test('a time stays within its bound, a rate reaches it, a ratio needs bo
 
 await t.test('the table has a line for every goal, measured or not', (t) => {
   const memoryOfHistory = { value: 220, beside: 200, entries: 50_000 }
-  const lines = tableOf(judge({ commands: { value: 900, beside: 2000 }, memoryOfHistory }))
+  const lines = tableOf(checkGoals({ commands: { value: 900, beside: 2000 }, memoryOfHistory }))
   t.equal(lines.length, Object.keys(goals).length + 2)
   const rows = lines.map((line) => line.replace(/ +/g, ' '))
   for (const row of [

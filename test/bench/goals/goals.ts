@@ -71,7 +71,7 @@ export interface Row {
   readonly isMet: boolean | null
 }
 
-export function judge(measurements: Measurements): readonly Row[] {
+export function checkGoals(measurements: Measurements): readonly Row[] {
   return (Object.keys(goals) as GoalName[]).map((name) => {
     const entries = measurements[name]?.entries
     const at = entries === undefined ? '' : ` at ${entries.toLocaleString('en-US')} entries`

@@ -8,7 +8,7 @@ import { etcdVersion } from '../peer/etcd-process.js'
 import { figureKinds, type FigureKind } from '../peer/figures.js'
 import { meanCommandBytes } from '../peer/payload.js'
 import { measureChanges } from './changes.js'
-import { judge, tableOf, type GoalName, type Measured, type Measurements } from './goals.js'
+import { checkGoals, tableOf, type GoalName, type Measured, type Measurements } from './goals.js'
 import { measureTerminal } from './terminal.js'
 
 const full = {
@@ -51,7 +51,7 @@ export async function runGoals(flags: BenchFlags): Promise<number> {
   const history = await part('history', () => measureHistory(longLog))
   progress('')
 
-  const rows = judge({ ...terminal, ...own, ...readers, ...compared, ...history })
+  const rows = checkGoals({ ...terminal, ...own, ...readers, ...compared, ...history })
   if (flags.json === true) {
     console.log(JSON.stringify({ cores, node: process.version, etcd, rows, failures }))
   } else {

@@ -59,9 +59,9 @@ async function whileUp<Result>(directory: string, use: () => Promise<Result>): P
   up.stderr.setEncoding('utf8').on('data', (text: string) => (complaints += text))
   try {
     const lines = createInterface({ input: up.stdout })
-    const [said] = (await Promise.race([once(lines, 'line'), ended])) as unknown[]
-    if (!String(said).includes('"event":"started"')) {
-      throw new Error(`up failed:\n${String(said)}\n${complaints}`)
+    const [firstLine] = (await Promise.race([once(lines, 'line'), ended])) as unknown[]
+    if (!String(firstLine).includes('"event":"started"')) {
+      throw new Error(`up failed:\n${String(firstLine)}\n${complaints}`)
     }
     return await use()
   } finally {

@@ -36,8 +36,8 @@ export async function runImport(flags: {
   const names = Array.from({ length: settings }, (_, n) => `setting-${n}`)
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-import-'))
   try {
-    const here = await ofCountersign(folder, names)
-    const etcdctlMs = await ofEtcdctl(names)
+    const here = await measureCountersign(folder, names)
+    const etcdctlMs = await measureEtcdctl(names)
     if (flags.json === true) {
       console.log(JSON.stringify({ cores, settings, ...here, etcdctlMs }))
       return 0
@@ -55,7 +55,7 @@ export async function runImport(flags: {
   }
 }
 
-async function ofCountersign(folder: string, names: readonly string[]) {
+async function measureCountersign(folder: string, names: readonly string[]) {
   const cluster = await startBenchCluster()
   const client = cluster.connect()
   try {
@@ -83,7 +83,7 @@ async function ofCountersign(folder: string, names: readonly string[]) {
   }
 }
 
-async function ofEtcdctl(names: readonly string[]): Promise<number> {
+async function measureEtcdctl(names: readonly string[]): Promise<number> {
   const etcd = await startEtcd()
   try {
     const loop =

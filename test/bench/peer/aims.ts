@@ -3,7 +3,7 @@ import { median } from '../cost.js'
 import type { Comparison } from './compare.js'
 import { figureKinds, type Figure } from './figures.js'
 
-export interface Judged {
+export interface AimResult {
   readonly aim: string
   /** Per round, the result divided by the aim. The aim is met at 1 or more. */
   readonly shares: readonly number[]
@@ -12,14 +12,14 @@ export interface Judged {
   readonly verdict: string
 }
 
-export function judgeAims({ figures, ed25519Bounds }: Comparison): readonly Judged[] {
+export function checkAims({ figures, ed25519Bounds }: Comparison): readonly AimResult[] {
   return figures.flatMap((figure) => {
-    if (figure.name === figureKinds.stream.name) return judgeStream(figure, ed25519Bounds)
+    if (figure.name === figureKinds.stream.name) return checkStream(figure, ed25519Bounds)
     const { name, aim, ratios } = figure
     if (aim === null) return []
     const wanted = aim === 1 ? 'level or better' : `${aim} times better`
     return [
-      judged(
+      resultOf(
         `${name}: ${wanted}`,
         ratios.map((ratio) => ratio / aim),
       ),
@@ -31,7 +31,7 @@ export function judgeAims({ figures, ed25519Bounds }: Comparison): readonly Judg
  * The aim for one stream is the lower of two rates in each round: 1.5 times etcd's best put rate, and half of what the
  * machine's Ed25519 speed allows. Both are reported too.
  */
-function judgeStream(figure: Figure, bounds: readonly number[]): readonly Judged[] {
+function checkStream(figure: Figure, bounds: readonly number[]): readonly AimResult[] {
   const byPut = figure.ratios.map((ratio) => ratio / 1.5)
   const byBound = figure.countersign.map((ours, round) => ours / ((bounds[round] ?? 0) / 2))
   const byLower = figure.countersign.map((ours, round) => {
@@ -40,16 +40,16 @@ function judgeStream(figure: Figure, bounds: readonly number[]): readonly Judged
   })
   const { etcd, countersign: own } = figure
   return [
-    judged(`one stream: 1.5 x etcd's best put rate (${perSecond(etcd)})`, byPut),
-    judged(`one stream: half of the Ed25519 bound (${perSecond(bounds)})`, byBound),
-    judged(`one stream (${perSecond(own)}): the lower of these two`, byLower),
+    resultOf(`one stream: 1.5 x etcd's best put rate (${perSecond(etcd)})`, byPut),
+    resultOf(`one stream: half of the Ed25519 bound (${perSecond(bounds)})`, byBound),
+    resultOf(`one stream (${perSecond(own)}): the lower of these two`, byLower),
   ]
 }
 
 const perSecond = (values: readonly number[]) =>
   `${median(values.filter(Number.isFinite)).toFixed(0)}/s`
 
-function judged(aim: string, all: readonly number[]): Judged {
+function resultOf(aim: string, all: readonly number[]): AimResult {
   const shares = all.filter(Number.isFinite)
   if (shares.length === 0) return { aim, shares, isMet: null, verdict: 'not measured' }
   const middle = median(shares)

@@ -92,7 +92,7 @@ class CountersignSystem implements System {
     const seen = new Map<string, () => void>()
     const stop = new AbortController()
     let started: () => void = () => undefined
-    const stands = new Promise<void>((resolve) => (started = resolve))
+    const established = new Promise<void>((resolve) => (started = resolve))
     const watching = (async () => {
       try {
         for await (const event of this.#client.watch({ prefix: '/prod/', signal: stop.signal })) {
@@ -103,7 +103,7 @@ class CountersignSystem implements System {
         if (!stop.signal.aborted) throw thrown
       }
     })()
-    await stands
+    await established
     const times: number[] = []
     for (let n = 0; n < count; n += 1) {
       const proposed = proposal(this.#cluster, { path: freshPath(), modRevision: 0, value: 1 })

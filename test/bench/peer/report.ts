@@ -1,7 +1,7 @@
 /** Prints the comparison with a peer system: one line per figure with its spread, and one per aim. */
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, median } from '../cost.js'
-import { judgeAims, type Judged } from './aims.js'
+import { checkAims, type AimResult } from './aims.js'
 import { compareWithEtcd, type Comparison } from './compare.js'
 import { etcdVersion } from './etcd-process.js'
 import type { Figure } from './figures.js'
@@ -43,10 +43,10 @@ export async function runComparison(flags: BenchFlags): Promise<number> {
   })
   progress('')
   const minutes = (performance.now() - begin) / 60_000
-  const judged = judgeAims(comparison)
+  const results = checkAims(comparison)
   const facts = { peer: 'etcd', version, cores, rounds, entries, commandBytes, minutes }
-  if (flags.json === true) console.log(JSON.stringify({ ...facts, ...comparison, aims: judged }))
-  else print(facts, comparison, judged)
+  if (flags.json === true) console.log(JSON.stringify({ ...facts, ...comparison, aims: results }))
+  else print(facts, comparison, results)
   return comparison.failures.length === 0 ? 0 : 1
 }
 
@@ -59,7 +59,7 @@ function print(
     readonly minutes: number
   },
   { figures, ed25519Bounds, failures }: Comparison,
-  judged: readonly Judged[],
+  results: readonly AimResult[],
 ): void {
   const { version, rounds, entries, commandBytes, minutes } = facts
   const bound = median(ed25519Bounds)
@@ -79,10 +79,10 @@ function print(
   console.log(['figure'.padEnd(46), ...heads].join('  '))
   for (const figure of figures) console.log(lineOf(figure))
   console.log('\naims')
-  for (const { aim, verdict } of judged) console.log(`${aim.padEnd(64)}  ${verdict}`)
+  for (const { aim, verdict } of results) console.log(`${aim.padEnd(64)}  ${verdict}`)
   for (const failure of failures) console.log(`not measured: ${failure}`)
-  const met = judged.filter(({ isMet }) => isMet === true).length
-  console.log(`\n${met} of ${judged.length} aims met, in ${minutes.toFixed(1)} minutes.`)
+  const met = results.filter(({ isMet }) => isMet === true).length
+  console.log(`\n${met} of ${results.length} aims met, in ${minutes.toFixed(1)} minutes.`)
 }
 
 function lineOf({ name, unit, sense, etcd, countersign, ratios }: Figure): string {

@@ -55,7 +55,7 @@ export class LargeTree {
   }
 
   /** Adds past changes that took effect. Every twelfth one is reverted. */
-  live(changes: number): void {
+  addHistory(changes: number): void {
     for (let at = 0; at < changes; at += 1) {
       this.harness.tick(2 * hour)
       const by = authors[at % authors.length] ?? 'alice'

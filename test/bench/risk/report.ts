@@ -32,9 +32,9 @@ export async function runRisk(flags: {
     progress(`${paths} of ${size.paths} paths`)
   })
   progress('past and open changes')
-  tree.live(size.past)
+  tree.addHistory(size.past)
   tree.open(size.open)
-  const figures = { ...size, pathsOfChange, ...(await judge(tree, size, progress)) }
+  const figures = { ...size, pathsOfChange, ...(await measureReports(tree, size, progress)) }
   progress('')
   if (flags.json === true) {
     console.log(JSON.stringify({ cores, ...figures }))
@@ -52,7 +52,7 @@ a risk report                     ${times(figures.reportMs)}
   return 0
 }
 
-async function judge(
+async function measureReports(
   tree: LargeTree,
   { judged, warm }: { readonly judged: number; readonly warm: number },
   progress: (line: string) => void,
@@ -65,7 +65,7 @@ async function judge(
   try {
     for (let at = -warm; at < judged; at += 1) {
       // The history grows between two reports, as it does in a cluster.
-      tree.live(1)
+      tree.addHistory(1)
       const { changeId } = harness.propose({ by: 'alice', set: tree.next(pathsOfChange) })
       const before = process.cpuUsage()
       const begin = performance.now()

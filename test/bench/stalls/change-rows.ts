@@ -22,7 +22,7 @@ import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
 import { proposal, withdrawal } from '../messages.js'
 import { exporterToken } from './large-cluster.js'
 import { largePath, largeValue, smallPath } from './large-state.js'
-import { fresh, until, type Row, type Scene, type Values } from './scene.js'
+import { fresh, until, type Row, type ClusterDriver, type Values } from './scene.js'
 
 /** The prefix that all watchers of the benchmark watch. */
 export const watchedPrefix = '/prod/watched/'
@@ -55,18 +55,18 @@ export const governance: Values = {
 
 const many = <T>(length: number, make: (n: number) => T): T[] =>
   Array.from({ length }, (_, n) => make(n))
-const anew = (): number => Date.now()
+const newValue = (): number => Date.now()
 
-const keyOfNode = (scene: Scene, node: string, name: string): Promise<Signer> =>
-  readKeyFile(path.join(scene.cluster.running.file.directory, 'nodes', node, `${name}.key.pem`))
+const keyOfNode = (driver: ClusterDriver, node: string, name: string): Promise<Signer> =>
+  readKeyFile(path.join(driver.cluster.running.file.directory, 'nodes', node, `${name}.key.pem`))
 
 function proposed(name: string, values: () => Values): Row {
   return {
     name: `propose ${name}, with its risk report`,
     covers: ['Changes.Propose', 'analysis'],
-    run: async (scene) => {
-      await scene.reported(await scene.propose(values()))
-      await scene.act('withdraw')
+    run: async (driver) => {
+      await driver.reported(await driver.propose(values()))
+      await driver.act('withdraw')
     },
   }
 }
@@ -75,16 +75,16 @@ function approved(name: string, values: () => Values): Row {
   return {
     name: `approve ${name}`,
     covers: ['Changes.Decide'],
-    before: async (scene) => scene.reported(await scene.propose(values())),
-    run: (scene) => scene.approve(),
+    before: async (driver) => driver.reported(await driver.propose(values())),
+    run: (driver) => driver.approve(),
   }
 }
 
-const one = (): Values => ({ [smallPath(5)]: anew() })
+const one = (): Values => ({ [smallPath(5)]: newValue() })
 const twoHundred = (): Values =>
-  Object.fromEntries(many(200, (n) => [smallPath(1000 + n), anew()] as const))
+  Object.fromEntries(many(200, (n) => [smallPath(1000 + n), newValue()] as const))
 const tenLarge = (): Values =>
-  Object.fromEntries(many(10, (n) => [largePath(n), largeValue(anew())] as const))
+  Object.fromEntries(many(10, (n) => [largePath(n), largeValue(newValue())] as const))
 
 const asJson = ({ envelope, detached }: SignedMessage): RequestInit => ({
   method: 'POST',
@@ -92,28 +92,28 @@ const asJson = ({ envelope, detached }: SignedMessage): RequestInit => ({
   body: JSON.stringify({ envelope: envelopeToJson(envelope), detached: detached.map(toBase64) }),
 })
 
-const forPreview = async (scene: Scene, values: Values): Promise<SignedMessage> =>
-  signForPreview(await scene.compose(values), scene.people.signers.alice)
+const forPreview = async (driver: ClusterDriver, values: Values): Promise<SignedMessage> =>
+  signForPreview(await driver.compose(values), driver.people.signers.alice)
 
-async function attachRisk(scene: Scene): Promise<void> {
-  const key = await keyOfNode(scene, scene.follower.id, 'analyser')
-  const { changeId, revision, contentDigest } = await scene.change('bob')
+async function attachRisk(driver: ClusterDriver): Promise<void> {
+  const key = await keyOfNode(driver, driver.follower.id, 'analyser')
+  const { changeId, revision, contentDigest } = await driver.change('bob')
   const part = encodeDetached({}, randomBytes(16).toString('hex'))
   const body = {
-    ...{ v: 1, clusterId: scene.people.clusterId, person: 'analyser', keyId: key.keyId },
+    ...{ v: 1, clusterId: driver.people.clusterId, person: 'analyser', keyId: key.keyId },
     ...{ notAfter: Date.now() + 3_600_000, changeId, revision, contentDigest },
-    ...{ basedOn: (await scene.status()).indexes.applied, tier: 'high', reportDigest: part.digest },
+    ...{ basedOn: (await driver.status()).indexes.applied, tier: 'high', reportDigest: part.digest },
   }
   const envelope = signBody(payloadType('risk'), body, key)
-  await scene.client.attachRisk({ envelope, detached: [part.bytes] })
+  await driver.client.attachRisk({ envelope, detached: [part.bytes] })
 }
 
-async function postErrors(scene: Scene, value: number): Promise<void> {
-  const key = await keyOfNode(scene, 'node-1', 'detector')
-  const head = { clusterId: scene.people.clusterId, person: poster, keyId: key.keyId }
+async function postErrors(driver: ClusterDriver, value: number): Promise<void> {
+  const key = await keyOfNode(driver, 'node-1', 'detector')
+  const head = { clusterId: driver.people.clusterId, person: poster, keyId: key.keyId }
   const samples = [{ signal: 'errors', source: 'probe', at: Date.now(), value }]
   const message = sign(composeSamples({ ...head, samples }), key)
-  for (const { client } of scene.nodes) await scene.client.postSamples(client, message)
+  for (const { client } of driver.nodes) await driver.client.postSamples(client, message)
   await delay(900)
 }
 
@@ -145,32 +145,32 @@ export const changeRows: readonly Row[] = [
   {
     name: 'change a policy',
     covers: [],
-    run: async (scene) => {
+    run: async (driver) => {
       const rule = { id: 'other', paths: ['/prod/other/**'], bake: { for: '1s' } }
-      await scene.reported(
-        await scene.propose({
+      await driver.reported(
+        await driver.propose({
           '/sys/policies/other': { format: 1, rules: [{ ...rule, note: fresh() }] },
         }),
       )
-      await scene.approve()
+      await driver.approve()
     },
   },
   {
     name: 'preview one value',
     covers: ['Changes.Preview'],
-    run: async (scene) => scene.client.preview(await forPreview(scene, one())),
+    run: async (driver) => driver.client.preview(await forPreview(driver, one())),
   },
   {
     name: 'preview ten large values over HTTP',
     covers: ['POST /previews'],
-    run: async (scene) => scene.get('/previews', asJson(await forPreview(scene, tenLarge()))),
+    run: async (driver) => driver.get('/previews', asJson(await forPreview(driver, tenLarge()))),
   },
   {
     name: 'propose ten large values over HTTP, and withdraw',
     covers: ['POST /messages', 'Changes.Withdraw'],
-    run: async (scene) => {
-      const answer = await scene.get('/messages', asJson(await scene.proposal(tenLarge())))
-      await scene.act('withdraw', (JSON.parse(answer) as { changeId: string }).changeId)
+    run: async (driver) => {
+      const answer = await driver.get('/messages', asJson(await driver.proposal(tenLarge())))
+      await driver.act('withdraw', (JSON.parse(answer) as { changeId: string }).changeId)
     },
   },
   {
@@ -183,8 +183,8 @@ export const changeRows: readonly Row[] = [
       'notifier',
       'notifications',
     ],
-    run: async (scene) => {
-      const { people, client, cluster } = scene
+    run: async (driver) => {
+      const { people, client, cluster } = driver
       const notices = cluster.notices()
       const stream = client.proposeStream()
       for (let round = 0; round < 10; round += 1) {
@@ -198,76 +198,76 @@ export const changeRows: readonly Row[] = [
       }
       await stream.end()
       // A change that is withdrawn within seconds may cause no notice.
-      await scene.propose({ [fresh()]: 1 })
+      await driver.propose({ [fresh()]: 1 })
       await until('a notice has come', () => cluster.notices() > notices)
     },
   },
   {
     name: 'attach a risk report',
     covers: ['Changes.AttachRisk'],
-    before: async (scene) => scene.reported(await scene.propose({ [fresh()]: 1 })),
+    before: async (driver) => driver.reported(await driver.propose({ [fresh()]: 1 })),
     run: attachRisk,
   },
   {
     name: 'add a key, and acknowledge it',
     covers: ['Changes.Acknowledge'],
-    run: async (scene) => {
+    run: async (driver) => {
       const signer = generateSigner()
       const { keyId } = signer
-      const head = { clusterId: scene.people.clusterId, person: 'pipeline', keyId }
+      const head = { clusterId: driver.people.clusterId, person: 'pipeline', keyId }
       const ack = (): SignedMessage => sign(composeAck(head), signer)
-      await scene.carry({
+      await driver.carry({
         [`/sys/keys/${keyId}`]: {
           ...{ keyId, person: head.person, status: 'active', uses: ['propose'] },
           ...{ algorithm: 'ed25519', publicKey: toBase64(signer.publicKeySpki) },
           proof: envelopeToJson(ack().envelope),
         },
       })
-      await scene.client.acknowledge(ack())
+      await driver.client.acknowledge(ack())
     },
   },
   {
     name: 'activate by hand',
     covers: ['Changes.Activate'],
-    before: (scene) => scene.carry({ [fresh()]: 1 }, { activate: 'manual' }),
-    run: (scene) => scene.act('activate'),
+    before: (driver) => driver.carry({ [fresh()]: 1 }, { activate: 'manual' }),
+    run: (driver) => driver.act('activate'),
   },
   {
     name: 'roll back by hand',
     covers: ['Changes.Rollback'],
-    before: (scene) => scene.carry({ [fresh(guardedPrefix)]: 1 }),
-    run: (scene) => scene.act('rollback'),
+    before: (driver) => driver.carry({ [fresh(guardedPrefix)]: 1 }),
+    run: (driver) => driver.act('rollback'),
   },
   {
     name: 'bad samples, blame, and the automatic rollback',
     covers: ['Signals.Post', 'signals', 'detector', 'incidents'],
-    before: async (scene) => {
-      for (let sample = 0; sample < 4; sample += 1) await postErrors(scene, 0)
-      await scene.carry({ [fresh(guardedPrefix)]: 1 })
+    before: async (driver) => {
+      for (let sample = 0; sample < 4; sample += 1) await postErrors(driver, 0)
+      await driver.carry({ [fresh(guardedPrefix)]: 1 })
     },
-    run: (scene) =>
+    run: (driver) =>
       until('the change is rolled back', async () => {
-        await postErrors(scene, 10)
-        return (await scene.change('bob')).state === 'ROLLED_BACK'
+        await postErrors(driver, 10)
+        return (await driver.change('bob')).state === 'ROLLED_BACK'
       }),
   },
   {
     name: 'pause a change that goes out in stages, and roll it back',
     covers: ['Changes.Stage'],
-    before: (scene) => {
+    before: (driver) => {
       const stages = [10, 100].map((share) => ({ share, bake: '1h' }))
-      return scene.carry({ [fresh(guardedPrefix)]: 1 }, { stages })
+      return driver.carry({ [fresh(guardedPrefix)]: 1 }, { stages })
     },
-    run: async (scene) => {
-      const change = await scene.change('alice')
-      const pause = composeStage({ ...scene.head('alice'), action: 'pause', change })
-      await scene.client.stage(sign(pause, scene.people.signers.alice))
-      await scene.act('rollback')
+    run: async (driver) => {
+      const change = await driver.change('alice')
+      const pause = composeStage({ ...driver.head('alice'), action: 'pause', change })
+      await driver.client.stage(sign(pause, driver.people.signers.alice))
+      await driver.act('rollback')
     },
   },
   {
     name: 'take in 8,192 points of OpenTelemetry',
     covers: ['POST /v1/metrics'],
-    run: (scene) => scene.get('/v1/metrics', exported()),
+    run: (driver) => driver.get('/v1/metrics', exported()),
   },
 ]

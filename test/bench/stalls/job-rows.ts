@@ -2,23 +2,23 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { runProgram } from '../../../cluster/harness/program.js'
-import { runBeside } from './large-cluster.js'
-import { fresh, until, type Row, type Scene } from './scene.js'
+import { runScript } from './large-cluster.js'
+import { fresh, until, type Row, type ClusterDriver } from './scene.js'
 
-async function run(scene: Scene, ...words: readonly string[]): Promise<void> {
-  const { directory } = scene.cluster.running.file
+async function run(driver: ClusterDriver, ...words: readonly string[]): Promise<void> {
+  const { directory } = driver.cluster.running.file
   const { code, stderr } = await runProgram([...words, '--dir', directory, '--timeout', '60s'])
   if (code !== 0) throw new Error(stderr)
 }
 
 /** Writes until the leader has begun a snapshot, and waits for its end. */
-async function causeSnapshot(scene: Scene): Promise<void> {
-  const { index } = (await scene.status()).snapshot
-  const isSaved = async (): Promise<boolean> => (await scene.status()).snapshot.index > index
-  while (!(await scene.status()).snapshot.isSaving && !(await isSaved())) {
+async function causeSnapshot(driver: ClusterDriver): Promise<void> {
+  const { index } = (await driver.status()).snapshot
+  const isSaved = async (): Promise<boolean> => (await driver.status()).snapshot.index > index
+  while (!(await driver.status()).snapshot.isSaving && !(await isSaved())) {
     // Snapshots are triggered by log bytes, and a long reason adds bytes with the least work.
     const rationale = randomBytes(450_000).toString('hex')
-    await scene.act('withdraw', await scene.propose({ [fresh()]: 1 }, { rationale }))
+    await driver.act('withdraw', await driver.propose({ [fresh()]: 1 }, { rationale }))
   }
   await until('the snapshot is saved', isSaved)
 }
@@ -35,26 +35,26 @@ export const jobRows: readonly Row[] = [
   {
     name: 'hand leadership over',
     covers: ['Peer.TransferLeadership', 'drain'],
-    run: (scene) => run(scene, 'transfer', '--to', scene.follower.id),
+    run: (driver) => run(driver, 'transfer', '--to', driver.follower.id),
     elections: 1,
   },
   {
     name: 'make a snapshot',
     covers: ['snapshots', 'stores'],
-    before: (scene) => {
-      away = scene.follower.id
-      return scene.cluster.running.node(away).stop()
+    before: (driver) => {
+      away = driver.follower.id
+      return driver.cluster.running.node(away).stop()
     },
     run: causeSnapshot,
   },
   {
     name: 'send and install a snapshot, and fetch the missing leaves',
     covers: ['Peer.Fetch'],
-    run: async (scene) => {
-      const node = scene.nodes.find(({ id }) => id === away)
+    run: async (driver) => {
+      const node = driver.nodes.find(({ id }) => id === away)
       if (node === undefined) throw new Error('no node has missed a snapshot: make one first')
-      const { running, turns } = scene.cluster
-      const status = () => scene.status(node).catch(() => undefined)
+      const { running, turns } = driver.cluster
+      const status = () => driver.status(node).catch(() => undefined)
       running.node(away).start()
       await until('the node answers', async () => (await status()) !== undefined)
       // Discards the turns of the node's start, when no request waits for it yet.
@@ -68,10 +68,10 @@ export const jobRows: readonly Row[] = [
   {
     name: 'remove old leaves, with the next snapshot',
     covers: [],
-    run: async (scene) => {
-      const kept = ((await scene.status()).audit?.certified?.size ?? 0) - 1000
-      await scene.carry({ '/sys/cluster/auditFrom': kept })
-      await causeSnapshot(scene)
+    run: async (driver) => {
+      const kept = ((await driver.status()).audit?.certified?.size ?? 0) - 1000
+      await driver.carry({ '/sys/cluster/auditFrom': kept })
+      await causeSnapshot(driver)
     },
   },
   {
@@ -79,6 +79,6 @@ export const jobRows: readonly Row[] = [
     covers: ['scrub', 'recovery'],
     before: ({ cluster }) => cluster.running.stop(),
     run: ({ cluster, leader }) =>
-      runBeside('scrub.js', [leader.config], { STALLS_FILE: cluster.turns.file }),
+      runScript('scrub.js', [leader.config], { STALLS_FILE: cluster.turns.file }),
   },
 ]

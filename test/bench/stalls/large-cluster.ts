@@ -26,7 +26,7 @@ export interface LargeCluster {
 export const exporterToken = 'stalls'
 
 /** Runs a program of this folder in a child process, and waits for its exit. */
-export async function runBeside(
+export async function runScript(
   name: string,
   words: readonly string[],
   environment: Readonly<Record<string, string>> = {},
@@ -46,7 +46,7 @@ export async function startLargeCluster(directory: string, size: Size): Promise<
     const made = await runProgram(['init', '--example', '--dir', directory, ...loopbackNodes(3)])
     if (made.code !== 0) throw new Error(`init failed:\n${made.stderr}`)
     const NODE_OPTIONS = '--max-old-space-size=6144'
-    await runBeside('make-history.js', [directory, JSON.stringify(size)], { NODE_OPTIONS })
+    await runScript('make-history.js', [directory, JSON.stringify(size)], { NODE_OPTIONS })
   }
   let notices = 0
   const receiver = createServer((request, response) => {

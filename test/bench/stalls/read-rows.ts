@@ -5,44 +5,44 @@ import path from 'node:path'
 import { Client, credentials } from '@grpc/grpc-js'
 import type { WatchEvent } from '../../../src/client/index.js'
 import { busyPath, largePath, largePrefix, oldPath, smallPath } from './large-state.js'
-import type { Row, Scene } from './scene.js'
+import type { Row, ClusterDriver } from './scene.js'
 
 const times = (length: number, ask: (n: number) => Promise<unknown>): Promise<unknown> =>
   Promise.all(Array.from({ length }, (_, n) => ask(n)))
 
-const changeOf = async (scene: Scene, at: string): Promise<string> =>
-  (await scene.client.get(at)).value.changeId
+const changeOf = async (driver: ClusterDriver, at: string): Promise<string> =>
+  (await driver.client.get(at)).value.changeId
 
-async function incident(scene: Scene): Promise<string> {
-  const [newest] = (await scene.client.listIncidents({ limit: 1 })).value
+async function incident(driver: ClusterDriver): Promise<string> {
+  const [newest] = (await driver.client.listIncidents({ limit: 1 })).value
   if (newest === undefined) throw new Error('there is no incident: run the rollbacks first')
   return newest.changeId
 }
 
 /** Watches from the beginning of the log until `isEnough` returns true. */
 async function replay(
-  scene: Scene,
+  driver: ClusterDriver,
   prefix: string,
   isEnough: (event: WatchEvent, count: number) => boolean,
 ): Promise<void> {
   let count = 0
-  for await (const event of scene.connect().watch({ prefix, afterRevision: 1 })) {
+  for await (const event of driver.connect().watch({ prefix, afterRevision: 1 })) {
     if (event.kind === 'batch') count += 1
     if (event.kind === 'snapshot' || isEnough(event, count)) return
   }
 }
 
-async function proving(scene: Scene) {
-  const genesis = await readFile(path.join(scene.cluster.running.file.directory, 'genesis.json'))
-  return scene.connect({ trust: { genesis } })
+async function proving(driver: ClusterDriver) {
+  const genesis = await readFile(path.join(driver.cluster.running.file.directory, 'genesis.json'))
+  return driver.connect({ trust: { genesis } })
 }
 
 /** Calls a standard gRPC service and waits for the first response. `request` is encoded protobuf. */
-async function standardCall(scene: Scene, method: string, request = Buffer.alloc(0)) {
-  const tls = credentials.createSsl(Buffer.from(scene.cluster.running.file.ca))
+async function standardCall(driver: ClusterDriver, method: string, request = Buffer.alloc(0)) {
+  const tls = credentials.createSsl(Buffer.from(driver.cluster.running.file.ca))
   // TLS does not accept an IP address as a server name.
-  const name = { 'grpc.ssl_target_name_override': `${scene.leader.id}.node` }
-  const client = new Client(scene.leader.client, tls, name)
+  const name = { 'grpc.ssl_target_name_override': `${driver.leader.id}.node` }
+  const client = new Client(driver.leader.client, tls, name)
   const asIs = (bytes: Buffer): Buffer => bytes
   const call = client.makeBidiStreamRequest(method, asIs, asIs)
   try {
@@ -66,26 +66,26 @@ export const rpcRows: readonly Row[] = [
   },
   rpc('Config.List', 'all small values', ({ client }) => client.list('/prod/teams/')),
   rpc('Config.List', 'all large values', ({ client }) => client.list(largePrefix)),
-  rpc('Config.List', '20 services at once', (scene) =>
-    times(20, (n) => scene.connect().list(`/prod/teams/t${n % 10}/`)),
+  rpc('Config.List', '20 services at once', (driver) =>
+    times(20, (n) => driver.connect().list(`/prod/teams/t${n % 10}/`)),
   ),
-  rpc('Config.List', 'old values, with proof', async (scene) =>
-    (await proving(scene)).list('/prod/old/'),
+  rpc('Config.List', 'old values, with proof', async (driver) =>
+    (await proving(driver)).list('/prod/old/'),
   ),
   rpc('Config.History', 'a busy path', ({ client }) => client.history(busyPath)),
   rpc('Config.History', 'a large value', ({ client }) => client.history(largePath(0))),
-  rpc('Config.Watch', 'old values, from the beginning', (scene) =>
-    replay(scene, '/prod/old/', (event, count) => event.kind === 'progress' && count > 0),
+  rpc('Config.Watch', 'old values, from the beginning', (driver) =>
+    replay(driver, '/prod/old/', (event, count) => event.kind === 'progress' && count > 0),
   ),
-  rpc('Config.Watch', 'large values, from the beginning', (scene) =>
-    replay(scene, largePrefix, (_event, count) => count >= scene.cluster.size.largeValues / 10),
+  rpc('Config.Watch', 'large values, from the beginning', (driver) =>
+    replay(driver, largePrefix, (_event, count) => count >= driver.cluster.size.largeValues / 10),
   ),
-  rpc('Config.Watch', 'everything, from the beginning', (scene) =>
-    replay(scene, '/prod/', (_event, count) => count >= 2000),
+  rpc('Config.Watch', 'everything, from the beginning', (driver) =>
+    replay(driver, '/prod/', (_event, count) => count >= 2000),
   ),
-  rpc('Changes.Get', 'of 200 values, and of ten large ones', async (scene) => {
+  rpc('Changes.Get', 'of 200 values, and of ten large ones', async (driver) => {
     for (const at of [smallPath(1000), largePath(0)]) {
-      await scene.client.getChange(await changeOf(scene, at))
+      await driver.client.getChange(await changeOf(driver, at))
     }
   }),
   rpc('Changes.List', 'the newest 10,000', ({ client }) => client.listChanges({ limit: 10_000 })),
@@ -98,9 +98,9 @@ export const rpcRows: readonly Row[] = [
   rpc('Changes.List', 'of large values', ({ client }) =>
     client.listChanges({ prefix: largePrefix }),
   ),
-  rpc('Audit.GetReceipt', 'old and large changes, with lineage', async (scene) => {
+  rpc('Audit.GetReceipt', 'old and large changes, with lineage', async (driver) => {
     for (const at of [oldPath, smallPath(1000), largePath(20)]) {
-      await scene.client.receipt(await changeOf(scene, at), { lineage: true })
+      await driver.client.receipt(await changeOf(driver, at), { lineage: true })
     }
   }),
   {
@@ -109,42 +109,42 @@ export const rpcRows: readonly Row[] = [
     run: ({ client, leader }) => client.checkpoint(leader.client, { known: 3 }),
   },
   rpc('Incidents.List', 'all', ({ client }) => client.listIncidents()),
-  rpc('Incidents.Get', 'one', async (scene) => scene.client.getIncident(await incident(scene))),
+  rpc('Incidents.Get', 'one', async (driver) => driver.client.getIncident(await incident(driver))),
   rpc('Signals.List', 'with samples', ({ client, leader }) =>
     client.signals(leader.client, { name: 'errors', samples: 720 }),
   ),
   rpc('Cluster.Status', 'of the leader', ({ client, leader }) => client.status(leader.client)),
   rpc('Cluster.GetHealing', 'all', ({ client }) => client.getHealing()),
   ...['Check', 'List', 'Watch'].map((method) =>
-    rpc(`Health.${method}`, 'of the server', (scene) =>
-      standardCall(scene, `/grpc.health.v1.Health/${method}`),
+    rpc(`Health.${method}`, 'of the server', (driver) =>
+      standardCall(driver, `/grpc.health.v1.Health/${method}`),
     ),
   ),
-  rpc('ServerReflection.ServerReflectionInfo', 'the services', (scene) => {
+  rpc('ServerReflection.ServerReflectionInfo', 'the services', (driver) => {
     const listServices = Buffer.from([0x3a, 0])
     const method = '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo'
-    return standardCall(scene, method, listServices)
+    return standardCall(driver, method, listServices)
   }),
 ]
 
-type Address = string | ((scene: Scene) => Promise<string>)
+type Address = string | ((driver: ClusterDriver) => Promise<string>)
 
 /** Returns a row that fetches the addresses, or the pattern itself if none is given. */
 function route(pattern: string, what = '', ...addresses: readonly Address[]): Row {
   return {
     name: `GET ${pattern}${what && `: ${what}`}`,
     covers: [`GET ${pattern}`],
-    run: async (scene) => {
+    run: async (driver) => {
       for (const address of addresses.length > 0 ? addresses : [pattern]) {
-        await scene.get(typeof address === 'string' ? address : await address(scene))
+        await driver.get(typeof address === 'string' ? address : await address(driver))
       }
     },
   }
 }
 
 /** Reads an event stream until `length` bytes have arrived. */
-async function events(scene: Scene, address: string, length: number): Promise<void> {
-  const { body } = await scene.fetch(address, {
+async function events(driver: ClusterDriver, address: string, length: number): Promise<void> {
+  const { body } = await driver.fetch(address, {
     headers: { accept: 'text/event-stream' },
     signal: AbortSignal.timeout(120_000),
   })
@@ -156,8 +156,8 @@ async function events(scene: Scene, address: string, length: number): Promise<vo
   throw new Error(`the events of ${address} have ended early`)
 }
 
-const ofChange = (start: string, at: string) => async (scene: Scene) =>
-  `${start}/${await changeOf(scene, at)}`
+const ofChange = (start: string, at: string) => async (driver: ClusterDriver) =>
+  `${start}/${await changeOf(driver, at)}`
 const tiles = ['tile/0/000', 'tile/entries/000', 'tile/entries/001']
 
 export const routeRows: readonly Row[] = [
@@ -170,20 +170,20 @@ export const routeRows: readonly Row[] = [
   {
     name: 'GET /config/*: large values, 20 readers at once',
     covers: [],
-    run: (scene) => times(20, () => scene.get(`/config${largePrefix}`)),
+    run: (driver) => times(20, () => driver.get(`/config${largePrefix}`)),
   },
   {
     name: 'GET /config/*: events, from the beginning',
     covers: [],
-    run: async (scene) => {
-      await events(scene, '/config/prod/teams/?since=1', 500_000)
-      await events(scene, `/config${largePrefix}?since=1`, 1_000_000)
+    run: async (driver) => {
+      await events(driver, '/config/prod/teams/?since=1', 500_000)
+      await events(driver, `/config${largePrefix}?since=1`, 1_000_000)
     },
   },
   {
     name: 'GET /events: the live view',
     covers: ['GET /events'],
-    run: (scene) => events(scene, '/events', 1000),
+    run: (driver) => events(driver, '/events', 1000),
   },
   route('/values', 'folders', '/values', '/values?prefix=/prod/teams/&limit=200'),
   route('/values', 'large values', `/values?prefix=${largePrefix}&limit=200`),
@@ -214,11 +214,11 @@ export const routeRows: readonly Row[] = [
   route('/rollbacks', 'all, and of a path', '/rollbacks', `/rollbacks?path=${oldPath}`),
   route('/deployments'),
   route('/incidents'),
-  route('/incidents/:changeId', 'one', async (scene) => `/incidents/${await incident(scene)}`),
+  route('/incidents/:changeId', 'one', async (driver) => `/incidents/${await incident(driver)}`),
   route(
     '/incidents/:changeId/signals',
     'of one',
-    async (scene) => `/incidents/${await incident(scene)}/signals`,
+    async (driver) => `/incidents/${await incident(driver)}/signals`,
   ),
   route('/receipts/:changeId', 'of ten large values', ofChange('/receipts', largePath(50))),
   route('/tlog/checkpoint'),

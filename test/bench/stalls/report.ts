@@ -12,7 +12,7 @@ import { startLargeCluster } from './large-cluster.js'
 import { sizes } from './large-state.js'
 import { readPeople } from './people.js'
 import { notMeasured, rows } from './rows.js'
-import { Scene, type Row } from './scene.js'
+import { ClusterDriver, type Row } from './scene.js'
 import type { Longest } from '../../../cluster/harness/turn-file.js'
 
 const goalMs = 50
@@ -42,19 +42,19 @@ export async function runStalls(flags: BenchFlags): Promise<number> {
   try {
     const directory = path.resolve(flags.dir ?? path.join(folder, 'cluster'))
     const cluster = await startLargeCluster(directory, size)
-    const scene = new Scene(cluster, await readPeople(directory, cluster.running.file.clusterId))
+    const driver = new ClusterDriver(cluster, await readPeople(directory, cluster.running.file.clusterId))
     try {
       print(`${cores} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
       print(line('longest turn of any node, ms', 'processor', 'wall', 'elections'))
       for (const row of [firstStart, watchers, ...chosen]) {
         progress(row.name)
-        const measured = await measure(scene, row)
+        const measured = await measure(driver, row)
         figures.push(measured)
         progress('')
         print(lineOf(measured))
       }
     } finally {
-      scene.close()
+      driver.close()
       await cluster.stop()
     }
   } finally {
@@ -68,9 +68,9 @@ export async function runStalls(flags: BenchFlags): Promise<number> {
 const firstStart: Row = {
   name: 'first changes after a start: a policy and two signals',
   covers: [],
-  run: async (scene) => {
-    const { value: signals } = await scene.client.list('/sys/signals/')
-    if (signals.length === 0) await scene.carry(governance)
+  run: async (driver) => {
+    const { value: signals } = await driver.client.list('/sys/signals/')
+    if (signals.length === 0) await driver.carry(governance)
   },
 }
 
@@ -78,9 +78,9 @@ const firstStart: Row = {
 const watchers: Row = {
   name: 'all watchers connect',
   covers: [],
-  run: async (scene) => {
-    for (let first = 0; first < scene.cluster.size.watchers; first += watchersOfClient) {
-      const client = scene.connect()
+  run: async (driver) => {
+    for (let first = 0; first < driver.cluster.size.watchers; first += watchersOfClient) {
+      const client = driver.connect()
       const started = Array.from({ length: watchersOfClient }, async (_, n) => {
         const reader = { unit: `unit-${first + n}`, labels: [] }
         const events = client.watch({ prefix: watchedPrefix, reader })
@@ -100,20 +100,20 @@ async function drain(events: AsyncIterable<unknown>): Promise<void> {
   }
 }
 
-async function measure(scene: Scene, row: Row): Promise<Figures> {
-  const { turns, running } = scene.cluster
+async function measure(driver: ClusterDriver, row: Row): Promise<Figures> {
+  const { turns, running } = driver.cluster
   const termNow = async (): Promise<number> =>
-    running.nodes.filter(({ isRunning }) => isRunning).length > 1 ? scene.findLeader() : 0
+    running.nodes.filter(({ isRunning }) => isRunning).length > 1 ? driver.findLeader() : 0
   let term = await termNow()
   let failure: string | undefined
   try {
     if (row.before !== undefined) {
-      await row.before(scene)
+      await row.before(driver)
       await turns.takeWhenQuiet()
       term = await termNow()
     }
     turns.take()
-    await row.run(scene)
+    await row.run(driver)
   } catch (thrown) {
     failure = thrown instanceof Error ? thrown.message : String(thrown)
   }

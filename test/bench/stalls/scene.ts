@@ -29,27 +29,27 @@ export interface Row {
   /** The number of elections that the row causes on purpose. The default is 0. */
   readonly elections?: number
   /** Preparation, which is not measured. */
-  readonly before?: (scene: Scene) => Promise<unknown>
+  readonly before?: (driver: ClusterDriver) => Promise<unknown>
   /** Rejects when the node has not done the work. */
-  readonly run: (scene: Scene) => Promise<unknown>
+  readonly run: (driver: ClusterDriver) => Promise<unknown>
 }
 
 export type Values = Readonly<Record<string, Json>>
 type Terms = Partial<Pick<ProposeInput, 'activate' | 'stages' | 'rationale'>>
 
-const patienceMs = 600_000
+const waitMaxMs = 600_000
 
 export const fresh = (prefix = '/prod/fresh/'): string => prefix + randomBytes(6).toString('hex')
 
 export async function until(what: string, holds: () => Promise<boolean> | boolean): Promise<void> {
-  const deadline = performance.now() + patienceMs
+  const deadline = performance.now() + waitMaxMs
   while (!(await holds())) {
     if (performance.now() > deadline) throw new Error(`waited in vain until ${what}`)
     await delay(100)
   }
 }
 
-export class Scene {
+export class ClusterDriver {
   readonly cluster: LargeCluster
   readonly people: BenchPeople
   readonly client: CountersignClient

@@ -19,8 +19,8 @@ const { machine } = await recoverNode({ genesis, clusterId, ...stores, snapshotS
 await new Promise((resolve) => setTimeout(resolve, 10))
 await import('../../../cluster/harness/turn-probe.js')
 await new Promise<void>((resolve, reject) => {
-  const info = (...said: unknown[]): void => {
-    if (said.includes('audit log verified')) resolve()
+  const info = (...fields: unknown[]): void => {
+    if (fields.includes('audit log verified')) resolve()
   }
   new Scrub({
     ...{ ...stores, snapshotStore, machine, isUnchecked: false, everyHours: 0 },
