@@ -3,7 +3,7 @@ import { startBenchCluster, type BenchCluster } from './bench-cluster.js'
 import type { CountersignClient } from '../../src/client/index.js'
 import { cores, residentMiB } from './cost.js'
 import { progress, type BenchFlags } from './command-line.js'
-import { durableWritesPerSecond, verificationsPerSecond } from './floors.js'
+import { durableWritesPerSecond, verificationsPerSecond } from './machine-limits.js'
 import { changeLoad, commandLoad, type LoadFigures } from './load.js'
 
 /** Resolves to the exit status. */

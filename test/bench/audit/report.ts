@@ -1,4 +1,5 @@
 /** `npm run bench -- --audit`: measures the cost of the audit log and of its proofs. */
+import { progress } from '../command-line.js'
 import { cores, median } from '../cost.js'
 import { largeLog, type LargeLogFigures, type Spread } from './large-log.js'
 import { auditCost, type AuditCost } from './throughput.js'
@@ -19,9 +20,6 @@ export async function runAudit(flags: {
       `Usage: npm run bench -- --audit [--entries N, ${usual.replayed} or more] [--quick] [--json]`,
     )
     return 2
-  }
-  const progress = (line: string) => {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
   }
   const cost = await auditCost({ ...usual, progress })
   const log = await largeLog({ ...usual, leaves, progress })

@@ -19,7 +19,7 @@ import {
 } from '../../support/state-machine/harness.js'
 import type { HarnessOptions } from '../../support/state-machine/harness.js'
 import { SeededRandom } from '../../support/random.js'
-import type { SampleQuery } from './measured.js'
+import type { SampleQuery } from './healthy-samples.js'
 import { VirtualTime } from './virtual-time.js'
 
 /** Returns the current value of a source, or null if the source does not answer. */

@@ -44,7 +44,8 @@ export function figuresOf(outcomes: readonly Outcome[]): DrillFigures {
     guilty: outcomes.filter(({ plan }) => plan.guilty !== undefined).length,
     right: times.length,
     wrong: back.length - times.length,
-    frozen: outcomes.filter(({ rolledBack, isFrozen }) => rolledBack.length === 0 && isFrozen).length,
+    frozen: outcomes.filter(({ rolledBack, isFrozen }) => rolledBack.length === 0 && isFrozen)
+      .length,
     median: quantile(times, 0.5),
     p95: quantile(times, 0.95),
   }

@@ -2,7 +2,7 @@
 import { policy, rule } from '../../support/state-machine/harness.js'
 import { byDetectors, DrilledCluster, signalOf } from './drilled-cluster.js'
 import { rules } from './incidents.js'
-import { forms, measuredValue, type Form } from './measured.js'
+import { forms, measuredValue, type Form } from './healthy-samples.js'
 
 const services = 20
 const changesEach = 25

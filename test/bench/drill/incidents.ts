@@ -3,7 +3,7 @@
  * and one of ten kinds of trouble. The trouble of a service spreads to its callers.
  */
 import { SeededRandom } from '../../support/random.js'
-import type { Form } from './measured.js'
+import type { Form } from './healthy-samples.js'
 
 /** A change is the cause in all kinds but the last two. */
 export const drillKinds = [
@@ -116,7 +116,7 @@ function tryPlan(kind: DrillKind, seed: number, random: SeededRandom): Plan {
 }
 
 function troubleOf(
-  { kind, services, faulty, nodes }: Pick<Plan, 'kind' | 'services' | 'sick' | 'nodes'>,
+  { kind, services, faulty, nodes }: Pick<Plan, 'kind' | 'services' | 'faulty' | 'nodes'>,
   random: SeededRandom,
 ): Plan['trouble'] {
   const size = random.between(1.8, 6)

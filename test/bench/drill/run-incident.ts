@@ -3,7 +3,7 @@ import type { PolicyDocument, Rule } from '../../../src/approval/index.js'
 import { policy, rule } from '../../support/state-machine/harness.js'
 import { byDetectors, DrilledCluster, signalOf, type Measure } from './drilled-cluster.js'
 import { intervalMs, type PlannedChange, type Plan } from './incidents.js'
-import { measuredValue } from './measured.js'
+import { measuredValue } from './healthy-samples.js'
 
 export interface Rollback {
   readonly change: PlannedChange

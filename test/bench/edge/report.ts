@@ -10,9 +10,10 @@ import { fileURLToPath } from 'node:url'
 import { startServer, type ServerProcess } from '../../../cluster/harness/server-process.js'
 import type { EdgeStatus } from '../../../src/daemons/edge/index.js'
 import { startBenchCluster, type BenchCluster } from '../bench-cluster.js'
+import { progress } from '../command-line.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
 import { diskMiB } from '../disk-use.js'
-import { ReaderPool, nowMs } from './crowd.js'
+import { ReaderPool, nowMs } from './reader-pool.js'
 import { changeWriter } from './writer.js'
 
 const full = { paths: 100_000, readers: 10_000, changes: 200 }
@@ -20,7 +21,7 @@ const quick = { paths: 10_000, readers: 1_000, changes: 20 }
 /** The most operations that one change may have. */
 const pathsOfChange = 256
 
-const readersProgram = fileURLToPath(new URL('crowd-process.js', import.meta.url))
+const readersProgram = fileURLToPath(new URL('readers-process.js', import.meta.url))
 
 type Edge = ServerProcess & { readonly url: string }
 
@@ -36,13 +37,10 @@ export async function runEdge(flags: {
     console.error('Usage: npm run bench -- --edge [--entries N] [--quick] [--json]')
     return 2
   }
-  const progress = (line: string): void => {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
-  }
   const cluster = await startBenchCluster()
   const folder = await mkdtemp(path.join(tmpdir(), 'countersign-edge-'))
   try {
-    const figures = await measure(cluster, folder, size, progress)
+    const figures = await measure(cluster, folder, size)
     progress('')
     if (flags.json === true) console.log(JSON.stringify({ cores, ...size, ...figures }))
     else print(size, figures)
@@ -59,7 +57,6 @@ async function measure(
   cluster: BenchCluster,
   folder: string,
   { paths, readers, changes }: typeof full,
-  progress: (line: string) => void,
 ) {
   const client = cluster.connect()
   const write = await changeWriter(cluster, client)

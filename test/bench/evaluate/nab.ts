@@ -186,7 +186,9 @@ function clock({ samples, windows }: Series): Detections {
 }
 
 /** Splits the series by whole groups. Each group, largest first, goes to the half that has fewer windows. */
-function halves(series: readonly RatedSeries[]): readonly [readonly RatedSeries[], readonly RatedSeries[]] {
+function halves(
+  series: readonly RatedSeries[],
+): readonly [readonly RatedSeries[], readonly RatedSeries[]] {
   const windowsOf = (some: readonly RatedSeries[]): number =>
     some.reduce((sum, { windows }) => sum + windows.length, 0)
   const groups = [...new Set(series.map(({ group }) => group))]

@@ -8,10 +8,10 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { startBenchCluster } from '../bench-cluster.js'
 import { cores, cpuSeconds, percentile, residentMiB } from '../cost.js'
-import { ReaderPool, nowMs } from '../edge/crowd.js'
+import { ReaderPool, nowMs } from '../edge/reader-pool.js'
 import { etcdVersion } from '../peer/etcd-process.js'
 import { edgeSource, etcdSource } from './sources.js'
-import type { Source } from './watched.js'
+import type { Source } from './watch-target.js'
 
 const full = { watchers: 10_000, changes: 100 }
 const quick = { watchers: 1_000, changes: 20 }

@@ -8,7 +8,7 @@ import { configMethods } from '../../../src/wire/index.js'
 import type { BenchCluster } from '../bench-cluster.js'
 import { changeWriter } from '../edge/writer.js'
 import { startEtcd } from '../peer/etcd-process.js'
-import type { Source } from './watched.js'
+import type { Source } from './watch-target.js'
 
 const prefix = '/prod/bench/'
 

@@ -5,8 +5,8 @@
  */
 import http2 from 'node:http2'
 import { percentile } from '../cost.js'
-import { nowMs, type ArrivalTimes } from '../edge/crowd.js'
-import type { WatchTarget } from './watched.js'
+import { nowMs, type ArrivalTimes } from '../edge/reader-pool.js'
+import type { WatchTarget } from './watch-target.js'
 
 const watched = JSON.parse(process.argv[2] ?? '') as WatchTarget
 const size = Number(process.argv[3])

@@ -5,7 +5,7 @@
  * mean little on a shared machine.
  */
 import { cores } from '../cost.js'
-import { verificationsPerSecond } from '../floors.js'
+import { verificationsPerSecond } from '../machine-limits.js'
 import { startCountersignSystem } from './countersign-system.js'
 import { startEtcdSystem } from './etcd-system.js'
 import { ratiosOf, type Figure, type FigureKind } from './figures.js'

@@ -4,6 +4,7 @@
  */
 import { atOnce } from '../../../src/base/steps.js'
 import { AnalysisThread } from '../../../src/node/analysis/analysis-thread.js'
+import { progress } from '../command-line.js'
 import { cores, percentile } from '../cost.js'
 import { LargeTree } from './large-tree.js'
 
@@ -24,9 +25,6 @@ export async function runRisk(flags: {
   readonly json?: boolean
 }): Promise<number> {
   const size = flags.quick === true ? quick : full
-  const progress = (line: string): void => {
-    if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${line}`)
-  }
   const tree = new LargeTree(size.paths)
   tree.fill((paths) => {
     progress(`${paths} of ${size.paths} paths`)
@@ -34,7 +32,7 @@ export async function runRisk(flags: {
   progress('past and open changes')
   tree.addHistory(size.past)
   tree.open(size.open)
-  const figures = { ...size, pathsOfChange, ...(await measureReports(tree, size, progress)) }
+  const figures = { ...size, pathsOfChange, ...(await measureReports(tree, size)) }
   progress('')
   if (flags.json === true) {
     console.log(JSON.stringify({ cores, ...figures }))
@@ -55,7 +53,6 @@ a risk report                     ${times(figures.reportMs)}
 async function measureReports(
   tree: LargeTree,
   { judged, warm }: { readonly judged: number; readonly warm: number },
-  progress: (line: string) => void,
 ): Promise<Readonly<Record<'reportMs' | 'loopMs' | 'processorMs', Times>>> {
   const { harness } = tree
   const thread = new AnalysisThread('bench')

@@ -22,7 +22,7 @@ import { generateSigner, readKeyFile } from '../../../src/signing/key-file.js'
 import { proposal, withdrawal } from '../messages.js'
 import { exporterToken } from './large-cluster.js'
 import { largePath, largeValue, smallPath } from './large-state.js'
-import { fresh, until, type Row, type ClusterDriver, type Values } from './scene.js'
+import { fresh, until, type Row, type ClusterDriver, type Values } from './cluster-driver.js'
 
 /** The prefix that all watchers of the benchmark watch. */
 export const watchedPrefix = '/prod/watched/'
@@ -102,7 +102,11 @@ async function attachRisk(driver: ClusterDriver): Promise<void> {
   const body = {
     ...{ v: 1, clusterId: driver.people.clusterId, person: 'analyser', keyId: key.keyId },
     ...{ notAfter: Date.now() + 3_600_000, changeId, revision, contentDigest },
-    ...{ basedOn: (await driver.status()).indexes.applied, tier: 'high', reportDigest: part.digest },
+    ...{
+      basedOn: (await driver.status()).indexes.applied,
+      tier: 'high',
+      reportDigest: part.digest,
+    },
   }
   const envelope = signBody(payloadType('risk'), body, key)
   await driver.client.attachRisk({ envelope, detached: [part.bytes] })

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import { runProgram } from '../../../cluster/harness/program.js'
 import { runScript } from './large-cluster.js'
-import { fresh, until, type Row, type ClusterDriver } from './scene.js'
+import { fresh, until, type Row, type ClusterDriver } from './cluster-driver.js'
 
 async function run(driver: ClusterDriver, ...words: readonly string[]): Promise<void> {
   const { directory } = driver.cluster.running.file

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { Client, credentials } from '@grpc/grpc-js'
 import type { WatchEvent } from '../../../src/client/index.js'
 import { busyPath, largePath, largePrefix, oldPath, smallPath } from './large-state.js'
-import type { Row, ClusterDriver } from './scene.js'
+import type { Row, ClusterDriver } from './cluster-driver.js'
 
 const times = (length: number, ask: (n: number) => Promise<unknown>): Promise<unknown> =>
   Promise.all(Array.from({ length }, (_, n) => ask(n)))

@@ -12,7 +12,7 @@ import { startLargeCluster } from './large-cluster.js'
 import { sizes } from './large-state.js'
 import { readPeople } from './people.js'
 import { notMeasured, rows } from './rows.js'
-import { ClusterDriver, type Row } from './scene.js'
+import { ClusterDriver, type Row } from './cluster-driver.js'
 import type { Longest } from '../../../cluster/harness/turn-file.js'
 
 const goalMs = 50
@@ -42,7 +42,10 @@ export async function runStalls(flags: BenchFlags): Promise<number> {
   try {
     const directory = path.resolve(flags.dir ?? path.join(folder, 'cluster'))
     const cluster = await startLargeCluster(directory, size)
-    const driver = new ClusterDriver(cluster, await readPeople(directory, cluster.running.file.clusterId))
+    const driver = new ClusterDriver(
+      cluster,
+      await readPeople(directory, cluster.running.file.clusterId),
+    )
     try {
       print(`${cores} cores, Node ${process.version}; ${JSON.stringify(size)}\n`)
       print(line('longest turn of any node, ms', 'processor', 'wall', 'elections'))

@@ -5,7 +5,7 @@
 import { changeRows } from './change-rows.js'
 import { jobRows } from './job-rows.js'
 import { routeRows, rpcRows } from './read-rows.js'
-import type { Row } from './scene.js'
+import type { Row } from './cluster-driver.js'
 
 export const rows: readonly Row[] = [...changeRows, ...rpcRows, ...routeRows, ...jobRows]
 

@@ -21,7 +21,7 @@ export class ReaderPool {
     this.#child = child
   }
 
-  /** Resolves when all readers are connected. `program` is crowd-process.ts, or one that sends the same messages. */
+  /** Resolves when all readers are connected. `program` is readers-process.ts, or one that sends the same messages. */
   static async open(program: string, parameters: readonly string[]): Promise<ReaderPool> {
     const pool = new ReaderPool(fork(program, parameters))
     await pool.#next()

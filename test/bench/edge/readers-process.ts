@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import net from 'node:net'
 import { percentile } from '../cost.js'
-import { nowMs, type ArrivalTimes } from './crowd.js'
+import { nowMs, type ArrivalTimes } from './reader-pool.js'
 
 /** The backlog of a listening socket is limited. */
 const openedAtOnce = 200
