@@ -19,7 +19,6 @@ export type Glob = string
 /** A duration as written, with the units d, h, m, s in that order: `15m`, `8h30m`. */
 export type Duration = string
 
-
 export type ChangeKind =
   'config' | 'policy' | 'identity' | 'schema' | 'node' | 'freeze' | 'rollback' | 'emergency'
 

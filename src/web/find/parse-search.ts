@@ -1,4 +1,3 @@
-
 export interface ParsedSearch {
   readonly words: readonly string[]
   /** The name in `author:bob`. */
