@@ -98,7 +98,7 @@ export function evaluateRatifications(context: ReadContext, change: ChangeRow): 
   return { ...quorum, counted: quorum.reached ? countedOf(counting, quorum) : [] }
 }
 
-/** A ratification must meet the conditions of an approval: same digests, an old enough key, and no author. */
+/** As for an approval, the digests must match, the key must be old enough, and the signer must not be an author. */
 export function whyNoRatification(
   context: ReadContext,
   change: ChangeRow,

@@ -106,7 +106,7 @@ export interface Machine {
   check(command: Command, verify: Verify, builds?: readonly MemberBuild[]): Check
   /** Reports whether an open change could alter the result of {@link check} for this command (check-basis.ts). */
   isBasisOpen(command: Command): boolean
-  /** Like `isBasisOpen`, for a command that could itself alter the check of a Tick or a checkpoint. */
+  /** Reports whether this command could, with no open change, alter how a Tick or a checkpoint is checked. */
   mayChangeNodes(command: Command): boolean
   /** Returns the refusal that the command would get as the next entry. It has no effect. */
   dryRun(command: Command, verify: Verify): Refusal | null

@@ -16,7 +16,7 @@ import { writeRowId } from './state/records.js'
 import type { State } from './state/state.js'
 import type { Membership, NodeMember } from './reads/views.js'
 
-/** Returns them in no defined order. */
+/** The order is not defined. */
 export function votersOf(nodes: Iterable<Pick<GenesisNode, 'id' | 'role'>>): readonly Id[] {
   return [...nodes].filter(({ role }) => role === 'voter').map(({ id }) => id)
 }

@@ -186,7 +186,7 @@ export function checkStaged(
     : cannotStage(machineText.stagePathsStay({ list: stays.join(', ') }))
 }
 
-/** A path that both the change and its rollback delete would be gone for some readers and never for the others. */
+/** If both the change and its rollback delete a path, some readers lose it and the others are never notified. */
 function deletedTwice({ ops, rollback }: ProposeBody): readonly Path[] {
   const gone = ops.filter(({ action }) => action === 'delete').map(({ path }) => path)
   const back = rollback?.ops?.filter(({ action }) => action === 'delete') ?? []
