@@ -162,7 +162,7 @@ export function verifyAssertion(
  * Returns a clause that says why the key rejects this signature for any message. Returns null if the result depends on
  * the message, or for a plain key.
  */
-export function whyAssertionRejected(
+export function whyAssertionMisfits(
   key: AuthenticatorKey | Uint8Array,
   signature: Uint8Array,
 ): string | null {

@@ -46,7 +46,7 @@ export {
   isBackupEligible,
   isEs256,
   isWebAuthn,
-  whyAssertionRejected,
+  whyAssertionMisfits,
   type Authenticator,
   type AuthenticatorAlgorithm,
   type KeyAlgorithm,

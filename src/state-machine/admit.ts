@@ -18,7 +18,7 @@ import {
   detachedDigest,
   pae,
   sha256Hex,
-  whyAssertionRejected,
+  whyAssertionMisfits,
   type Envelope,
   type Json,
   type PublicKey,
@@ -79,7 +79,7 @@ export function admit(
   }
   const publicKey = state.governance.publicKey(keyId)
   if (!parsed.isSignedBy(publicKey, verify)) {
-    const fault = whyAssertionRejected(publicKey, envelope.signature)
+    const fault = whyAssertionMisfits(publicKey, envelope.signature)
     const text =
       fault === null
         ? machineText.badSignature({ person: personId })

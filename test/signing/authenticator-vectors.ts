@@ -6,11 +6,7 @@
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { p256 } from '@noble/curves/nist.js'
-import {
-  SoftAuthenticator,
-  softOrigin,
-  type Deviation,
-} from '../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator, softOrigin, type Deviation } from '../../cluster/soft-authenticator.js'
 import { authenticatorAlgorithms } from '../../src/signing/assertion.js'
 import {
   isEs256,

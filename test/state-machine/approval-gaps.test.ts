@@ -1,6 +1,6 @@
 /** With a cool-off for new keys people are told before they sign for how long a change locks them out. */
 import t from 'tap'
-import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { atOnce } from '../../src/base/steps.js'
 import type { ApprovalGap } from '../../src/approval/index.js'
 import { findApprovalGaps } from '../../src/risk/index.js'

@@ -1,6 +1,6 @@
 /** Passkeys and security keys in the state machine, in receipts and in the audit log (feature level 10). */
 import t from 'tap'
-import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { limits } from '../../src/approval/index.js'
 import { checkReceipt } from '../../src/audit/receipt/index.js'
 import {

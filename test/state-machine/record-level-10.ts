@@ -7,7 +7,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { envelopeToJson } from '../../src/signing/index.js'
 import {
   approve,

@@ -7,7 +7,7 @@
  */
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { limits, restoreId } from '../../src/approval/index.js'
 import { register } from '../support/state-machine/authenticators.js'
 import { textOfLog } from './record-level-1.js'

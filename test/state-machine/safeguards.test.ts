@@ -1,6 +1,6 @@
 /** Feature level 11: one key can neither block the others nor undo what they decided. */
 import t from 'tap'
-import { SoftAuthenticator } from '../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../cluster/soft-authenticator.js'
 import { limits, restoreId } from '../../src/approval/index.js'
 import { encodeDetached, verifyStrict, type Json } from '../../src/signing/index.js'
 import type { Applied, Command } from '../../src/state-machine/index.js'

@@ -8,7 +8,7 @@ import {
   type Signer,
 } from '../../../src/signing/index.js'
 import { altered } from '../../harness/forgery.js'
-import { SoftAuthenticator } from '../../harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../soft-authenticator.js'
 import type { AttackRecord } from '../attack-record.js'
 import type { Attack } from '../attack.js'
 import { refusalOf } from '../notices.js'

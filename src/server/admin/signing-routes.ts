@@ -22,7 +22,7 @@ import {
   verifyEnvelope,
   verifyPreview,
   verifyStrict,
-  whyAssertionRejected,
+  whyAssertionMisfits,
   type Envelope,
   type Json,
   type KeyDescription,
@@ -352,7 +352,7 @@ async function requireSigned(node: NodeReads, envelope: Envelope, verify: Verify
     throw new CountersignError('UNKNOWN_KEY', message, { details: { keyId: envelope.keyId } })
   }
   if (verifyEnvelope(envelope, key.publicKey, verify)) return
-  const mismatch = whyAssertionRejected(key.publicKey, envelope.signature)
+  const mismatch = whyAssertionMisfits(key.publicKey, envelope.signature)
   throw new CountersignError(
     'BAD_SIGNATURE',
     `The signature does not match the key that the message names${mismatch === null ? '' : `: ${mismatch}`}.`,

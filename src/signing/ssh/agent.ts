@@ -5,7 +5,7 @@
  */
 import { connect } from 'node:net'
 import { CountersignError } from '../../base/errors.js'
-import { whyAssertionRejected } from '../assertion.js'
+import { whyAssertionMisfits } from '../assertion.js'
 import { toBase64 } from '../base64.js'
 import type { AsyncSigner } from '../async-signer.js'
 import { decodePersonKey } from '../person-key.js'
@@ -67,7 +67,7 @@ export function agentSigner(agent: AgentOptions, key: SshKey): AsyncSigner | nul
       })
       // Verify here. Otherwise the nodes would reject a bad signature, and the error would not point to the agent.
       if (signature !== null && verifyStrict(publicKey, message, signature)) return signature
-      const misfit = signature && whyAssertionRejected(publicKey, signature)
+      const misfit = signature && whyAssertionMisfits(publicKey, signature)
       if (misfit !== null) {
         throw failure(
           `The signature of ${fingerprintOf(key)} does not count here: ${misfit}.`,

@@ -9,7 +9,7 @@ import {
   p256SignatureFromDer,
   sha256,
   toBase64,
-  whyAssertionRejected,
+  whyAssertionMisfits,
   type AuthenticatorAlgorithm,
   type KeyDescription,
 } from '../../signing/index.js'
@@ -85,7 +85,7 @@ export async function signWithPasskey(passkey: Passkey, message: Uint8Array): Pr
     authenticatorData: new Uint8Array(response.authenticatorData),
     clientData: new Uint8Array(response.clientDataJSON),
   })
-  const misfit = whyAssertionRejected(decoded(passkey).publicKey, signature)
+  const misfit = whyAssertionMisfits(decoded(passkey).publicKey, signature)
   if (misfit === null) return signature
   throw unusable(`The nodes would refuse this signature: ${misfit}. Nothing was sent.`)
 }

@@ -1,6 +1,6 @@
 /** Founders compare one code, so `genesis` has to show everything that the code stands for. */
 import t from 'tap'
-import { SoftAuthenticator } from '../../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
 import { genesisDocument } from '../../../src/approval/genesis.js'
 import { featureLevelMax, type Genesis, type PersonKey } from '../../../src/approval/index.js'
 import { genesisLines } from '../../../src/cli/present/genesis-sheet.js'

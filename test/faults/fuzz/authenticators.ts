@@ -1,6 +1,6 @@
 /** Fuzz targets for the keys and signatures of passkeys and security keys. */
 import assert from 'node:assert/strict'
-import { SoftAuthenticator } from '../../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
 import { authenticatorAlgorithms } from '../../../src/signing/assertion.js'
 import {
   decodeAssertion,

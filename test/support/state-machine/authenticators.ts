@@ -1,5 +1,5 @@
 /** People with passkeys and security keys in addition to their key files. */
-import { SoftAuthenticator } from '../../../cluster/harness/soft-authenticator.js'
+import { SoftAuthenticator } from '../../../cluster/soft-authenticator.js'
 import type { PersonKey } from '../../../src/approval/index.js'
 import type { Signer } from '../../../src/signing/index.js'
 import type { Applied } from '../../../src/state-machine/index.js'
