@@ -1,4 +1,4 @@
-/** Text in columns. Kept apart from terminal-text.ts, which every command loads, because string-width is slow to load. */
+/** Text in columns. Separate from terminal-text.ts, which every command loads, because string-width loads slowly. */
 import stringWidth from 'string-width'
 
 /**

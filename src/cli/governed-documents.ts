@@ -72,10 +72,7 @@ export async function readNodes(
   options: { readonly signal?: AbortSignal } = {},
 ): Promise<readonly GenesisNode[]> {
   const { value: entries } = await client.list('/sys/nodes/', options)
-  const ops = entries.flatMap(({ path, content }): Op[] =>
-    content.kind === 'value' ? [{ action: 'put', path, value: content.value }] : [],
-  )
-  const decoded = decodeDocuments(ops)
+  const decoded = decodeDocuments(entries.flatMap(putOf))
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   return decoded.documents.flatMap((document) =>
     document.kind === 'node' && document.value !== 'deleted' ? [document.value] : [],

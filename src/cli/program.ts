@@ -9,7 +9,7 @@ import { defineCommand, defineLater } from './command-module.js'
 import { toExitCode, usage } from '../base/failures.js'
 import { helpLayout } from './layout/fit-help.js'
 import { createOutput } from './output.js'
-import { createSession, type Session } from './session.js'
+import { createSession, commandName, type Session } from './session.js'
 import { addSharedOptions } from './shared-options.js'
 import {
   refuseOptionAsValue,
@@ -102,7 +102,7 @@ function createProgram(
 
   function nameWhatRuns(parent: Command): void {
     parent.hook('preSubcommand', async (_, command) => {
-      running.command = nameOf(command)
+      running.command = commandName(command)
       await defineCommand(command)
       if (parent !== program) refuseOptionsOfParent(parent)
       refuseOptionAsValue(command, program, argv)
@@ -163,11 +163,6 @@ function wordsOf(argv: readonly string[]): string {
 /** Rewrites `help propose` to `propose --help`, which loads the command's file. */
 function helpAsOption(argv: readonly string[]): string[] {
   return argv[0] === 'help' && argv.length > 1 ? [...argv.slice(1), '--help'] : [...argv]
-}
-
-function nameOf(command: Command): string {
-  const parent = command.parent
-  return parent?.parent == null ? command.name() : `${nameOf(parent)} ${command.name()}`
 }
 
 function capital(text: string): string {

@@ -24,7 +24,7 @@ export interface Session {
   /** The cluster folder. It may not exist yet. */
   readonly directory: string
   /** ` --dir <dir>` to append to suggested commands. Empty if the user did not give `--dir`. */
-  readonly dirAgain: string
+  readonly dirOption: string
   readonly options: SharedOptions
   /** Reads genesis, the cluster id and the addresses. The result is cached. */
   readonly cluster: () => Promise<ClusterDirectory>
@@ -46,6 +46,10 @@ export interface Session {
   readonly eachNodeMs: number
   /** True if `--timeout` was given explicitly. */
   readonly isTimeoutGiven: boolean
+  /** The value of `--timeout`. */
+  readonly timeoutMs: () => number
+  /** Aborts `stop` when the user interrupts the command. `done` removes the signal listeners. */
+  readonly abortOnInterrupt: () => { readonly stop: AbortController; readonly done: () => void }
   /** Asks for confirmation at the terminal, unless `--yes` is given. Without a terminal, `--yes` is required. */
   readonly confirm: (question: string) => Promise<void>
   /** Resolves a path against the working directory. */
@@ -62,9 +66,9 @@ export interface ClientNeeds {
   /** Accept the local state of any node or edge. */
   readonly local?: boolean
   /** A revoked key is an error. Without this, the read goes on anonymously, with a warning. */
-  readonly asItself?: boolean
+  readonly requireIdentity?: boolean
   /** Read only public data, without opening a key. */
-  readonly asNobody?: boolean
+  readonly anonymous?: boolean
 }
 
 export function createSession(
@@ -95,7 +99,7 @@ export function createSession(
     environment,
     output,
     directory,
-    dirAgain: options.dir === undefined ? '' : ` --dir ${shellWord(options.dir)}`,
+    dirOption: options.dir === undefined ? '' : ` --dir ${shellWord(options.dir)}`,
     options,
     resolve,
     cluster: () => (cluster ??= readCluster()),
@@ -114,6 +118,14 @@ export function createSession(
       const { person, signer } = await session.signer()
       const { clusterId } = await session.cluster()
       return { clusterId, person, keyId: signer.keyId }
+    },
+    timeoutMs: () => parseTime(options.timeout ?? '10s'),
+    abortOnInterrupt() {
+      const stop = new AbortController()
+      const done = environment.onInterrupt(() => {
+        stop.abort()
+      })
+      return { stop, done }
     },
     isTimeoutGiven,
     eachNodeMs: isTimeoutGiven ? parseTime(options.timeout ?? '') : silentNodeMs,
@@ -148,8 +160,8 @@ export function createSession(
 
   // Imported lazily, because help and completion need neither documents nor signatures.
   async function readCluster(): Promise<ClusterDirectory> {
-    const { readMaterial } = await import('./read-material.js')
-    return readMaterial(environment, directory)
+    const { readClusterFolder } = await import('./local-files.js')
+    return readClusterFolder(environment, directory)
   }
 
   async function readAs(
@@ -190,11 +202,11 @@ export function createSession(
   }
 
   async function connect(needs: ClientNeeds): Promise<CountersignClient> {
-    const { proven, local = false, asItself = false, asNobody = false } = needs
+    const { proven, local = false, requireIdentity = false, anonymous = false } = needs
     const known = await session.cluster()
-    const reader = asNobody
+    const reader = anonymous
       ? {}
-      : await readAs(known.clusterId, asItself ? { isRequired: true } : { notCounted })
+      : await readAs(known.clusterId, requireIdentity ? { isRequired: true } : { notCounted })
     const trust = { genesis: known.genesisBytes, restores: known.restores }
     return dial({ local, ...reader, ...(proven && { trust }) })
   }
@@ -204,7 +216,7 @@ export function createSession(
     return environment.connect({
       addresses: options.address ?? known.nodes.map((node) => node.client),
       ca: known.caNow,
-      deadlineMs: parseTime(options.timeout ?? '10s'),
+      deadlineMs: session.timeoutMs(),
       clusterAhead: warnAhead,
       ...how,
     })
@@ -217,7 +229,7 @@ function nonEmpty(text: string | undefined): string | undefined {
   return text === '' ? undefined : text
 }
 
-function commandName(command: Command): string {
+export function commandName(command: Command): string {
   const names: string[] = []
   for (let at = command; at.parent !== null; at = at.parent) names.unshift(at.name())
   return names.join(' ')

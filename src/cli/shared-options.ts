@@ -111,7 +111,7 @@ export function parseStage(given: string): Stage {
 }
 
 /** Parses `name=value`. Both parts are trimmed, because no unit has a label with surrounding spaces. */
-export function parseLabel(text: string): Label {
+function parseLabel(text: string): Label {
   const [name = '', ...value] = normalizeSigns(text).split('=')
   if (name.trim() !== '' && value.length > 0) {
     return { name: name.trim(), value: value.join('=').trim() }
@@ -137,3 +137,12 @@ export const restoreOption = [
   "believe this restore of the cluster; get its name from the cluster's operators (repeatable)",
   gather,
 ] as const
+
+export function levelOption(): Option {
+  const what = 'signed by one node, by a majority of the nodes, or also by external witnesses'
+  return new Option('--level <level>', what).choices(['promised', 'certified', 'witnessed'])
+}
+
+export function provenOption(): Option {
+  return new Option('--proven', 'accept only values whose receipt is valid for genesis.json')
+}

@@ -8,7 +8,7 @@ import {
   ExportFile,
   openLogSource,
 } from '../../client/audit-log/index.js'
-import { servedLogOf } from './trust.js'
+import { newestLogUrl } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
@@ -57,7 +57,7 @@ async function write(session: Session, place: string | undefined, options: Optio
   if (out === undefined && output.json)
     throw usage('With --json the export must go to a file.', 'Add --out <file>.')
   const first = indexIn(options.from ?? '0')
-  const log = place ?? (await servedLogOf(session, new AbortController().signal))
+  const log = place ?? (await newestLogUrl(session, new AbortController().signal))
   const source = await openLogSource(log, resolve)
   const { size, origin } = source.signed.checkpoint
   const { line } = exportFormats[format]

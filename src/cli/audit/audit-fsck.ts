@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { shortOrigin } from '../../audit/index.js'
 import { toHex } from '../../signing/index.js'
 import { checkTiles } from '../../storage/index.js'
-import { mirrorOr, policyOr } from './trust.js'
+import { resolveMirror, resolveTrustPolicy } from './trust.js'
 import {
   accepted,
   cosignatureJson,
@@ -21,8 +21,8 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (named: string | undefined, options: { readonly policy?: string }) => {
       const session = open()
       const { output } = session
-      const policy = await policyOr(session, options.policy, { isOnline: false })
-      const mirror = await openMirror(mirrorOr(session, named))
+      const policy = await resolveTrustPolicy(session, options.policy, { isOnline: false })
+      const mirror = await openMirror(resolveMirror(session, named))
       const directory = named ?? mirror.directory
       const { checkpoint, tiles } = mirror
       const { findings, cosignatures } = accepted(mirror, policy, `${directory}/checkpoint`)

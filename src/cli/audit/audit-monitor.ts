@@ -4,7 +4,7 @@ import { shortOrigin } from '../../audit/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { toHex } from '../../signing/index.js'
 import { LogMirror } from '../../storage/index.js'
-import { mirrorOr, policyOr, servedLogOf } from './trust.js'
+import { resolveMirror, resolveTrustPolicy, newestLogUrl } from './trust.js'
 import {
   everySecondsMax,
   followOnce,
@@ -70,17 +70,17 @@ async function monitor(
   const { output, environment } = session
   if (options.once !== true) environment.outliveOutput()
   const stop = new AbortController()
-  const policy = await policyOr(session, options.policy, { isOnline: true })
-  const url = named ?? (await servedLogOf(session, stop.signal))
-  const mirror = await LogMirror.open(mirrorOr(session, options.mirror))
+  const policy = await resolveTrustPolicy(session, options.policy, { isOnline: true })
+  const url = named ?? (await newestLogUrl(session, stop.signal))
+  const mirror = await LogMirror.open(resolveMirror(session, options.mirror))
   const done = environment.onInterrupt(() => {
     stop.abort()
   })
   const { signal } = stop
   try {
-    sayStarted(output, url, mirror)
+    printStarted(output, url, mirror)
     const client = new LogClient({ url, signal, wait })
-    const look = (): Promise<Round> =>
+    const checkOnce = (): Promise<Round> =>
       followOnce({
         client,
         mirror,
@@ -93,8 +93,8 @@ async function monitor(
           if (output.json) output.result({ event: 'fetching', ...fetched }, () => [])
         }),
       })
-    if (options.once === true) sayRound(output, await look())
-    else await checkRepeatedly(output, look, (options.every ?? 60) * 1000, signal)
+    if (options.once === true) printRound(output, await checkOnce())
+    else await checkRepeatedly(output, checkOnce, (options.every ?? 60) * 1000, signal)
   } catch (thrown) {
     if (!signal.aborted || thrown instanceof CountersignError) throw thrown
   } finally {
@@ -107,15 +107,16 @@ async function monitor(
 /** Checks the log periodically until interrupted, or until an error occurs that a retry cannot fix. */
 async function checkRepeatedly(
   output: Output,
-  look: () => Promise<Round>,
+  checkOnce: () => Promise<Round>,
   everyMs: number,
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
     try {
-      sayRound(output, await look())
+      printRound(output, await checkOnce())
     } catch (thrown) {
-      if (!(thrown instanceof CountersignError) || !passing.includes(thrown.code)) throw thrown
+      if (!(thrown instanceof CountersignError) || !transientCodes.includes(thrown.code))
+        throw thrown
       output.warn(`${thrown.code}: ${escapeLine(thrown.message)}`)
       const event = thrown.code === 'LOG_UNAVAILABLE' ? 'unavailable' : 'refused'
       if (output.json) output.result({ event, error: failureJson(thrown) }, () => [])
@@ -125,14 +126,16 @@ async function checkRepeatedly(
 }
 
 /** Errors that mean neither damage nor a contradiction, so the next checkpoint may be valid. */
-const passing: readonly ErrorCode[] = [
-  ...(['LOG_UNAVAILABLE', 'CHECKPOINT_MALFORMED'] as const),
-  ...(['CHECKPOINT_INVALID', 'CHECKPOINT_UNDECIDED'] as const),
+const transientCodes: readonly ErrorCode[] = [
+  'LOG_UNAVAILABLE',
+  'CHECKPOINT_MALFORMED',
+  'CHECKPOINT_INVALID',
+  'CHECKPOINT_UNDECIDED',
 ]
 
 const wait = (ms: number, signal: AbortSignal): Promise<void> => delay(ms, undefined, { signal })
 
-function sayStarted(output: Output, url: string, { directory, held }: LogMirror): void {
+function printStarted(output: Output, url: string, { directory, held }: LogMirror): void {
   const origin = held?.checkpoint.origin ?? null
   const size = held === null ? null : String(held.checkpoint.size)
   output.result({ event: 'started', url, mirror: directory, origin, size }, () => [
@@ -142,7 +145,7 @@ function sayStarted(output: Output, url: string, { directory, held }: LogMirror)
   ])
 }
 
-function sayRound(output: Output, { from, checkpoint }: Round): void {
+function printRound(output: Output, { from, checkpoint }: Round): void {
   const { origin, size, root } = checkpoint
   const facts = { origin, from: String(from), size: String(size), root: toHex(root) }
   if (from === size) {

@@ -10,7 +10,7 @@ import { parseTrustPolicy, renderTrustPolicy, type TrustPolicy } from '../../aud
 import { policyOfNodes, type RestoreDocument } from '../../audit/receipt/index.js'
 import { decodeVerifierKey, verifyStrict, type VerifierKey } from '../../signing/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { genesisOr } from './trust.js'
+import { resolveGenesis } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { readRestoreFile } from '../../provisioning/index.js'
@@ -34,18 +34,19 @@ export function define(command: Command, open: OpenSession): void {
     .action(async ({ genesis: file, restore, witness: keys = [] }: Options) => {
       const session = open()
       const { output, resolve } = session
-      const decoded = decodeGenesis(await genesisOr(session, file))
+      const decoded = decodeGenesis(await resolveGenesis(session, file))
       if (decoded.kind === 'refused') throw badInput(`${file ?? ''}: ${decoded.refusal.message}`)
       const { genesis, clusterId } = decoded
       const named = file === undefined ? (await session.cluster()).restores : []
-      const begun = restore === undefined ? null : await begunBy(resolve(restore), decoded, named)
+      const restored =
+        restore === undefined ? null : await readTrustedRestore(resolve(restore), decoded, named)
       const ofNodes = policyOfNodes(
-        originOf(genesis, clusterId, begun?.body.epoch),
-        begun?.body.nodes ?? genesis.nodes,
+        originOf(genesis, clusterId, restored?.body.epoch),
+        restored?.body.nodes ?? genesis.nodes,
       )
       const policy = renderTrustPolicy({
-        ...(keys.length === 0 ? ofNodes : withOutsiders(ofNodes, keys)),
-        ...(begun && { restores: [begun.name] }),
+        ...(keys.length === 0 ? ofNodes : withExternalWitnesses(ofNodes, keys)),
+        ...(restored && { restores: [restored.name] }),
       })
       // The parser refuses two witnesses with the same key, and a witness that has the key of a node.
       const read = parseTrustPolicy(new TextEncoder().encode(policy))
@@ -69,7 +70,7 @@ cluster's operators.`
  * Reads a restore document. `named` lists the restores that the cluster folder trusts. Any other restore needs enough
  * signers from genesis, or this throws NOT_APPROVED.
  */
-async function begunBy(
+async function readTrustedRestore(
   file: string,
   cluster: { readonly genesis: Genesis; readonly clusterId: string },
   named: readonly string[],
@@ -88,12 +89,12 @@ async function begunBy(
 }
 
 /** Also requires a majority of the external witnesses, as a node does before it reports a checkpoint as witnessed. */
-function withOutsiders(nodes: TrustPolicy, texts: readonly string[]): TrustPolicy {
-  const outsiders = new Map(texts.map((text, at) => [`outside-${at + 1}`, keyOf(text)]))
-  const members = [...outsiders.keys()]
+function withExternalWitnesses(nodes: TrustPolicy, texts: readonly string[]): TrustPolicy {
+  const external = new Map(texts.map((text, at) => [`outside-${at + 1}`, keyOf(text)]))
+  const members = [...external.keys()]
   return {
     ...nodes,
-    witnesses: new Map([...nodes.witnesses, ...[...outsiders].map(asWitness)]),
+    witnesses: new Map([...nodes.witnesses, ...[...external].map(asWitness)]),
     groups: new Map([
       ...nodes.groups,
       ['outside', { threshold: Math.floor(members.length / 2) + 1, members }],

@@ -7,7 +7,7 @@ import {
   type InclusionProof,
 } from '../../audit/index.js'
 import { toBase64, toHex } from '../../signing/index.js'
-import { genesisOr, mirrorOr } from './trust.js'
+import { resolveGenesis, resolveMirror } from './trust.js'
 import {
   consistencyIn,
   inclusionIn,
@@ -49,7 +49,7 @@ export function define(command: Command, open: OpenSession): void {
       if ((index === undefined) === (consistency === undefined)) {
         throw usage('Give either --index or --consistency.')
       }
-      const mirror = await openMirror(mirrorOr(session, directory))
+      const mirror = await openMirror(resolveMirror(session, directory))
       if (options.state !== undefined) return proveStateAt(session, mirror, options)
       if (index !== undefined) await proveEntry(session, mirror, index, options)
       else await proveGrowth(session, mirror, options)
@@ -78,7 +78,7 @@ async function proveStateAt(
   const { record, text } = await proveState(mirror, mirroredLog(mirror), {
     path,
     index,
-    genesis: await genesisOr(session, genesis),
+    genesis: await resolveGenesis(session, genesis),
     onTaken: (leaves) => {
       output.progress(`${leaves} leaves replayed`)
     },

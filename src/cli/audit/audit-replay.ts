@@ -4,7 +4,7 @@ import { whyNotTrusted } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { LogReplay } from '../../state-machine/index.js'
 import { toHex } from '../../signing/index.js'
-import { genesisOr, servedLogOf } from './trust.js'
+import { resolveGenesis, newestLogUrl } from './trust.js'
 import {
   openLogSource,
   replayLog,
@@ -33,17 +33,17 @@ export function define(command: Command, open: OpenSession): void {
     .action(async (named: string | undefined, options: Options) => {
       const session = open()
       const { output } = session
-      const genesis = await genesisOr(session, options.genesis)
+      const genesis = await resolveGenesis(session, options.genesis)
       const ofFolder = options.genesis === undefined ? (await session.cluster()).restores : []
       const restores = [...ofFolder, ...restoreNames(options.restore)]
-      const place = named ?? (await servedLogOf(session, new AbortController().signal))
+      const place = named ?? (await newestLogUrl(session, new AbortController().signal))
       const source = await openLogSource(place, session.resolve)
       const { size } = source.signed.checkpoint
       const replayed = await replayLog(source, genesis, (leaves) => {
         output.progress(`${leaves} of ${size} leaves`)
       })
       const { replay } = replayed
-      const undecided = replayed.undecided ?? whyUnfounded(replay, restores)
+      const undecided = replayed.undecided ?? whyRestoreUntrusted(replay, restores)
       const result = resultOf(source, replay, undecided)
       if (undecided !== null) {
         output.note(...linesOf(replay))
@@ -69,7 +69,7 @@ Exit codes:
  * Returns why the log's restore is not trusted, or null. A restore needs explicit trust because its signers can put
  * anything into the state.
  */
-function whyUnfounded({ epoch }: LogReplay, restores: readonly string[]): string | null {
+function whyRestoreUntrusted({ epoch }: LogReplay, restores: readonly string[]): string | null {
   if (epoch === null || restores.includes(epoch.name)) return null
   return whyNotTrusted(epoch.name, 'option')
 }

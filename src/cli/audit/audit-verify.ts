@@ -25,14 +25,13 @@ import {
   provenStateLine,
   reasonOf,
 } from '../../client/audit-log/index.js'
-import { genesisOr, policyOr, trustOr } from './trust.js'
+import { resolveGenesis, resolveTrustPolicy, resolveTrust } from './trust.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
 import { readBytes, readJsonBytes } from '../../formats/index.js'
-import { levelOption } from '../receipt/options.js'
+import { levelOption, restoreOption } from '../shared-options.js'
 import type { Session } from '../session.js'
-import { restoreOption } from '../shared-options.js'
 
 interface Options {
   readonly policy?: string
@@ -86,7 +85,7 @@ async function verifyReceipt(session: Session, file: File, options: Options): Pr
       'Use only `--genesis genesis.json` or only `--policy <file>`.',
     )
   }
-  const trust = await trustOr(session, options)
+  const trust = await resolveTrust(session, options)
   const { result, lines, failure } = checkNamedFile(file, trust, level)
   const { output } = session
   if (failure !== null) {
@@ -108,11 +107,11 @@ async function verifyDivergence(session: Session, { name, bytes }: File, options
     )
   }
   const { output } = session
-  const report = checkDivergence(bytes, await genesisOr(session, genesis))
+  const report = checkDivergence(bytes, await resolveGenesis(session, genesis))
   const lines = report.findings.map(findingLine)
   if (report.verdict !== 'valid') {
     output.note(...lines)
-    throw new CountersignError(failureCodes[report.verdict], sentenceOf(name, report), {
+    throw new CountersignError(failureCodes[report.verdict], failureMessage(name, report), {
       details: { ...report },
     })
   }
@@ -129,7 +128,7 @@ async function verifyState(session: Session, file: File, options: Options): Prom
   const { proof, report } = checkStateFile(session.resolve(file.name), file.bytes, trusted)
   const { path, record, leaf, inclusion } = proof
   const result = { ...resultOf(inclusion, report, leafHash(leaf)), path, record }
-  sayReport(session, file.name, { report, result, lines: () => [provenStateLine(proof)] })
+  printReport(session, file.name, { report, result, lines: () => [provenStateLine(proof)] })
 }
 
 async function verifyProof(
@@ -148,7 +147,7 @@ async function verifyProof(
   }
   const hash = leaf === undefined ? null : leafHash(await readJsonBytes(session.resolve(leaf)))
   const report = checkProof(proof.value, trusted, hash)
-  sayReport(session, name, { report, result: resultOf(proof.value, report, hash) })
+  printReport(session, name, { report, result: resultOf(proof.value, report, hash) })
 }
 
 async function trustedBy(session: Session, { policy, genesis, level }: Options) {
@@ -158,23 +157,23 @@ async function trustedBy(session: Session, { policy, genesis, level }: Options) 
       'Use `--policy <file>`.',
     )
   }
-  return policyOr(session, policy, { isOnline: false })
+  return resolveTrustPolicy(session, policy, { isOnline: false })
 }
 
 /** Prints the report, or throws if the file is not valid. `lines` is called only for a valid file. */
-function sayReport(
+function printReport(
   { output }: Session,
   name: string,
-  said: {
+  outcome: {
     readonly report: ProofReport
     readonly result: object
     readonly lines?: () => readonly string[]
   },
 ): void {
-  const { report, result, lines = () => [] } = said
+  const { report, result, lines = () => [] } = outcome
   if (report.verdict !== 'valid') {
     output.note(...report.findings.map(findingLine))
-    throw new CountersignError(failureCodes[report.verdict], sentenceOf(name, report), {
+    throw new CountersignError(failureCodes[report.verdict], failureMessage(name, report), {
       details: { ...result },
     })
   }
@@ -209,7 +208,7 @@ function resultOf(
   }
 }
 
-function sentenceOf(
+function failureMessage(
   file: string,
   {
     verdict,

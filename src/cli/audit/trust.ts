@@ -20,9 +20,12 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
 /** Returns the trusted genesis document: `--genesis`, or else the one in the cluster folder. */
-export async function genesisOr(session: Session, file: string | undefined): Promise<Uint8Array> {
+export async function resolveGenesis(
+  session: Session,
+  file: string | undefined,
+): Promise<Uint8Array> {
   if (file !== undefined) return readJsonBytes(session.resolve(file))
-  const { genesisBytes } = await folderFor(session, '--genesis <file>')
+  const { genesisBytes } = await requireClusterFolder(session, '--genesis <file>')
   session.output.note(`Trusting ${escapeLine(path.join(session.directory, 'genesis.json'))}`)
   return genesisBytes
 }
@@ -34,7 +37,7 @@ export interface TrustFlags {
 }
 
 /** Trusts `--policy`, else `--genesis`, else the cluster folder. The folder's restores count only in the last case. */
-export async function trustOr(session: Session, flags: TrustFlags): Promise<Trust> {
+export async function resolveTrust(session: Session, flags: TrustFlags): Promise<Trust> {
   const { genesis, policy, restore } = flags
   if (policy !== undefined) {
     const trust = {
@@ -43,7 +46,7 @@ export async function trustOr(session: Session, flags: TrustFlags): Promise<Trus
     } as const
     return withRestores(trust, restore)
   }
-  const trust = trustInGenesis(await genesisOr(session, genesis))
+  const trust = trustInGenesis(await resolveGenesis(session, genesis))
   return withRestores(
     genesis === undefined ? trustInFolder(await session.cluster()) : trust,
     restore,
@@ -54,13 +57,13 @@ export async function trustOr(session: Session, flags: TrustFlags): Promise<Trus
  * Returns the trust policy: `--policy`, or else a majority of the founding nodes. With `isOnline` it is a majority of
  * the current nodes if a node is reachable. That node's answer is verified against genesis.
  */
-export async function policyOr(
+export async function resolveTrustPolicy(
   session: Session,
   file: string | undefined,
   { isOnline }: { readonly isOnline: boolean },
 ): Promise<TrustPolicy> {
   if (file !== undefined) return readTrustPolicy(session.resolve(file))
-  const { genesis, clusterId } = await folderFor(session, '--policy <file>')
+  const { genesis, clusterId } = await requireClusterFolder(session, '--policy <file>')
   const { output, directory } = session
   const by = escapeLine(path.join(directory, 'genesis.json'))
   if (isOnline) {
@@ -79,9 +82,9 @@ export async function policyOr(
 }
 
 /** Returns the log URL of the node with the largest checkpoint, because other nodes may be partitioned. */
-export async function servedLogOf(session: Session, signal: AbortSignal): Promise<string> {
-  const { nodes } = await folderFor(session, 'the address of a log')
-  let away: unknown = usage('The cluster has no node to ask.', 'Give the address of a log.')
+export async function newestLogUrl(session: Session, signal: AbortSignal): Promise<string> {
+  const { nodes } = await requireClusterFolder(session, 'the address of a log')
+  let lastError: unknown = usage('The cluster has no node to ask.', 'Give the address of a log.')
   const wait = (): Promise<void> => Promise.resolve()
   // After the first answer, the other nodes get only `eachNodeMs` more.
   const late = new AbortController()
@@ -103,7 +106,7 @@ export async function servedLogOf(session: Session, signal: AbortSignal): Promis
         return [{ url, size }]
       } catch (thrown) {
         signal.throwIfAborted()
-        away = thrown
+        lastError = thrown
         return []
       }
     }),
@@ -111,16 +114,16 @@ export async function servedLogOf(session: Session, signal: AbortSignal): Promis
     clearTimeout(timer)
   })
   const [newest] = shown.flat().sort((a, b) => Number(b.size - a.size))
-  if (newest === undefined) throw away
+  if (newest === undefined) throw lastError
   return newest.url
 }
 
 /** Returns the mirror folder: `given`, or else the default of `audit monitor`. */
-export function mirrorOr({ directory, resolve }: Session, given: string | undefined): string {
+export function resolveMirror({ directory, resolve }: Session, given: string | undefined): string {
   return given === undefined ? path.join(directory, 'mirror') : resolve(given)
 }
 
-async function folderFor(session: Session, missing: string): Promise<ClusterDirectory> {
+async function requireClusterFolder(session: Session, missing: string): Promise<ClusterDirectory> {
   const { directory } = session
   if (existsSync(path.join(directory, 'cluster.json'))) return session.cluster()
   throw usage(

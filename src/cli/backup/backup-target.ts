@@ -10,7 +10,6 @@ import type { CountersignClient } from '../../client/index.js'
 import { checkpointIn } from '../../client/audit-log/index.js'
 import { trustedLogAt, type TrustedLog } from '../audit/trust.js'
 import type { Session } from '../session.js'
-import { parseTime } from '../../base/time-text.js'
 
 export interface NodeAnswer extends TrustedLog {
   readonly nodeId: string
@@ -32,9 +31,9 @@ export interface BackupTarget {
 
 /** How long to wait for the remaining nodes once enough have answered. */
 const graceMs = 1_000
-const againMs = 200
+const retryMs = 200
 
-export interface TargetWish {
+export interface TargetRequest {
   /** Overrides the policy of the current nodes. */
   readonly given: TrustedLog | undefined
   /** If true, one answer is enough. */
@@ -43,7 +42,7 @@ export interface TargetWish {
 }
 
 /** Asks all nodes for their checkpoints, for at most `--timeout`. */
-export async function askNodes(session: Session, wish: TargetWish): Promise<BackupTarget> {
+export async function askNodes(session: Session, request: TargetRequest): Promise<BackupTarget> {
   const { nodes } = await session.cluster()
   const addresses = new Set([
     ...(session.options.address ?? []),
@@ -57,16 +56,16 @@ export async function askNodes(session: Session, wish: TargetWish): Promise<Back
     const missing = voters.filter((id) => found.get(id)?.isCurrent !== true)
     return { answers, missing: missing.length * 2 < voters.length ? null : missing, failure }
   }
-  const isEnough = (): boolean => (wish.isAdvisory ? found.size > 0 : target().missing === null)
+  const isEnough = (): boolean => (request.isAdvisory ? found.size > 0 : target().missing === null)
 
   const over = new AbortController()
-  const signal = AbortSignal.any([wish.signal, over.signal])
+  const signal = AbortSignal.any([request.signal, over.signal])
   const end = (): void => {
     over.abort()
   }
-  const timers = [setTimeout(end, parseTime(session.options.timeout ?? '10s'))]
+  const timers = [setTimeout(end, session.timeoutMs())]
   const askAt = async (address: string): Promise<void> => {
-    const node = await nodeAt(session, address, { ...wish, signal })
+    const node = await connectTo(session, address, { ...request, signal })
     while (!signal.aborted) {
       const answer = await node.ask().catch((thrown: unknown) => {
         if (!(thrown instanceof CountersignError)) throw thrown
@@ -76,7 +75,7 @@ export async function askNodes(session: Session, wish: TargetWish): Promise<Back
       if (answer !== null) found.set(answer.nodeId, answer)
       if (isEnough()) timers.push(setTimeout(end, graceMs))
       if (answer?.isCurrent === true || isEnough()) break
-      await pause(againMs, signal)
+      await pause(retryMs, signal)
     }
     node.close()
   }
@@ -86,7 +85,7 @@ export async function askNodes(session: Session, wish: TargetWish): Promise<Back
     end()
     for (const timer of timers) clearTimeout(timer)
   }
-  wish.signal.throwIfAborted()
+  request.signal.throwIfAborted()
   return target()
 }
 
@@ -103,21 +102,21 @@ export async function dialNode(
     trust: { genesis, restores },
     local: true,
     nodeCertified,
-    deadlineMs: parseTime(session.options.timeout ?? '10s'),
+    deadlineMs: session.timeoutMs(),
   })
 }
 
-interface AskedNode {
+interface NodeConnection {
   /** Resolves to null if the peer is not certified as exactly one node. */
   readonly ask: () => Promise<NodeAnswer | null>
   readonly close: () => void
 }
 
-async function nodeAt(
+async function connectTo(
   session: Session,
   address: string,
-  { given, signal }: TargetWish,
-): Promise<AskedNode> {
+  { given, signal }: TargetRequest,
+): Promise<NodeConnection> {
   // A node counts only under the name in its certificate.
   const names = new Set<string | null>()
   const client = await dialNode(session, address, (nodeId) => names.add(nodeId))

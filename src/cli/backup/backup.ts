@@ -9,7 +9,7 @@ import { copyLog, logFolder, writeClusterFiles, type CopiedLog } from '../../pro
 import { askNodes, dialNode, type BackupTarget } from './backup-target.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled } from '../../base/failures.js'
-import { distanceText, parseTime, timeText } from '../../base/time-text.js'
+import { distanceText, timeText } from '../../base/time-text.js'
 import type { Session } from '../session.js'
 import { progressLine } from '../audit/progress.js'
 
@@ -26,10 +26,7 @@ export function define(command: Command, open: OpenSession): void {
     .addHelpText('after', remarks)
     .action(async (folder: string, options: Options) => {
       const session = open()
-      const stop = new AbortController()
-      const done = session.environment.onInterrupt(() => {
-        stop.abort()
-      })
+      const { stop, done } = session.abortOnInterrupt()
       try {
         await backUp(session, session.resolve(folder), options, stop.signal)
       } catch (thrown) {
@@ -49,7 +46,7 @@ If it is interrupted, run it again to continue.
 A backup contains no private keys. A restore needs the CA's key (ca.key.pem):
 keep that separately, offline.`
 
-const nobodyAsked: BackupTarget = { answers: [], missing: [], failure: null }
+const noAnswers: BackupTarget = { answers: [], missing: [], failure: null }
 
 async function backUp(
   session: Session,
@@ -63,7 +60,7 @@ async function backUp(
     options.policy === undefined ? undefined : await logOfPolicy(session, options.policy)
   const isAdvisory = from !== undefined
   const target =
-    isAdvisory && given ? nobodyAsked : await askNodes(session, { given, isAdvisory, signal })
+    isAdvisory && given ? noAnswers : await askNodes(session, { given, isAdvisory, signal })
   const [newest] = target.answers
   const log = newest ?? given
   if (log === undefined) throw target.failure ?? noNode()
@@ -71,10 +68,9 @@ async function backUp(
   const nodes = cluster.nodes.toSorted((a, b) => order.indexOf(b.id) - order.indexOf(a.id))
   await mkdir(backup, { recursive: true, mode: 0o700 })
   await writeClusterFiles(backup, cluster)
-  const timeout = session.isTimeoutGiven ? session.options.timeout : undefined
   const copied = await copyLog({
     cluster,
-    timeoutMs: timeout === undefined ? undefined : parseTime(timeout),
+    timeoutMs: session.isTimeoutGiven ? session.timeoutMs() : undefined,
     dial: (address) => dialNode(session, address),
     wallMs: () => session.environment.wallMs(),
     onProgress: progressLine(session),

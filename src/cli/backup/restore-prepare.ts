@@ -100,18 +100,18 @@ export function define(command: Command, open: OpenSession): void {
       const cluster = await session.cluster()
       const ended = await loadSource(session, options)
       const used = new Set([...ended.records].map(([key]) => key))
-      const again = places.find(({ id }) => used.has(`node/${id}`))
-      if (again !== undefined) {
+      const reused = places.find(({ id }) => used.has(`node/${id}`))
+      if (reused !== undefined) {
         throw usage(
-          `The node id ${again.id} was already used in this cluster.`,
+          `The node id ${reused.id} was already used in this cluster.`,
           'Choose an id that was never used before.',
         )
       }
       output.progress('checking whether the old nodes still run')
       const living = await livingNodes(ended, cluster)
       const old = oldCluster(living, options)
-      const said = stateOldCluster(reason, old)
-      if (Buffer.byteLength(said) > limits.recoveryReasonBytesMax)
+      const fullReason = stateOldCluster(reason, old)
+      if (Buffer.byteLength(fullReason) > limits.recoveryReasonBytesMax)
         throw usage('The reason is too long.', 'Shorten --reason.')
       const nodes: GenesisNode[] = []
       for (const place of places) {
@@ -124,7 +124,7 @@ export function define(command: Command, open: OpenSession): void {
             'Choose another id for this node.',
           )
         }
-        const wanted: AddedNodeRequest = {
+        const nodeRequest: AddedNodeRequest = {
           cluster,
           place,
           owner: 'restored',
@@ -143,22 +143,24 @@ export function define(command: Command, open: OpenSession): void {
         const { request } = place
         if (request !== undefined) output.note(requestLine(request))
         nodes.push(
-          await (request === undefined ? addedNode(wanted) : enrolledNode(wanted, request)),
+          await (request === undefined
+            ? addedNode(nodeRequest)
+            : enrolledNode(nodeRequest, request)),
         )
       }
       const at = environment.wallMs()
-      const wish = {
+      const epoch = {
         nodes: nodes.sort((a, b) => compareCodeUnits(a.id, b.id)),
-        reason: said,
+        reason: fullReason,
         term: ended.term + 1,
         at,
       }
-      const goesOn = planEpoch(ended, wish)
-      const isAhead = goesOn.logTime > at + clocksDifferMs
-      const body = isAhead ? planEpoch(ended, { ...wish, logTime: at }) : goesOn
+      const continued = planEpoch(ended, epoch)
+      const isAhead = continued.logTime > at + clocksDifferMs
+      const body = isAhead ? planEpoch(ended, { ...epoch, logTime: at }) : continued
       if (isAhead) {
         output.warn(
-          `the old cluster's time was ${aheadText(goesOn.logTime, at)} ahead of this machine's clock. The new cluster starts at ${momentText(at)}. Check that this time is correct.`,
+          `the old cluster's time was ${aheadText(continued.logTime, at)} ahead of this machine's clock. The new cluster starts at ${momentText(at)}. Check that this time is correct.`,
         )
       }
       const signed = unsigned(body)

@@ -104,7 +104,7 @@ function refuseFuture({ at, logTime }: RecoverBody, nowMs: number): void {
   )
 }
 
-interface Verified {
+interface StateVerification {
   /** Output lines that describe how the state was verified. */
   readonly lines: readonly string[]
   readonly replayedMs?: number
@@ -115,7 +115,7 @@ async function verifyState(
   session: Session,
   { file, body, signed }: RestoreDocument & { readonly file: string },
   options: Options,
-): Promise<Verified> {
+): Promise<StateVerification> {
   const isGiven = options.backup !== undefined || options.survivor !== undefined
   if (isGiven && options.unverified)
     throw usage('Use --unverified without --backup and --survivor.')

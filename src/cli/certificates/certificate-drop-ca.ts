@@ -47,13 +47,13 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       // Rename the key before waiting for the nodes, so that an interruption leaves the remaining CA's key in place.
-      const coming = path.join(directory, newCaKeyName)
-      const usual = path.join(directory, 'ca.key.pem')
-      if (await exists(coming)) {
-        if (await exists(usual)) await rename(usual, path.join(directory, 'ca.old.key.pem'))
-        await rename(coming, usual)
+      const newKeyFile = path.join(directory, newCaKeyName)
+      const keyFile = path.join(directory, 'ca.key.pem')
+      if (await exists(newKeyFile)) {
+        if (await exists(keyFile)) await rename(keyFile, path.join(directory, 'ca.old.key.pem'))
+        await rename(newKeyFile, keyFile)
       }
-      const spread = await distributeCa(
+      const distribution = await distributeCa(
         session,
         cluster,
         `${kept.toString().trimEnd()}\n`,
@@ -61,9 +61,9 @@ export function define(command: Command, open: OpenSession): void {
       )
       const ca = path.join(directory, 'ca.pem')
       const endsAt = new Date(endsAtMs).toISOString()
-      output.result({ ca, fingerprint, endsAt, nodes: spread.nodes }, () => [
+      output.result({ ca, fingerprint, endsAt, nodes: distribution.nodes }, () => [
         `only the new CA is trusted now, valid until ${endsAt.slice(0, 10)}: ${escapeLine(ca)}`,
-        ...spread.lines,
+        ...distribution.lines,
       ])
       output.note(
         'Send the new ca.pem to people, services and edges.',

@@ -26,17 +26,17 @@ export function define(command: Command, open: OpenSession): void {
           'Continue with `countersign certificate renew`, then `countersign certificate drop-ca`.',
         )
       }
-      const usual = path.join(session.directory, newCaKeyName)
-      const keyFile = out === undefined ? usual : session.resolve(out)
+      const defaultFile = path.join(session.directory, newCaKeyName)
+      const keyFile = out === undefined ? defaultFile : session.resolve(out)
       // A key left by an interrupted run belongs to a CA that was never distributed, so it is safe to delete.
-      if (out === undefined) await rm(usual, { force: true })
+      if (out === undefined) await rm(defaultFile, { force: true })
       else await refuseExisting([keyFile])
       const authority = await makeAuthority(cluster.name, { wallMs: session.environment.wallMs() })
       const { certificate, privateKey } = await authorityPem(authority)
       await writeFileSynced(keyFile, privateKey, 0o600)
       const [made] = certificatesIn(certificate)
       const fingerprint = made === undefined ? '' : summaryOf(made).fingerprint
-      const spread = await distributeCa(
+      const distribution = await distributeCa(
         session,
         cluster,
         `${cluster.ca.trimEnd()}\n${certificate}`,
@@ -44,19 +44,19 @@ export function define(command: Command, open: OpenSession): void {
       )
       const ca = path.join(session.directory, 'ca.pem')
       const endsAt = authority.validity.notAfter.toISOString()
-      const result = { ca, caKey: keyFile, fingerprint, endsAt, nodes: spread.nodes }
+      const result = { ca, caKey: keyFile, fingerprint, endsAt, nodes: distribution.nodes }
       session.output.result(result, () => [
         `new CA, valid until ${endsAt.slice(0, 10)}, trusted together with the old one: ${escapeLine(ca)}`,
-        ...spread.lines,
+        ...distribution.lines,
       ])
-      const keyAgain = out === undefined ? '' : ` --ca-key ${shellWord(out)}`
-      const again = `${keyAgain}${session.dirAgain}`
+      const keyOption = out === undefined ? '' : ` --ca-key ${shellWord(out)}`
+      const sameOptions = `${keyOption}${session.dirOption}`
       session.output.note(
         'Next:',
         '  1. Send ca.pem to people, services and edges. It contains both CAs.',
-        `  2. countersign certificate renew${again}`,
-        `     For each edge: countersign certificate renew edge.pem${again}`,
-        `  3. countersign certificate drop-ca${session.dirAgain}`,
+        `  2. countersign certificate renew${sameOptions}`,
+        `     For each edge: countersign certificate renew edge.pem${sameOptions}`,
+        `  3. countersign certificate drop-ca${session.dirOption}`,
         '     Then send out ca.pem again.',
         `Keep ${escapeLine(keyFile)} offline. It can issue node certificates.`,
       )

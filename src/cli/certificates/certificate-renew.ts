@@ -62,13 +62,13 @@ export function define(command: Command, open: OpenSession): void {
           : session.resolve(options.caKey)
       const authority = await authorityOf(cluster, keyFile)
       const validity = validityOf(authority, options.days, session.environment.wallMs())
-      const places = await placesOf(session, cluster, what)
+      const places = await filesToRenew(session, cluster, what)
       await refuseOtherCa(session, authority, keyFile)
       const made = []
       for (const place of places) {
         const names = [...(await namesFor(place, cluster, eachNodeMs)), ...(options.alsoName ?? [])]
         const pair = await issue(authority, { place, names, validity })
-        await put(place, pair, cluster.ca)
+        await writeCertificate(place, pair, cluster.ca)
         made.push({ place, ends: validity.notAfter, ...fingerprintOf(pair) })
       }
       output.progress('waiting for the nodes to load the certificates ...')
@@ -141,7 +141,7 @@ function validityOf(authority: Authority, days: string | undefined, nowMs: numbe
   return { notBefore: new Date(nowMs - dayMs / 24), notAfter: new Date(endsAtMs) }
 }
 
-async function placesOf(
+async function filesToRenew(
   session: Session,
   cluster: ClusterDirectory,
   what: readonly string[],
@@ -204,7 +204,7 @@ async function namesFor(
 }
 
 /** Without `privateKey`, the node keeps the key that it has. */
-interface Renewed {
+interface RenewedCertificate {
   readonly certificate: string
   readonly privateKey?: string
 }
@@ -220,14 +220,18 @@ async function issue(
     readonly names: readonly string[]
     readonly validity: Validity
   },
-): Promise<Renewed> {
+): Promise<RenewedCertificate> {
   if (node === null) return issueServerCertificate(authority, names, validity)
   const subject = { id: node, names, validity }
   if (kept === undefined) return issueNodeCertificate(authority, subject)
   return { certificate: await certifyNodeKey(authority, subject, kept.tlsKey) }
 }
 
-async function put(place: CertificateFiles, pair: Renewed, ca: string): Promise<void> {
+async function writeCertificate(
+  place: CertificateFiles,
+  pair: RenewedCertificate,
+  ca: string,
+): Promise<void> {
   const { ca: caFile } = place
   const trusted =
     caFile === null
@@ -241,7 +245,7 @@ async function put(place: CertificateFiles, pair: Renewed, ca: string): Promise<
   await replaceKeepingOld(place.certificate, pair.certificate)
 }
 
-function fingerprintOf({ certificate }: Renewed): { readonly fingerprint: string } {
+function fingerprintOf({ certificate }: RenewedCertificate): { readonly fingerprint: string } {
   const [own] = certificatesIn(certificate)
   return { fingerprint: own === undefined ? '' : summaryOf(own).fingerprint }
 }
@@ -257,11 +261,11 @@ async function refuseOtherCa(
 ): Promise<void> {
   const { ca } = await session.cluster()
   const authorities = certificatesIn(ca)
-  const coming = authorities.at(-1)
+  const newCa = authorities.at(-1)
   const [own] = certificatesIn(authority.certificate.toString('pem'))
-  if (authorities.length < 2 || coming === undefined || own === undefined) return
+  if (authorities.length < 2 || newCa === undefined || own === undefined) return
   const { fingerprint } = summaryOf(own)
-  if (fingerprint !== summaryOf(coming).fingerprint) {
+  if (fingerprint !== summaryOf(newCa).fingerprint) {
     throw badInput(
       `${keyFile} is the key of the old CA, which is being replaced.`,
       'Use the key of the new CA: --ca-key <file>.',

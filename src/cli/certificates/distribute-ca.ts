@@ -68,7 +68,7 @@ function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): 
 
 /** Returns the certificates that each running node uses and trusts. Nodes that do not answer are left out. */
 export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
-  const client = await session.client({ proven: false, asNobody: true })
+  const client = await session.client({ proven: false, anonymous: true })
   const statuses = await askEveryNode(client, session.eachNodeMs)
   return new Map(statuses.map((status) => [status.nodeId, status]))
 }

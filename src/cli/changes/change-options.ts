@@ -26,7 +26,7 @@ import {
   windowsInUtc,
   type RawValue,
 } from '../../formats/index.js'
-import { shortened } from '../present/content.js'
+import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { sealOps } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../client/import/index.js'
@@ -229,7 +229,7 @@ async function deploymentOf(
 }
 
 function remark(session: Session, remarks: readonly string[]): void {
-  if (remarks.length > 0) session.output.note(...shortened(remarks), '')
+  if (remarks.length > 0) session.output.note(...limitRemarks(remarks), '')
 }
 
 function split(text: string, option: string): [string, string] {

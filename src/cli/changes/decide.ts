@@ -17,7 +17,14 @@ import {
   type SignedMessage,
   type SubmitResult,
 } from '../../client/index.js'
-import { movedSince, plainWords, refuseUnread } from '../../client/review/index.js'
+import {
+  movedSince,
+  plainWords,
+  refuseUnread,
+  rollbackWrites,
+  type RollbackWrites,
+  type ShownDiff,
+} from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { checkCodes, codeOption } from './short-codes.js'
@@ -27,6 +34,7 @@ import {
   readChange,
   previewMessage,
   refuseProductionChange,
+  verifiedDiff,
   type Author,
   type OpenChange,
 } from '../../client/changes/index.js'
@@ -40,7 +48,7 @@ import {
   type DecisionWord,
 } from '../present/review.js'
 import { worstFinding } from '../present/risk.js'
-import { whoLines } from '../present/rollout.js'
+import { rollbackRequirementLines } from '../present/rollout.js'
 import {
   explainClosed,
   explainRefused,
@@ -49,7 +57,6 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
-import { readRollbackWrites } from './rollback-writes.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -117,16 +124,16 @@ export async function decide(
   const signatory = { ...author, notAfter: await client.notAfter() }
   const signsAs = { ...signatory, asserts: read[0]?.opened.body.asserts ?? [] }
   session.output.note(...signatoryLines(signsAs, cluster.name), ...commentLines(word, comment), '')
-  const agreed = asks ? await agree(decider, read) : read
+  const agreed = asks ? await confirmUnchanged(decider, read) : read
   // A revision that arrived while the user was reading may be a production change.
   if (isDrill) for (const { opened } of agreed) refuseProductionChange(opened.body)
 
   const outcomes: Outcome[] = []
   for (const found of agreed) {
     const before = outcomes.at(-1)?.result
-    const isAway = before instanceof CountersignError && errorTable[before.code].retryable
+    const isUnavailable = before instanceof CountersignError && errorTable[before.code].retryable
     // After a retryable error, skip the remaining changes: they would wait for the same nodes.
-    const result = isAway
+    const result = isUnavailable
       ? before
       : await signOne(decider, found, { ...signatory, ...(comment !== undefined && { comment }) })
     outcomes.push({ found, result })
@@ -177,7 +184,7 @@ async function reportOne(
   await reportSubmitted(session, client, result, opened.contentDigest)
   if (word === 'rollback' && result.state === 'ACTIVE' && change.wayBack !== undefined) {
     output.note('Recorded. The change stays active until enough people ask for the rollback:')
-    output.note(...whoLines(change.wayBack))
+    output.note(...rollbackRequirementLines(change.wayBack))
   }
   if (word === 'reject' && result.state !== 'REJECTED') {
     output.note(rejectionText(change, author.person))
@@ -213,7 +220,7 @@ async function commentOf(
 }
 
 /** Asks for confirmation, and asks again if a change was modified before the user answered. */
-async function agree(
+async function confirmUnchanged(
   decider: Decider,
   read: readonly OpenChange[],
 ): Promise<readonly OpenChange[]> {
@@ -221,11 +228,11 @@ async function agree(
   const { output } = session
   let shown = read
   for (;;) {
-    const questioned = shown.map(({ change }) => {
+    const prompted = shown.map(({ change }) => {
       const worst = word === 'approve' || word === 'ratify' ? worstFinding(change) : undefined
       return { title: change.title, ...(worst !== undefined && { worst }) }
     })
-    await session.confirm(decisionQuestion(word, questioned))
+    await session.confirm(decisionQuestion(word, prompted))
     const now = await readAll(
       decider,
       shown.map(({ change }) => change.changeId),
@@ -257,7 +264,7 @@ async function agree(
 /** Previews every decision and throws if any would be refused, so that a batch is not signed in part. */
 async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promise<void> {
   const { session, word } = decider
-  const checked = await fewAtATime(changes, async (found) => {
+  const checked = await mapInBatches(changes, async (found) => {
     const error = await checkOne(decider, found)
     return { found, error }
   })
@@ -283,7 +290,7 @@ async function checkAll(decider: Decider, changes: readonly OpenChange[]): Promi
         next:
           rest.length === 0
             ? 'See `countersign changes --open`.'
-            : `To sign only the others: countersign ${commandOf(word)} ${rest.join(' ')}${session.dirAgain}`,
+            : `To sign only the others: countersign ${commandOf(word)} ${rest.join(' ')}${session.dirOption}`,
       },
     },
   )
@@ -321,11 +328,11 @@ async function readOne(
 }
 
 function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {
-  return fewAtATime(ids, (id) => readOne(decider, id))
+  return mapInBatches(ids, (id) => readOne(decider, id))
 }
 
 /** Maps `items` four at a time, because a node limits the concurrent requests of one caller. */
-async function fewAtATime<Item, Result>(
+async function mapInBatches<Item, Result>(
   items: readonly Item[],
   act: (item: Item) => Promise<Result>,
 ): Promise<readonly Result[]> {
@@ -389,4 +396,43 @@ function stageMessage(action: 'pause' | 'resume'): Message {
     compose: (input) => composeStage({ ...input, action }),
     send: (client, message) => client.stage(message),
   }
+}
+
+async function readRollbackWrites(
+  session: Session,
+  client: CountersignClient,
+  { change, reviewed, writers }: OpenChange,
+): Promise<RollbackWrites> {
+  const { body, rollbackDiff: planned } = reviewed
+  if (planned.length > 0) return rollbackWrites({ change, body, diff: reviewed.diff, planned })
+  const base = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
+  const diff: ShownDiff[] = []
+  for (const item of await verifiedDiff(session, {
+    diff: reviewed.diff,
+    base: body.base,
+    writers,
+  })) {
+    diff.push(
+      item.unverified === undefined
+        ? item
+        : await claimedAt(client, item, base.get(item.path) ?? 0),
+    )
+  }
+  return rollbackWrites({ change, body, diff, planned })
+}
+
+/**
+ * Falls back to the node's unverified history, which is better than no value. The rollback writes the same either way.
+ */
+async function claimedAt(
+  client: CountersignClient,
+  item: ShownDiff,
+  modRevision: number,
+): Promise<ShownDiff> {
+  const rows = await client
+    .history(item.path, { limit: 1, before: modRevision + 1 })
+    .catch(() => undefined)
+  const [row] = rows?.value ?? []
+  if (row === undefined || row.content.kind === 'deleted') return item
+  return { ...item, modRevision: row.modRevision, before: row.content }
 }

@@ -45,12 +45,7 @@ export async function readDeployment(
     throw badInput(`${first} and ${second} have the same files. There is nothing to deploy.`)
   const artifact = artifactFile === undefined ? undefined : await digestOf(artifactFile)
   return {
-    body: {
-      repository: await nameOf(git),
-      from,
-      to,
-      ...definedFields({ artifact }),
-    },
+    body: { repository: await nameOf(git), from, to, ...definedFields({ artifact }) },
     risk: { ...assessDeployment(features), isShallow },
   }
 }
@@ -89,7 +84,8 @@ const commitsMax = 20_000
 /** The number of paths that fit into one command line on every system. */
 const pathsAtOnce = 200
 const commitMark = '\u0001'
-const repair = /\b(fix(e[sd])?|bug(fix)?|hotfix|defect|regression|revert(s|ed)?|roll(ed)? ?back)\b/i
+const fixSubject =
+  /\b(fix(e[sd])?|bug(fix)?|hotfix|defect|regression|revert(s|ed)?|roll(ed)? ?back)\b/i
 
 /**
  * Computes the risk model's features from the diff between two commits and the earlier authors of those files. The
@@ -146,7 +142,8 @@ async function commitsOf(
   return {
     author: most?.[0] ?? newest?.[0] ?? '',
     at: Number(newest?.[1]) * 1000,
-    restores: commits.length === 0 || commits.some(([, , subject = '']) => repair.test(subject)),
+    restores:
+      commits.length === 0 || commits.some(([, , subject = '']) => fixSubject.test(subject)),
   }
 }
 
@@ -154,11 +151,11 @@ async function filesOf(git: Git, { from, to }: CodeRange): Promise<TouchedFile[]
   const changed = await linesBetween(git, from, to)
   const paths = [...changed.keys()]
   // In a diff against the empty tree every line is added, which gives each file's line count.
-  const nothing = (await git.run(['hash-object', '-t', 'tree', '/dev/null'])).trim()
+  const emptyTree = (await git.run(['hash-object', '-t', 'tree', '/dev/null'])).trim()
   const sizes = new Map<string, number>()
   for (let at = 0; at < paths.length; at += pathsAtOnce) {
     const some = paths.slice(at, at + pathsAtOnce)
-    for (const [path, { added }] of await linesBetween(git, nothing, from, some)) {
+    for (const [path, { added }] of await linesBetween(git, emptyTree, from, some)) {
       sizes.set(path, added)
     }
   }

@@ -141,7 +141,7 @@ function outcomeJson({ found, result }: Outcome): object {
 }
 
 /** Errors that mean that the change no longer matches what was signed. */
-const movedCodes: ReadonlySet<ErrorCode> = new Set([
+const conflictCodes: ReadonlySet<ErrorCode> = new Set([
   'WRONG_REVISION',
   'CONTENT_MISMATCH',
   'RULES_CHANGED',
@@ -149,19 +149,16 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
   'STALE_BASE',
 ])
 
-/**
- * Adds an explanation to a refused decision. `look` reads the change again, so that the error can say what happened to
- * it.
- */
+/** Explains a refused decision. `reread` reads the change again, so that the error can say what happened to it. */
 export async function explainRefused(
   word: DecisionWord,
   thrown: unknown,
   shown: OpenChange,
-  look: () => Promise<OpenChange>,
+  reread: () => Promise<OpenChange>,
 ): Promise<CountersignError> {
   const error = CountersignError.from(thrown)
-  if (error.code !== 'NOT_OPEN' && !movedCodes.has(error.code)) return error
-  const now = await look().catch(() => undefined)
+  if (error.code !== 'NOT_OPEN' && !conflictCodes.has(error.code)) return error
+  const now = await reread().catch(() => undefined)
   if (now === undefined) return error
   if (error.code === 'NOT_OPEN') return explainClosed(word, now, error)
   const moves = movedSince(shown, now, word, timeText)

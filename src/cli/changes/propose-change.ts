@@ -17,15 +17,17 @@ import {
   previewMessage,
   refuseUnchanged,
   verifiedSheet,
+  isDrillFolder,
+  refuseProductionChange,
   type ComposedChange,
+  type Reviewed,
 } from '../../client/changes/index.js'
 import { contentLine, type Content } from '../present/content.js'
-import { proposalQuestion } from '../present/review.js'
+import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import { previewLines, worstIn } from '../present/risk.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
-import { reviewBeforeSigning } from './before-signing.js'
 import { reportSubmitted } from './outcome.js'
 
 /** `compose` is called again to detect concurrent writes. It must reuse the input that was read the first time. */
@@ -36,15 +38,15 @@ export async function proposeChange(
 ): Promise<void> {
   const { signer } = await session.signer()
   const client = await session.client()
-  const agreed = await agree(session, client, signer, compose)
+  const agreed = await confirmUnchanged(session, client, signer, compose)
   const { message, reviewed } = agreed
   const result = await client
     .propose(await signAsync(message, signer))
-    .catch((thrown: unknown) => throwMoved(client, thrown, agreed, compose))
+    .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
   await reportSubmitted(session, client, result, reviewed.contentDigest, more)
 }
 
-async function agree(
+async function confirmUnchanged(
   session: Session,
   client: CountersignClient,
   signer: AsyncSigner,
@@ -100,7 +102,7 @@ function riskLines(preview: Preview | undefined, style: Style): readonly string[
   return lines.length === 0 ? ['Risk: no report yet.'] : lines
 }
 
-const movedCodes: ReadonlySet<ErrorCode> = new Set([
+const conflictCodes: ReadonlySet<ErrorCode> = new Set([
   'STALE_BASE',
   'ASSERT_FAILED',
   'WRONG_REVISION',
@@ -108,14 +110,14 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
 ])
 
 /** Rethrows a refusal. If a concurrent write caused it, the error says who wrote what. */
-async function throwMoved(
+async function throwConflict(
   client: CountersignClient,
   thrown: unknown,
   shown: ComposedChange,
   compose: () => Promise<ComposedChange>,
 ): Promise<never> {
   const error = CountersignError.from(thrown)
-  if (!movedCodes.has(error.code)) throw error
+  if (!conflictCodes.has(error.code)) throw error
   const lines = await compose()
     .then((now) => movedLines(client, shown, now))
     .catch(() => [])
@@ -165,4 +167,24 @@ const valueColumns = 40
 function valuesText(was: Content | undefined, is: Content | undefined): string {
   const values = [was, is].map((each) => (each === undefined ? '(nothing)' : contentLine(each)))
   return values.some((text) => text.length > valueColumns) ? '' : `: ${values.join(' -> ')}`
+}
+
+/** Shows what the signature will cover, then `remarks`, and asks for confirmation. */
+async function reviewBeforeSigning(
+  session: Session,
+  reviewed: Reviewed,
+  question: string,
+  remarks: readonly string[] = [],
+): Promise<void> {
+  const { output } = session
+  refuseUnchanged(reviewed.diff)
+  const cluster = await session.cluster()
+  if (isDrillFolder(cluster)) refuseProductionChange(reviewed.body)
+  output.note(
+    ...reviewLines(reviewed, output.remarkStyle),
+    ...signatoryLines(reviewed.body, cluster.name),
+    '',
+  )
+  if (remarks.length > 0) output.note(...remarks, '')
+  await session.confirm(question)
 }

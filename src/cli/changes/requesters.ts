@@ -47,17 +47,17 @@ export async function lookUpRequesters(
   client: CountersignClient,
   accounts: readonly string[],
 ): Promise<Requesters> {
-  const nobody = { requestedBy: [], people: [] }
+  const none = { requestedBy: [], people: [] }
   if (accounts.length === 0) {
     const isJob = ciRunOf(session.environment.variables).started !== undefined
     const caveat = 'The job does not say who started it, so that person can approve this change.'
-    return { ...nobody, caveats: isJob ? [caveat] : [] }
+    return { ...none, caveats: isJob ? [caveat] : [] }
   }
   const { genesis } = await session.cluster()
   // The feature level never decreases, so genesis is a lower bound that a node cannot lie about.
   if (!hasFeature(genesis, 'safeguards') && !hasFeature(await readLevel(client), 'safeguards')) {
     const caveat = `Requested by ${accounts.join(', ')}. Below feature level ${features.safeguards}, that person can approve this change.`
-    return { ...nobody, caveats: [caveat] }
+    return { ...none, caveats: [caveat] }
   }
   const { governed } = await readGovernance(client, genesis)
   const caveats = accounts

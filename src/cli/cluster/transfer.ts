@@ -3,7 +3,6 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
-import { parseTime } from '../../base/time-text.js'
 import type { Session } from '../session.js'
 
 interface Options {
@@ -29,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
       const { transferLeadership } = await import('../../server/index.js')
       const result = await transferLeadership(file, {
         to: options.to ?? null,
-        deadlineMs: parseTime(session.options.timeout ?? '10s'),
+        deadlineMs: session.timeoutMs(),
       })
       output.result({ ...result }, () => [
         result.leader === result.before

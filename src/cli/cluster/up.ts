@@ -11,7 +11,7 @@ export function define(command: Command, open: OpenSession): void {
     .addHelpText('after', '\nEach node runs in its own process. Ctrl-C stops them cleanly.')
     .action(async (nodes: readonly string[]) => {
       const session = open()
-      const { output, environment, directory, dirAgain } = session
+      const { output, environment, directory, dirOption } = session
       const { nodes: members, genesis } = await session.cluster()
       const known = members.map(({ id }) => id)
       // The suggested command needs a person whose key is in this folder.
@@ -40,11 +40,11 @@ export function define(command: Command, open: OpenSession): void {
         next: [
           '',
           'In another terminal:',
-          `  countersign status${dirAgain}`,
+          `  countersign status${dirOption}`,
           ...(person === undefined
             ? []
             : [
-                `  countersign propose${dirAgain} --as ${person} --set /prod/payments/timeout_ms=2500 --title "Raise the timeout"`,
+                `  countersign propose${dirOption} --as ${person} --set /prod/payments/timeout_ms=2500 --title "Raise the timeout"`,
               ]),
           'Ctrl-C stops the nodes.',
         ],

@@ -115,20 +115,20 @@ interface Candidate {
   readonly about: string
 }
 
-interface Typing {
+interface CompletionRequest {
   /** The value's name in the help, such as `person`. */
   readonly placeholder: string
   readonly beginning: string
   readonly command: string
 }
 
-type Read = (session: Session, typing: Typing) => Promise<readonly Candidate[]>
+type ValueReader = (session: Session, request: CompletionRequest) => Promise<readonly Candidate[]>
 
 const keyFile = '.key.pem'
 const shownIdLength = 12
 const changesMax = 50
 
-const readers: Readonly<Record<string, Read>> = {
+const readers: Readonly<Record<string, ValueReader>> = {
   change: changes,
   path: paths,
   prefix: paths,
@@ -144,10 +144,13 @@ const readers: Readonly<Record<string, Read>> = {
  * Looks up values for a placeholder in the cluster folder or the cluster. Returns none for free-form values, for which
  * the shell offers files.
  */
-export async function knownValues(session: Session, typing: Typing): Promise<readonly Candidate[]> {
-  const { placeholder } = typing
+export async function knownValues(
+  session: Session,
+  request: CompletionRequest,
+): Promise<readonly Candidate[]> {
+  const { placeholder } = request
   const read = Object.hasOwn(readers, placeholder) ? readers[placeholder] : undefined
-  return read === undefined ? [] : read(session, typing)
+  return read === undefined ? [] : read(session, request)
 }
 
 /** The states of a change in which each command is accepted. */
@@ -163,7 +166,10 @@ const states: Readonly<Record<string, readonly ChangeState[]>> = {
   resume: ['ACTIVE'],
 }
 
-async function changes(session: Session, { command }: Typing): Promise<readonly Candidate[]> {
+async function changes(
+  session: Session,
+  { command }: CompletionRequest,
+): Promise<readonly Candidate[]> {
   const client = await session.client()
   const wanted = states[command]
   const { value } = await client.listChanges({
@@ -177,7 +183,10 @@ async function changes(session: Session, { command }: Typing): Promise<readonly 
 }
 
 /** Completes one path segment at a time, as shells do with folders. */
-async function paths(session: Session, { beginning }: Typing): Promise<readonly Candidate[]> {
+async function paths(
+  session: Session,
+  { beginning }: CompletionRequest,
+): Promise<readonly Candidate[]> {
   const above = beginning.slice(0, beginning.lastIndexOf('/') + 1) || '/'
   const client = await session.client()
   const { value } = await client.list(above)
@@ -188,8 +197,11 @@ async function paths(session: Session, { beginning }: Typing): Promise<readonly 
   return [...new Set(words)].map((word) => ({ word, about: '' }))
 }
 
-async function settings(session: Session, typing: Typing): Promise<readonly Candidate[]> {
-  const found = await paths(session, typing)
+async function settings(
+  session: Session,
+  request: CompletionRequest,
+): Promise<readonly Candidate[]> {
+  const found = await paths(session, request)
   return found.map(({ word, about }) => ({ word: word.endsWith('/') ? word : `${word}=`, about }))
 }
 

@@ -4,7 +4,7 @@ import { knownValues, readTypedLine } from './candidates.js'
 import { escapeLine } from '../terminal-text.js'
 
 /** A short timeout, because the user is waiting after pressing Tab. */
-const patience = '2s'
+const timeout = '2s'
 
 export function define(command: Command, open: OpenSession): void {
   command
@@ -14,7 +14,7 @@ export function define(command: Command, open: OpenSession): void {
       const typed = await readTypedLine(program, words)
       // Apply the global options, so that `approve --dir c <Tab>` asks the cluster of that folder.
       program.parseOptions([...typed.shared])
-      program.setOptionValueWithSource('timeout', patience, 'cli')
+      program.setOptionValueWithSource('timeout', timeout, 'cli')
       const session = open()
       const { command: called, expected, last } = typed
       const candidates =

@@ -50,10 +50,7 @@ async function serve(session: Session, options: Options): Promise<void> {
     throw usage('The webhook needs --certificate and --certificate-key.', makeCertificate)
   }
   environment.outliveOutput()
-  const stop = new AbortController()
-  const done = environment.onInterrupt(() => {
-    stop.abort()
-  })
+  const { stop, done } = session.abortOnInterrupt()
   const tls = await followCertificate(session, certificate, certificateKey)
   try {
     // Validity dates are not checked, because an expired certificate can be renewed while the webhook runs.

@@ -39,20 +39,20 @@ export function define(command: Command, open: OpenSession): void {
       const { clusterId } = await session.cluster()
       const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
       const run: InstallOptions['run'] = (reload) => runReload(reload, environment.variables)
-      const placing = { plan, memory, run }
+      const installOptions = { plan, memory, run }
       if (memory.loss !== null) {
         const lost = `${escapeLine(plan.memory)} ${escapeLine(memory.loss)}`
         output.warn(`${lost}. Starting without it.`)
       }
       if (memory.former.length > 0) await undo(memory, output)
 
-      const client = await session.client({ proven: true, asItself: true })
+      const client = await session.client({ proven: true, requireIdentity: true })
       const { prefix, service: consumer } = plan
       // Without --unit, the whole service counts as one rollout unit.
       const reader = readerOf({ unit: consumer, ...options })
       const reading = () => client.list(prefix, reader)
-      const begun = await readConfiguration(reading, memory.configuration)
-      const { configuration, outage } = begun
+      const initial = await readConfiguration(reading, memory.configuration)
+      const { configuration, outage } = initial
       if (outage !== null) {
         const since = `revision ${configuration.revision}`
         output.warn(
@@ -60,7 +60,7 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       if (once === true) {
-        sayPlaced(output, configuration, await learnAndPlace(placing, configuration, session))
+        printInstalled(output, configuration, await install(installOptions, configuration, session))
         return
       }
 
@@ -73,11 +73,11 @@ export function define(command: Command, open: OpenSession): void {
       const { signal } = stop
       const afterRevision = configuration.revision
       const events = client.watch({ prefix, consumer, signal, afterRevision, ...reader })
-      const attempts = new Attempts(placing, session)
+      const installer = new Installer(installOptions, session)
       try {
-        await attempts.use(configuration)
+        await installer.use(configuration)
         for await (const next of follow(events, configuration, outageReporter(output))) {
-          await attempts.use(next)
+          await installer.use(next)
         }
       } catch (thrown) {
         if (!signal.aborted) throw thrown
@@ -95,31 +95,31 @@ resuming. Plan and templates: docs/reading-configuration.md#file-agent`
 /**
  * Installs configurations. After a failure the previous files stay, and the same configuration is retried with backoff.
  */
-class Attempts {
-  readonly #placing: InstallOptions
+class Installer {
+  readonly #installOptions: InstallOptions
   readonly #session: Session
   #last: Configuration | null = null
   #pauseMs = 0
-  #againAtMs = Infinity
+  #retryAtMs = Infinity
 
-  constructor(placing: InstallOptions, session: Session) {
-    this.#placing = placing
+  constructor(installOptions: InstallOptions, session: Session) {
+    this.#installOptions = installOptions
     this.#session = session
   }
 
   async use(configuration: Configuration): Promise<void> {
     const { output, environment } = this.#session
-    const isNews = configuration !== this.#last
-    if (!isNews && environment.wallMs() < this.#againAtMs) return
-    if (isNews) {
+    const isNew = configuration !== this.#last
+    if (!isNew && environment.wallMs() < this.#retryAtMs) return
+    if (isNew) {
       this.#last = configuration
       this.#pauseMs = 0
     }
     try {
-      const files = await learnAndPlace(this.#placing, configuration, this.#session)
-      sayPlaced(output, configuration, files)
-      if (this.#placing.memory.isKept) {
-        this.#againAtMs = Infinity
+      const files = await install(this.#installOptions, configuration, this.#session)
+      printInstalled(output, configuration, files)
+      if (this.#installOptions.memory.isKept) {
+        this.#retryAtMs = Infinity
         return
       }
     } catch (thrown) {
@@ -131,7 +131,7 @@ class Attempts {
       }
     }
     this.#pauseMs = Math.min(Math.max(10_000, this.#pauseMs * 2), 600_000)
-    this.#againAtMs = environment.wallMs() + this.#pauseMs
+    this.#retryAtMs = environment.wallMs() + this.#pauseMs
   }
 }
 
@@ -139,7 +139,7 @@ class Attempts {
  * The configuration is remembered even if the reload fails. A signal waits for the reload, or for the restore of the
  * previous files. A second signal ends the agent at once, and the next start restores them.
  */
-async function learnAndPlace(
+async function install(
   { plan, memory, run }: InstallOptions,
   configuration: Configuration,
   { output, environment }: Session,
@@ -183,7 +183,11 @@ async function undo(memory: Memory, output: Output): Promise<void> {
   }
 }
 
-function sayPlaced(output: Output, { revision }: Configuration, files: readonly string[]): void {
+function printInstalled(
+  output: Output,
+  { revision }: Configuration,
+  files: readonly string[],
+): void {
   output.result({ event: 'placed', revision, files }, () =>
     files.length === 0
       ? [`up to date with revision ${revision}`]
@@ -193,11 +197,11 @@ function sayPlaced(output: Output, { revision }: Configuration, files: readonly 
 
 /** Returns a listener that warns once per outage, not once per retry. */
 function outageReporter(output: Output): (event: WatchEvent) => void {
-  let isAway = false
+  let isInOutage = false
   return (event) => {
-    if (event.kind === 'started') isAway = false
-    if (event.kind !== 'resuming' || isAway) return
-    isAway = true
+    if (event.kind === 'started') isInOutage = false
+    if (event.kind !== 'resuming' || isInOutage) return
+    isInOutage = true
     const { error } = event
     output.warn(
       `Cannot follow the cluster. Keeping the current files and retrying. (${error.code})`,

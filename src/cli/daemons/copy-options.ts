@@ -26,10 +26,10 @@ export interface CopyFlags {
 }
 
 /** Maps each command, which also names its data folder, to the noun used in messages. */
-const holders = { edge: 'edge', admission: 'webhook' } as const
-type Holder = keyof typeof holders
+const commandNouns = { edge: 'edge', admission: 'webhook' } as const
+type CopyCommand = keyof typeof commandNouns
 
-export function addCopyOptions(command: Command, holder: Holder): Command {
+export function addCopyOptions(command: Command, holder: CopyCommand): Command {
   return (
     command
       // Not a `requiredOption`, because commander would require it of the subcommands too.
@@ -43,7 +43,7 @@ export function addCopyOptions(command: Command, holder: Holder): Command {
       )
       .option(
         '--genesis <file>',
-        `genesis.json of the cluster; the ${holders[holder]} verifies changes against it`,
+        `genesis.json of the cluster; the ${commandNouns[holder]} verifies changes against it`,
       )
       .option('--ca <file>', 'CA certificate of the upstreams (PEM)')
       .option(
@@ -58,12 +58,12 @@ export function addCopyOptions(command: Command, holder: Holder): Command {
 export async function copyOptionsOf(
   session: Session,
   flags: CopyFlags,
-  holder: Holder,
+  holder: CopyCommand,
 ): Promise<Omit<CopyOptions, 'completed' | 'failed'>> {
   const { data, join, plaintext = false } = flags
   const reader = await session.readAs()
   const file = (name: string): Promise<Uint8Array> => readJsonBytes(session.resolve(name))
-  const directory = data === undefined ? ownFolder(session, holder) : session.resolve(data)
+  const directory = data === undefined ? defaultDataFolder(session, holder) : session.resolve(data)
   if (flags.witnessed === true && flags.policy === undefined) {
     throw usage('--witnessed needs --policy, because genesis names no witnesses.')
   }
@@ -153,9 +153,9 @@ function addressesIn(text: string): readonly string[] {
 }
 
 /** Returns the default data folder inside the cluster folder. Without a cluster folder there is no safe default. */
-function ownFolder(session: Session, holder: Holder): string {
+function defaultDataFolder(session: Session, holder: CopyCommand): string {
   if (!existsSync(path.join(session.directory, 'cluster.json'))) {
-    throw usage(`The ${holders[holder]} needs a data folder.`, 'Add `--data <dir>`.')
+    throw usage(`The ${commandNouns[holder]} needs a data folder.`, 'Add `--data <dir>`.')
   }
   const folder = path.join(session.directory, holder)
   session.output.note(`Data folder: ${escapeLine(folder)}`)

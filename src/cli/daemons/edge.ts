@@ -39,10 +39,7 @@ More: docs/reading-configuration.md#edge-replicas`
 async function runEdge(session: Session, options: Options): Promise<void> {
   const { output, environment } = session
   environment.outliveOutput()
-  const stop = new AbortController()
-  const done = environment.onInterrupt(() => {
-    stop.abort()
-  })
+  const { stop, done } = session.abortOnInterrupt()
   // Imported lazily, because the server code is large.
   const { startEdge } = await import('../../daemons/edge/index.js')
   let isStarted = false
@@ -56,7 +53,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
         : { listen: options.grpc, tls: await tlsOf(session, options) },
     completed: () => {
       // During startup, the `started` event reports readiness instead.
-      if (isStarted) sayReady(session, edge.status())
+      if (isStarted) printReady(session, edge.status())
     },
     failed: (error) => {
       stop.abort(error)
@@ -67,7 +64,7 @@ async function runEdge(session: Session, options: Options): Promise<void> {
     const facts = { url: edge.url, grpc: edge.grpcAddress, ready, revision, paths }
     output.result({ event: 'started', ...facts }, () => [
       `edge at ${edge.url}/config/${edge.grpcAddress === null ? '' : `, gRPC at ${edge.grpcAddress}`}`,
-      ready ? `  ${heldText({ revision, paths })}` : '  waiting for the full configuration',
+      ready ? `  ${servingText({ revision, paths })}` : '  waiting for the full configuration',
     ])
     if (edge.readersMax !== null) {
       const readers = `${edge.readersMax} readers`
@@ -83,15 +80,15 @@ async function runEdge(session: Session, options: Options): Promise<void> {
   output.result({ event: 'stopped' }, () => ['stopped'])
 }
 
-function sayReady({ output }: Session, { revision, paths }: Held): void {
+function printReady({ output }: Session, { revision, paths }: ServedState): void {
   output.result({ event: 'ready', revision, paths }, () => [
-    `ready: ${heldText({ revision, paths })}`,
+    `ready: ${servingText({ revision, paths })}`,
   ])
 }
 
-type Held = Pick<EdgeStatus, 'revision' | 'paths'>
+type ServedState = Pick<EdgeStatus, 'revision' | 'paths'>
 
-function heldText({ revision, paths }: Held): string {
+function servingText({ revision, paths }: ServedState): string {
   return `serving ${paths} paths at revision ${revision}`
 }
 

@@ -14,7 +14,7 @@ import {
   writeFileSynced,
 } from '../../base/durable-files.js'
 import { badInput } from '../../base/failures.js'
-import { readPassphrase } from '../read-material.js'
+import { readPassphrase } from '../local-files.js'
 import { gather } from '../shared-options.js'
 import { listenOf, logKeyOf, readLogKeys } from '../../daemons/witness/index.js'
 

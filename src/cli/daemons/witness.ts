@@ -14,7 +14,7 @@ import { WitnessState } from '../../storage/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { usage } from '../../base/failures.js'
-import { readKey } from '../read-material.js'
+import { readKey } from '../local-files.js'
 import type { Session } from '../session.js'
 import {
   createWitnessServer,
@@ -64,14 +64,11 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
       state,
       wallMs: () => environment.wallMs(),
       onAnswer: (submission, answer) => {
-        say(session, submission, answer)
+        printAnswer(session, submission, answer)
       },
     })
     environment.outliveOutput()
-    const stop = new AbortController()
-    const done = environment.onInterrupt(() => {
-      stop.abort()
-    })
+    const { stop, done } = session.abortOnInterrupt()
     const server = createWitnessServer({
       service,
       prefix: config.prefix,
@@ -99,7 +96,11 @@ async function runWitness(session: Session, configFile: string): Promise<void> {
  * Reports a cosignature, or the refusal of a signed checkpoint that is inconsistent with the known one. A refused note
  * is printed in full, since it may be evidence against the log.
  */
-function say({ output }: Session, { old, note, checkpoint }: Submission, answer: WitnessAnswer) {
+function printAnswer(
+  { output }: Session,
+  { old, note, checkpoint }: Submission,
+  answer: WitnessAnswer,
+) {
   const facts = { origin: checkpoint.origin, old: String(old), size: String(checkpoint.size) }
   const sizes = `${escapeLine(shortOrigin(facts.origin))}  ${facts.old} -> ${facts.size}`
   if (answer.status === 200)

@@ -46,16 +46,16 @@ export function approvalIn(
 ): VerifiedApproval {
   const { report, failure } = checkNamedFile(receipt, trust, level)
   if (failure !== null) throw failure
-  const judged = checkDeploymentReceipt(report, wanted)
-  if (judged.kind === 'approved') return { ...judged, keysFrom: report.keysFrom }
+  const checked = checkDeploymentReceipt(report, wanted)
+  if (checked.kind === 'approved') return { ...checked, keysFrom: report.keysFrom }
   const details = { target: wanted.target, digest: wanted.digest }
-  if (judged.kind === 'revoked') {
-    throw new CountersignError('DEPLOYMENT_REVOKED', judged.why, { details })
+  if (checked.kind === 'revoked') {
+    throw new CountersignError('DEPLOYMENT_REVOKED', checked.why, { details })
   }
   const [first] = report.change?.written ?? report.stood
   const other =
-    judged.kind === 'absent' && first !== undefined ? ` ${receipt.name} is for ${first.path}.` : ''
-  throw new CountersignError('DEPLOYMENT_NOT_APPROVED', `${judged.why}${other}`, { details })
+    checked.kind === 'absent' && first !== undefined ? ` ${receipt.name} is for ${first.path}.` : ''
+  throw new CountersignError('DEPLOYMENT_NOT_APPROVED', `${checked.why}${other}`, { details })
 }
 
 export function approvalJson(approval: VerifiedApproval, receiptFile: string): object {

@@ -10,10 +10,12 @@ import {
   checkDeployment,
   type DeploymentApproval,
 } from '../../client/deployments/index.js'
-import type { CountersignClient } from '../../client/index.js'
+import type { CountersignClient, ClusterDirectory } from '../../client/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
+import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
+import { trustInFolder } from '../../client/audit-log/index.js'
 
-export interface Poll {
+export interface MajorityQuery {
   readonly approval: Pick<DeploymentApproval, 'deployment' | 'revision'>
   /** Node ids, proven by a receipt. */
   readonly voters: readonly string[]
@@ -41,7 +43,7 @@ const redialMs = 200
 const catchUp = { pauseMs: 20, times: 50 }
 
 /** Returns null if the approval is still valid. Throws NO_QUORUM. */
-export async function askMajority(poll: Poll): Promise<Dissent | null> {
+export async function askMajority(poll: MajorityQuery): Promise<Dissent | null> {
   const { voters, addresses } = poll
   const needed = Math.floor(voters.length / 2) + 1
   const confirmed = new Set<string>()
@@ -90,7 +92,7 @@ export async function askMajority(poll: Poll): Promise<Dissent | null> {
 /** Returns null if no node answers at `address`, or if its answer may be stale. */
 async function askOnce(
   address: string,
-  { approval, dial, signal }: Poll,
+  { approval, dial, signal }: MajorityQuery,
 ): Promise<Dissent | { readonly nodeId: string } | null> {
   const { deployment, revision: approvedAt } = approval
   const names = new Set<string | null>()
@@ -118,4 +120,38 @@ async function askOnce(
   } finally {
     client.close()
   }
+}
+
+/**
+ * Returns the voters, as proven by signatures from what the gate trusts. `receipt` must already be verified against
+ * `trust`. Throws UNPROVEN.
+ */
+export async function votersOf(
+  client: CountersignClient,
+  receipt: Uint8Array,
+  cluster: ClusterDirectory,
+  trust: Trust,
+): Promise<readonly string[]> {
+  let file = fileOf(receipt)
+  // The proof of a value from before a restore lacks later membership changes. The receipt of the last such change has
+  // them.
+  if (file !== null && !('members' in file)) {
+    const query = { prefix: '/sys/nodes/', states: ['ACTIVE'], limit: 1 } as const
+    const [last] = (await client.listChanges(query)).value
+    if (last !== undefined) file = fileOf(await client.receipt(last.changeId))
+  }
+  // A trust policy may list only some of the nodes, so use it only if they cannot be derived from genesis.
+  const signers = file && (signersOf(file, trustInFolder(cluster)) ?? signersOf(file, trust))
+  const names = [...(signers?.witnesses.values() ?? [])].map(({ key }) => key.name)
+  const voters = names.flatMap((name) => /\/node\/([^/]+)$/.exec(name)?.[1] ?? [])
+  if (voters.length > 0) return [...new Set(voters)]
+  throw new CountersignError('UNPROVEN', 'The gate cannot prove which nodes vote.', {
+    details: { next: 'List the nodes in the trust policy: `countersign audit policy` prints one.' },
+  })
+}
+
+function fileOf(bytes: Uint8Array): Parameters<typeof signersOf>[0] | null {
+  const decoded = decodeReceiptFile(bytes)
+  if (decoded.kind === 'refused' || decoded.value.kind === 'promise') return null
+  return decoded.value.kind === 'receipt' ? decoded.value.receipt : decoded.value.stood
 }

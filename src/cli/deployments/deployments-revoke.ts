@@ -73,8 +73,8 @@ async function findApproval(
   const [found, ...others] = entries.flatMap((entry) => {
     const key = deploymentAt(entry.path)
     if (key?.target !== target || !key.digest.startsWith(digest)) return []
-    const judged = checkDeployment(entry, key)
-    return judged.kind === 'approved' ? { entry, deployment: judged.deployment } : []
+    const checked = checkDeployment(entry, key)
+    return checked.kind === 'approved' ? { entry, deployment: checked.deployment } : []
   })
   if (others.length > 0) throw usage(`Several digests begin with ${digest}.`, 'Give more digits.')
   if (found !== undefined) return found

@@ -28,6 +28,7 @@ import { createOutput } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
+import { definedFields } from '../../base/defined-fields.js'
 
 interface Options extends TextOptions {
   readonly for: string
@@ -77,15 +78,15 @@ export function define(command: Command, open: OpenSession): void {
       const file = session.resolve(options.receipt)
       await refuseUnwritable(file, session.resolve(text))
       const { clusterId } = await session.cluster()
-      const client = await session.client({ proven: false, asItself: true })
+      const client = await session.client({ proven: false, requireIdentity: true })
       const log = createOutput(environment, { json: false, command: () => 'gate' })
       const stop = new AbortController()
       const done = environment.onInterrupt(() => {
         stop.abort()
         client.close()
       })
-      const asker = { client, clusterId, person: session.person() }
-      const gate = new Gate({ ...asker, session, log, signal: stop.signal }, request)
+      const identity = { client, clusterId, person: session.person() }
+      const gate = new Gate({ ...identity, session, log, signal: stop.signal }, request)
       const { approval, receipt } = await gate.pass().finally(done)
       await writeFile(file, receipt).catch((thrown: unknown) => {
         throw unwritable(file, thrown)
@@ -123,9 +124,8 @@ async function requestOf(session: Session, text: string, options: Options): Prom
     requesters: requestersOf(session, options.requestedBy),
     trustsOneNode: options.trustOneNode === true,
     ...againOf(options),
-    ...(title !== undefined && { title }),
+    ...definedFields({ title, model }),
     ...(open !== undefined && { open: parseDurationText(open) }),
-    ...(model !== undefined && { model }),
     ...(page !== '' && { page: page.replace(/\/+$/, '') }),
   }
 }

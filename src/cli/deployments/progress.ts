@@ -14,7 +14,7 @@ import { lengthText, timeText } from '../../base/time-text.js'
 /** How long the gate may print nothing. Some CI systems kill a job that is silent for ten minutes. */
 const quietMs = { first: 60_000, most: 300_000 }
 
-const did: Readonly<Record<DecisionView['decision'], string>> = {
+const decisionWords: Readonly<Record<DecisionView['decision'], string>> = {
   approve: 'approved',
   reject: 'rejected',
   revoke: 'revoked their approval',
@@ -25,33 +25,33 @@ export class Progress {
   readonly #log: Output
   readonly #nowMs: () => number
   readonly #beganMs: number
-  #saidMs: number
+  #printedMs: number
   #quietMs = quietMs.first
   /** Log index of the last decision that was reported. */
   #decided = 0
   #situation = ''
-  #isAway = false
+  #isInOutage = false
 
   constructor(log: Output, nowMs: () => number) {
     this.#log = log
     this.#nowMs = nowMs
-    this.#beganMs = this.#saidMs = nowMs()
+    this.#beganMs = this.#printedMs = nowMs()
   }
 
   say(...lines: readonly string[]): void {
     this.#log.note(...lines)
-    this.#saidMs = this.#nowMs()
+    this.#printedMs = this.#nowMs()
   }
 
   /** Reports new decisions, and what the change waits for if that has changed. */
   seen(change: ChangeView): void {
-    if (this.#isAway) this.#event('The cluster answers again.')
-    this.#isAway = false
+    if (this.#isInOutage) this.#event('The cluster answers again.')
+    this.#isInOutage = false
     const { decisions, state, revision, explanation } = change
     for (const decision of decisions.filter(({ index }) => index > this.#decided)) {
       const comment = commentLine(decision)
       const why = comment === undefined ? '' : `: "${comment}"`
-      this.#event(`${decision.person} ${did[decision.decision]}${why}`)
+      this.#event(`${decision.person} ${decisionWords[decision.decision]}${why}`)
       this.#decided = decision.index
     }
     if (!isOpen(state)) return
@@ -68,14 +68,14 @@ export class Progress {
   /** Reports that the cluster is unavailable and that the gate will retry. */
   away(error: CountersignError): void {
     const { message } = explain(error)
-    if (this.#isAway) this.#stillWaiting(message)
+    if (this.#isInOutage) this.#stillWaiting(message)
     else this.#event(`${message} Trying again.`)
-    this.#isAway = true
+    this.#isInOutage = true
   }
 
   #stillWaiting(why: string): void {
     const nowMs = this.#nowMs()
-    if (nowMs - this.#saidMs < this.#quietMs) return
+    if (nowMs - this.#printedMs < this.#quietMs) return
     this.#quietMs = Math.min(2 * this.#quietMs, quietMs.most)
     const waited = lengthText(Math.round((nowMs - this.#beganMs) / 1000))
     this.#event(`Still waiting after ${waited}. ${why}`)

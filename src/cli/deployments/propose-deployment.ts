@@ -16,7 +16,7 @@ import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js
 import type { Output } from '../output.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
-import { askedAgain, type Unasked } from './standing.js'
+import { askedAgain, type Unrequested } from './deployment-status.js'
 
 export interface DeploymentRequest {
   readonly deployment: Deployment
@@ -32,7 +32,7 @@ export interface DeploymentRequest {
 }
 
 /** Errors that mean that another proposal took this id or path first. */
-const overtaken: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN', 'STALE_BASE'])
+const conflictCodes: ReadonlySet<ErrorCode> = new Set(['WRONG_REVISION', 'NOT_OPEN', 'STALE_BASE'])
 
 const derivedIdsMax = 4
 
@@ -44,7 +44,7 @@ const derivedIdsMax = 4
 export function changeIdFor(
   clusterId: Hex32,
   deployment: Deployment,
-  { newest }: Unasked,
+  { newest }: Unrequested,
   taken: number,
 ): Hex16 {
   const what = [deploymentPath(deployment), deployment.artifact]
@@ -57,13 +57,13 @@ export function changeIdFor(
 export async function proposeDeployment(
   { session, client, log }: { session: Session; client: CountersignClient; log: Output },
   { deployment, title, reasons, requesters, open, model }: DeploymentRequest,
-  { changeId, standing }: { readonly changeId: Hex16; readonly standing: Unasked },
+  { changeId, status }: { readonly changeId: Hex16; readonly status: Unrequested },
 ): Promise<boolean> {
   const author = await session.author()
   const { signer } = await session.signer()
   const isAgent = await isAgentIn(client, author.person)
   const asked = await lookUpRequesters(session, client, requesters)
-  const { objection } = standing
+  const { objection } = status
   // Approvers must see the earlier objection.
   const before = objection ? [`${askedAgain} ${objection.text}`] : []
   const reason = [...before, ...reasons, ...asked.caveats].join('\n')
@@ -84,7 +84,7 @@ export async function proposeDeployment(
     author,
     { changeId },
   )
-  if (message.body.base[0]?.modRevision !== standing.modRevision) return false
+  if (message.body.base[0]?.modRevision !== status.modRevision) return false
   const signsAs = isAgent ? [] : signatoryLines(message.body, (await session.cluster()).name)
   log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), ...signsAs, '')
   // An agent is never prompted, even if its CI runner provides a terminal.
@@ -94,7 +94,7 @@ export async function proposeDeployment(
     return true
   } catch (thrown) {
     const error = explainUnsatisfiable(thrown, asked)
-    if (overtaken.has(error.code)) return false
+    if (conflictCodes.has(error.code)) return false
     // From feature level 11, the nodes refuse a proposal with the id of another person's change as a forbidden
     // revision.
     if (!errorTable[error.code].retryable && (await isTaken(client, changeId))) return false

@@ -15,13 +15,17 @@ import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { parseTime } from '../../base/time-text.js'
 import { approvalIn, type Trusted, type VerifiedApproval } from './approval.js'
-import { askMajority } from './ask-majority.js'
+import { askMajority, votersOf } from './ask-majority.js'
 import { Progress, waitsFor } from './progress.js'
 import { changeIdFor, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
-import { asksFor, objectionFor, standingOf, type Asker, type Unasked } from './standing.js'
-import { votersOf } from './voters.js'
+import {
+  asksFor,
+  objectionFor,
+  readStatus,
+  type GateIdentity,
+  type Unrequested,
+} from './deployment-status.js'
 
 export interface GateRequest extends DeploymentRequest, Trusted {
   readonly waitMs: number
@@ -33,12 +37,12 @@ export interface GateRequest extends DeploymentRequest, Trusted {
   readonly trustsOneNode: boolean
 }
 
-export interface Passed {
+export interface GateResult {
   readonly approval: VerifiedApproval
   readonly receipt: Uint8Array
 }
 
-interface Surroundings extends Asker {
+interface GateContext extends GateIdentity {
   readonly session: Session
   /** Human-readable progress, printed even with `--json`. */
   readonly log: Output
@@ -61,25 +65,25 @@ const objectionCodes: Readonly<Record<Objection['kind'], ErrorCode>> = {
 }
 
 export class Gate {
-  readonly #around: Surroundings
+  readonly #context: GateContext
   readonly #request: GateRequest
   readonly #progress: Progress
   /** The change that the gate waits for, and its URL on the web page. */
   #followed: { readonly changeId: Hex16; readonly url: string } | null = null
   #racesLost = 0
 
-  constructor(around: Surroundings, request: GateRequest) {
-    this.#around = around
+  constructor(context: GateContext, request: GateRequest) {
+    this.#context = context
     this.#request = request
-    this.#progress = new Progress(around.log, () => around.session.environment.wallMs())
+    this.#progress = new Progress(context.log, () => context.session.environment.wallMs())
   }
 
   /** Resolves only with a verified approval. */
-  async pass(): Promise<Passed> {
-    const { signal } = this.#around
+  async pass(): Promise<GateResult> {
+    const { signal } = this.#context
     const endMs = performance.now() + this.#request.waitMs
     for (let pause = pauseMs.first; ; pause = Math.min(2 * pause, pauseMs.most)) {
-      const outcome = await this.#look().catch((thrown: unknown) => CountersignError.from(thrown))
+      const outcome = await this.#poll().catch((thrown: unknown) => CountersignError.from(thrown))
       if (signal.aborted) throw this.#interrupted()
       const isError = outcome instanceof CountersignError
       if (!isError && 'approval' in outcome) return outcome
@@ -92,15 +96,15 @@ export class Gate {
   }
 
   /** Polls once, proposing the change if necessary. Returns the approval, or the change if it is still open. */
-  async #look(): Promise<Passed | ChangeView> {
-    const { client, clusterId } = this.#around
+  async #poll(): Promise<GateResult | ChangeView> {
+    const { client, clusterId } = this.#context
     const { deployment } = this.#request
     while (this.#followed === null) {
-      const standing = await standingOf(this.#around, deployment)
-      if (standing.kind === 'approved') return this.#verify(standing.changeId)
-      if (standing.kind === 'unasked') await this.#propose(standing)
+      const status = await readStatus(this.#context, deployment)
+      if (status.kind === 'approved') return this.#verify(status.changeId)
+      if (status.kind === 'unasked') await this.#propose(status)
       else {
-        const { changeId, title, author } = standing.change
+        const { changeId, title, author } = status.change
         await this.#follow(changeId, 'Found', ` by ${author}: ${escapeLine(title)}`)
       }
     }
@@ -108,19 +112,19 @@ export class Gate {
     this.#progress.seen(change)
     if (isOpen(change) && asksFor(change, clusterId, deployment)) return change
     // Check the stored value: another change may have approved the same digest, or this one may already be revoked.
-    const standing = await standingOf(this.#around, deployment)
-    if (standing.kind === 'approved') return this.#verify(standing.changeId)
+    const status = await readStatus(this.#context, deployment)
+    if (status.kind === 'approved') return this.#verify(status.changeId)
     const isOverruled = change.activation !== undefined || isClosedAsTwin(change)
     const objection =
-      isOverruled && standing.kind === 'unasked'
-        ? standing.objection
-        : objectionFor(this.#around, change)
+      isOverruled && status.kind === 'unasked'
+        ? status.objection
+        : objectionFor(this.#context, change)
     throw objection === null ? this.#lapsed(change) : this.#refused(objection)
   }
 
-  async #propose(standing: Unasked): Promise<void> {
+  async #propose(status: Unrequested): Promise<void> {
     const { again, deployment } = this.#request
-    const { objection } = standing
+    const { objection } = status
     if (objection !== null && (again === undefined || !objection.changeId.startsWith(again))) {
       throw this.#refused(objection)
     }
@@ -128,8 +132,8 @@ export class Gate {
       const message = 'Other changes keep taking the id or the path of this deployment.'
       throw this.#failure('DEPLOYMENT_STALE', message, 'See who proposes them: countersign changes')
     }
-    const changeId = changeIdFor(this.#around.clusterId, deployment, standing, this.#racesLost)
-    if (await proposeDeployment(this.#around, this.#request, { changeId, standing })) {
+    const changeId = changeIdFor(this.#context.clusterId, deployment, status, this.#racesLost)
+    if (await proposeDeployment(this.#context, this.#request, { changeId, status })) {
       await this.#follow(changeId, 'Proposed', '.')
     } else this.#racesLost += 1
   }
@@ -145,29 +149,29 @@ export class Gate {
 
   /** Returns the page URL of a node that answers. */
   async #pageOfNode(): Promise<string> {
-    const { session, client } = this.#around
+    const { session, client } = this.#context
     const { nodes } = await session.cluster()
     const status = await client.status().catch(() => undefined)
     const node = nodes.find(({ id }) => id === status?.nodeId) ?? nodes[0]
     return `http://${node?.status ?? ''}`
   }
 
-  async #verify(changeId: Hex16): Promise<Passed> {
+  async #verify(changeId: Hex16): Promise<GateResult> {
     const { deployment, level, trust } = this.#request
     const lineage = asksForLineage(trust)
-    const receipt = await this.#around.client.receipt(changeId, { level, lineage })
+    const receipt = await this.#context.client.receipt(changeId, { level, lineage })
     const name = `The receipt of change ${shortId(changeId)}`
     const approval = approvalIn({ name, bytes: receipt }, this.#request, deployment)
     if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval })
     return { receipt, approval }
   }
 
-  async #confirm({ receipt, approval }: Passed): Promise<void> {
-    const { session, client, signal } = this.#around
+  async #confirm({ receipt, approval }: GateResult): Promise<void> {
+    const { session, client, signal } = this.#context
     const cluster = await session.cluster()
     const { nodes, caNow: ca } = cluster
     const reader = await session.readAs()
-    const timeoutMs = parseTime(session.options.timeout ?? '10s')
+    const timeoutMs = session.timeoutMs()
     const dissent = await askMajority({
       approval,
       timeoutMs,

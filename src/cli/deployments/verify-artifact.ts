@@ -4,7 +4,7 @@ import { receiptBytesMax, type ProvenLevel, type Trust } from '../../audit/recei
 import { CountersignError } from '../../base/errors.js'
 import { textBytes } from '../../base/text.js'
 import type { DeploymentApproval } from '../../client/deployments/index.js'
-import { trustOr, type TrustFlags } from '../audit/trust.js'
+import { resolveTrust, type TrustFlags } from '../audit/trust.js'
 import type { OpenSession } from '../command-module.js'
 import {
   approvalIn,
@@ -87,7 +87,7 @@ async function readReceipt({ resolve }: Session, name: string): Promise<Uint8Arr
 
 async function trustOf(session: Session, options: Options): Promise<Trust> {
   if (options.policy === undefined || options.genesis === undefined)
-    return trustOr(session, options)
+    return resolveTrust(session, options)
   throw usage('Use --genesis or --policy, not both.')
 }
 

@@ -38,19 +38,16 @@ export function define(command: Command, open: OpenSession): void {
       }
       await session.confirm(`Propose every verified change from these clusters as ${person}?`)
       if (once !== true) session.environment.outliveOutput()
-      const stop = new AbortController()
-      const done = session.environment.onInterrupt(() => {
-        stop.abort()
-      })
+      const { stop, done } = session.abortOnInterrupt()
       const kept = {
         report: new ProgressReport(session.output),
-        resting: new Map<string, number>(),
+        retryAt: new Map<string, number>(),
       }
       try {
         do {
           for (const route of routes) {
             if (stop.signal.aborted) break
-            await bringAll(session, route, { person, signer }, kept)
+            await importChanges(session, route, { person, signer }, kept)
           }
           if (once !== true) await pause(lookMs, stop.signal)
         } while (once !== true && !stop.signal.aborted)
@@ -86,11 +83,11 @@ function carriedLines(name: string, { cluster }: Followed): readonly string[] {
  * Imports the due changes of one cluster. Errors are only reported, so an unreachable or malicious cluster cannot block
  * the others.
  */
-async function bringAll(
+async function importChanges(
   session: Session,
   route: Route,
   author: Omit<Parameters<typeof takeStep>[3], 'nowMs'>,
-  { report, resting }: { readonly report: ProgressReport; readonly resting: Map<string, number> },
+  { report, retryAt }: { readonly report: ProgressReport; readonly retryAt: Map<string, number> },
 ): Promise<void> {
   try {
     const followed = await readFollowed(route)
@@ -98,19 +95,19 @@ async function bringAll(
       const { there, next, dueAt = 0 } = surveyed
       const nowMs = session.environment.wallMs()
       const step = `${route.name} ${there.changeId} ${next}`
-      if (next === 'none' || nowMs < Math.max(dueAt, resting.get(step) ?? 0)) continue
+      if (next === 'none' || nowMs < Math.max(dueAt, retryAt.get(step) ?? 0)) continue
       // Back off after a failure: a receipt is costly for the other cluster, and most failures are permanent.
-      resting.set(step, nowMs + retryAfterMs)
+      retryAt.set(step, nowMs + retryAfterMs)
       try {
         const here = await takeStep(route, followed, surveyed, { ...author, nowMs })
         if (here === undefined) continue
-        resting.delete(step)
+        retryAt.delete(step)
         report.brought(route.name, there, here)
       } catch (thrown) {
         const error = CountersignError.from(thrown)
-        if (errorTable[error.code].retryable) resting.delete(step)
+        if (errorTable[error.code].retryable) retryAt.delete(step)
         // Idle nodes cosign their state only every two minutes.
-        if (error.code === 'ORIGIN_TOO_EARLY') resting.set(step, nowMs + soonMs)
+        if (error.code === 'ORIGIN_TOO_EARLY') retryAt.set(step, nowMs + soonMs)
         else report.refused(route.name, there, error)
       }
     }
@@ -123,7 +120,7 @@ async function bringAll(
 /** Reports each problem once, however often it is retried. */
 class ProgressReport {
   readonly #output: Output
-  readonly #said = new Set<string>()
+  readonly #reported = new Set<string>()
 
   constructor(output: Output) {
     this.#output = output
@@ -155,12 +152,12 @@ class ProgressReport {
   }
 
   reached(cluster: string): void {
-    if (this.#said.delete(cluster)) this.#output.note(`${cluster} is reachable again`)
+    if (this.#reported.delete(cluster)) this.#output.note(`${cluster} is reachable again`)
   }
 
   #isNew(text: string): boolean {
-    const isNew = !this.#said.has(text)
-    this.#said.add(text)
+    const isNew = !this.#reported.has(text)
+    this.#reported.add(text)
     return isNew
   }
 }

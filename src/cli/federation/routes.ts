@@ -1,7 +1,6 @@
 import { readClusterDirectory } from '../../client/index.js'
 import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
-import { parseTime } from '../../base/time-text.js'
 import type { Route } from '../../client/federation/index.js'
 
 /** Connects to the followed clusters. `eu=../eu/.countersign` names a federation document and a cluster folder. */
@@ -23,7 +22,7 @@ export async function openRoutes(
       const there = await session.environment.connect({
         addresses: known.nodes.map(({ client }) => client),
         ca: known.caNow,
-        deadlineMs: parseTime(session.options.timeout ?? '10s'),
+        deadlineMs: session.timeoutMs(),
       })
       return { name: text.slice(0, at), clusterId, here, there }
     }),

@@ -11,9 +11,9 @@ export function define(command: Command, open: OpenSession): void {
     const session = open()
     const { output } = session
     const answers = await askNodes(session)
-    const heard = answers.flatMap(({ answer }) => answer ?? [])
-    const names = [...new Set(heard.flatMap(({ signals }) => signals.map(({ name }) => name)))]
-    const rows = names.sort().map((name) => ({ name, views: viewsOf(name, heard) }))
+    const responses = answers.flatMap(({ answer }) => answer ?? [])
+    const names = [...new Set(responses.flatMap(({ signals }) => signals.map(({ name }) => name)))]
+    const rows = names.sort().map((name) => ({ name, views: viewsOf(name, responses) }))
     const failing = rows.filter(({ views }) => views.some(isFailing)).map(({ name }) => name)
     output.result({ nodes: answersJson(answers), failing }, () =>
       table(
@@ -33,8 +33,8 @@ interface NodeView {
   readonly nowMs: number
 }
 
-function viewsOf(name: string, heard: readonly ListSignalsResponse[]): readonly NodeView[] {
-  return heard.flatMap(({ signals, nowMs }) =>
+function viewsOf(name: string, responses: readonly ListSignalsResponse[]): readonly NodeView[] {
+  return responses.flatMap(({ signals, nowMs }) =>
     signals.filter((signal) => signal.name === name).map((signal) => ({ signal, nowMs })),
   )
 }

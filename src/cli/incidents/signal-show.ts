@@ -25,8 +25,8 @@ export function define(command: Command, open: OpenSession): void {
   })
 }
 
-function linesOf(heard: readonly ListSignalsResponse[], style: Style): string[] {
-  const rows = heard.flatMap(({ nodeId, nowMs, signals }) =>
+function linesOf(responses: readonly ListSignalsResponse[], style: Style): string[] {
+  const rows = responses.flatMap(({ nodeId, nowMs, signals }) =>
     signals.flatMap((signal) =>
       signal.sources.map((source) => ({ nodeId, nowMs, signal, source })),
     ),
@@ -55,7 +55,7 @@ function linesOf(heard: readonly ListSignalsResponse[], style: Style): string[] 
         ? []
         : [style.yellow(`${escapeLine(nodeId)}, ${source.id}: ${escapeLine(source.problem)}`)],
     ),
-    ...comparedLines(heard, style),
+    ...comparedLines(responses, style),
   ]
 }
 

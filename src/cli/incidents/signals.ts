@@ -50,8 +50,8 @@ export function answersJson(answers: readonly NodeAnswer[]): readonly object[] {
 }
 
 /** Renders the comparison of units with and without the change during a staged rollout. */
-export function comparedLines(heard: readonly ListSignalsResponse[], style: Style): string[] {
-  const rows = heard.flatMap(({ nodeId, signals }) =>
+export function comparedLines(responses: readonly ListSignalsResponse[], style: Style): string[] {
+  const rows = responses.flatMap(({ nodeId, signals }) =>
     signals.flatMap((signal) =>
       signal.comparisons.map((comparison) => [
         escapeLine(nodeId),

@@ -24,33 +24,37 @@ import {
   type PlannedNode,
 } from '../../provisioning/index.js'
 
-export interface Asked extends Answers {
+export interface InitSettings extends GenesisSettings {
   readonly places: readonly PlannedNode[]
 }
 
 /** Settings in `given` are not asked for. Throws CANCELLED if the user cancels. */
-export async function askFounders(session: Session, given: Partial<Asked>): Promise<Asked> {
+export async function askFounders(
+  session: Session,
+  given: Partial<InitSettings>,
+): Promise<InitSettings> {
   const { output } = session
   output.note(
     'This creates a new cluster. Press Enter to accept the default in [brackets].',
     'Press Ctrl-C to cancel. Nothing is written before the last answer.',
     '',
   )
-  const name = given.name ?? (await ask(session, `Name of the cluster [${usual.name}]:`, nameIn))
+  const name = given.name ?? (await ask(session, `Name of the cluster [${defaults.name}]:`, nameIn))
   const places = given.places ?? (await askPlaces(session))
-  const founders = given.founders ?? (await askPeople(session, given.approvals ?? usual.approvals))
+  const founders =
+    given.founders ?? (await askPeople(session, given.approvals ?? defaults.approvals))
   const paths =
     given.paths ??
-    (await ask(session, `Paths that people may change [${usual.paths.join(' ')}]:`, (text) =>
-      text === '' ? usual.paths : parsePaths(wordsIn(text)),
+    (await ask(session, `Paths that people may change [${defaults.paths.join(' ')}]:`, (text) =>
+      text === '' ? defaults.paths : parsePaths(wordsIn(text)),
     ))
   const approvals =
     given.approvals ??
     (await ask(
       session,
-      `Approvals that a change needs, not counting its author [${usual.approvals}]:`,
+      `Approvals that a change needs, not counting its author [${defaults.approvals}]:`,
       (text) => {
-        const approvals = text === '' ? usual.approvals : parseApprovals(text)
+        const approvals = text === '' ? defaults.approvals : parseApprovals(text)
         refuseTooFew(founders, approvals)
         return approvals
       },
@@ -59,14 +63,14 @@ export async function askFounders(session: Session, given: Partial<Asked>): Prom
     given.coolOff ??
     (await ask(
       session,
-      `Cool-off: how long a key added later must wait before it can approve [${usual.coolOff}]:`,
-      (text) => (text === '' ? usual.coolOff : parseCoolOff(text)),
+      `Cool-off: how long a key added later must wait before it can approve [${defaults.coolOff}]:`,
+      (text) => (text === '' ? defaults.coolOff : parseCoolOff(text)),
     ))
   return { name, places, founders, paths, approvals, coolOff }
 }
 
 function nameIn(text: string): string {
-  return text === '' ? usual.name : parseName(text)
+  return text === '' ? defaults.name : parseName(text)
 }
 
 async function askPlaces(session: Session): Promise<readonly PlannedNode[]> {
@@ -107,7 +111,7 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
     'Now the people who propose and approve. Each runs `countersign key new <name>`',
     'on their own computer and sends you the file <name>.key-request.json.',
   )
-  const founders = await foundHere(session)
+  const founders = await offerLocalRequests(session)
   for (;;) {
     const isEnough = founders.length > approvals
     if (founders.length === approvals + 1) {
@@ -125,7 +129,7 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
         return null
       }
       const founder = await readFounder(session.resolve(text), text)
-      refuseTwice([...founders, founder])
+      refuseDuplicates([...founders, founder])
       return founder
     })
     if (founder === null) return founders
@@ -135,7 +139,7 @@ async function askPeople(session: Session, approvals: number): Promise<readonly 
 }
 
 /** Offers the key requests in the working directory, and returns them if the user accepts. */
-async function foundHere(session: Session): Promise<Founder[]> {
+async function offerLocalRequests(session: Session): Promise<Founder[]> {
   const names = (await readdir(session.resolve('.'))).filter((name) =>
     name.endsWith('.key-request.json'),
   )
@@ -194,7 +198,7 @@ export interface Founder extends KeyDescription {
   readonly file: string
 }
 
-interface Answers {
+interface GenesisSettings {
   readonly name: string
   readonly founders: readonly Founder[]
   /** Required approvals, not counting the author. */
@@ -204,7 +208,7 @@ interface Answers {
   readonly paths: readonly string[]
 }
 
-export const usual = {
+export const defaults = {
   name: 'production',
   approvals: 2,
   coolOff: '24h',
@@ -214,7 +218,13 @@ export const usual = {
 /** The lowest value that genesis accepts (approval/genesis.ts). */
 const approvalsMin = 2
 
-export function genesisDocument({ name, founders, approvals, coolOff, paths }: Answers): Json {
+export function genesisDocument({
+  name,
+  founders,
+  approvals,
+  coolOff,
+  paths,
+}: GenesisSettings): Json {
   const ids = founders.map(({ id }) => id)
   const rule = (id: string, globs: readonly string[]) => ({
     id,
@@ -242,7 +252,7 @@ export function genesisDocument({ name, founders, approvals, coolOff, paths }: A
 
 const group = 'operators'
 
-export function genesisFileText(answers: Answers): string {
+export function genesisFileText(answers: GenesisSettings): string {
   const text = stringify(genesisDocument(answers), { version: '1.2', schema: 'core' })
   return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
@@ -275,7 +285,7 @@ export async function readFounder(file: string, typed: string): Promise<Founder>
   }
 }
 
-export function refuseTwice(founders: readonly Founder[]): void {
+export function refuseDuplicates(founders: readonly Founder[]): void {
   for (const [at, { id, publicKey }] of founders.entries()) {
     const before = founders.slice(0, at)
     if (before.some((one) => one.id === id)) throw badInput(`${id} is named twice.`)

@@ -22,10 +22,10 @@ import {
   parsePaths,
   readFounder,
   refuseTooFew,
-  refuseTwice,
-  usual,
+  refuseDuplicates,
+  defaults,
   yesOrNo,
-  type Asked,
+  type InitSettings,
   type Founder,
 } from './ask-founders.js'
 import {
@@ -48,7 +48,7 @@ export interface Choices {
 
 export function addChoices(command: Command): Command {
   return command
-    .option('--name <name>', `name of the cluster (default: ${usual.name})`)
+    .option('--name <name>', `name of the cluster (default: ${defaults.name})`)
     .option(
       '--person <file>',
       'key request of a person who proposes and approves; repeatable',
@@ -56,13 +56,13 @@ export function addChoices(command: Command): Command {
     )
     .option(
       '--path <glob>',
-      `paths that people may change; repeatable (default: ${usual.paths.join(' ')})`,
+      `paths that people may change; repeatable (default: ${defaults.paths.join(' ')})`,
       gather,
     )
-    .option('--approvals <n>', `approvals that a change needs (default: ${usual.approvals})`)
+    .option('--approvals <n>', `approvals that a change needs (default: ${defaults.approvals})`)
     .option(
       '--cool-off <time>',
-      `how long a new key waits before it can approve (default: ${usual.coolOff})`,
+      `how long a new key waits before it can approve (default: ${defaults.coolOff})`,
     )
     .option('--draft <file>', 'only write the answers to a genesis file that you can edit')
 }
@@ -82,9 +82,9 @@ export async function choose(
       'To try it out: `countersign init --example`. For a real cluster see docs/operating.md#found-a-cluster.',
     )
   }
-  const chosen: Asked = isAsked
+  const chosen: InitSettings = isAsked
     ? await askFounders(session, given)
-    : { ...usual, founders: [], places: loopbackNodes(), ...given }
+    : { ...defaults, founders: [], places: loopbackNodes(), ...given }
   refuseTooFew(chosen.founders, chosen.approvals)
   const { draft } = options
   if (draft !== undefined) {
@@ -102,12 +102,12 @@ export async function choose(
   return { document: genesisDocument(chosen), places: chosen.places }
 }
 
-async function readChoices(session: Session, options: Choices): Promise<Partial<Asked>> {
+async function readChoices(session: Session, options: Choices): Promise<Partial<InitSettings>> {
   const { name, person, path, approvals, coolOff } = options
   let founders: Founder[] | undefined
   if (person !== undefined) {
     founders = await Promise.all(person.map((file) => readFounder(session.resolve(file), file)))
-    refuseTwice(founders)
+    refuseDuplicates(founders)
   }
   return {
     ...(name !== undefined && { name: parseName(name) }),
@@ -127,7 +127,7 @@ async function writeDraft(file: string, text: string): Promise<void> {
   }
 }
 
-function summaryOf(session: Session, chosen: Asked): string[] {
+function summaryOf(session: Session, chosen: InitSettings): string[] {
   const { name, places, founders, paths, approvals, coolOff } = chosen
   const others = `${approvals} approvals, not counting the author`
   return [
@@ -159,7 +159,7 @@ function initLines(options: readonly string[]): string[] {
   return lines.map((line, at) => (at < options.length ? `${line} \\` : line))
 }
 
-function optionsOf(chosen: Asked): string[] {
+function optionsOf(chosen: InitSettings): string[] {
   const { name, founders, paths, approvals, coolOff } = chosen
   return [
     `--name ${shellWord(name)}`,
@@ -172,7 +172,7 @@ function optionsOf(chosen: Asked): string[] {
   ]
 }
 
-function nodeOptions({ places }: Asked): string[] {
+function nodeOptions({ places }: InitSettings): string[] {
   const isUsual = JSON.stringify(places) === JSON.stringify(loopbackNodes())
   if (isUsual) return []
   return places.map(
@@ -186,7 +186,7 @@ export function nextSteps(
   places: readonly PlannedNode[],
   { genesis, nodes }: CreatedCluster,
 ): string[] {
-  const { directory, dirAgain, resolve, environment } = session
+  const { directory, dirOption, resolve, environment } = session
   const folder = shellWord(path.relative(environment.workingDirectory, directory) || '.')
   // Keys created in the working directory: the founder's own, or all keys of a trial.
   const keys = genesis.people
@@ -211,7 +211,7 @@ export function nextSteps(
     return [
       'Next:',
       ...mine,
-      `  countersign up${dirAgain}    runs all nodes on this machine`,
+      `  countersign up${dirOption}    runs all nodes on this machine`,
       ...(isElsewhere
         ? [
             'Send the public files to the other people:',

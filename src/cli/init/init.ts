@@ -84,9 +84,9 @@ export function define(command: Command, open: OpenSession): void {
       const { output, directory, environment } = session
       const given = await placesOf(session, options)
       const elsewhere = placementOf(options.place ?? [], given ?? loopbackNodes(), session.resolve)
-      const lost = options.ifMissing === true ? await lostOf(directory, elsewhere) : null
+      const lost = options.ifMissing === true ? await missingParts(directory, elsewhere) : null
       if (lost !== null) {
-        const warnings = lost.map(lossOf)
+        const warnings = lost.map(missingPartWarning)
         const result = { directory, created: false, ...(lost.length > 0 && { lost, warnings }) }
         output.result(result, () => [`The cluster in ${directory} already exists.`])
         for (const warning of warnings) output.warn(warning)
@@ -94,9 +94,9 @@ export function define(command: Command, open: OpenSession): void {
       }
       // Fail before the user has answered any prompt.
       await refuseExisting([directory, ...elsewhere.values()])
-      const begun = await foundingOf(session, options, given)
-      if (begun === null) return
-      const { founding, peopleKeys, places } = begun
+      const plan = await planInit(session, options, given)
+      if (plan === null) return
+      const { founding, peopleKeys, places } = plan
       if (options.listen !== undefined && places.every(({ request }) => request !== undefined)) {
         throw usage(
           '--listen does not apply to a request.',
@@ -104,13 +104,10 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       const { featureLevel } = options
-      const stop = new AbortController()
-      const done = environment.onInterrupt(() => {
-        stop.abort()
-      })
-      let founded: CreatedCluster
+      const { stop, done } = session.abortOnInterrupt()
+      let created: CreatedCluster
       try {
-        founded = await createCluster({
+        created = await createCluster({
           directory,
           places,
           ...definedFields({ listen: options.listen }),
@@ -127,15 +124,15 @@ export function define(command: Command, open: OpenSession): void {
       } finally {
         done()
       }
-      const warnings = warningsOf(founded.genesis, options.example === true)
+      const warnings = warningsOf(created.genesis, options.example === true)
       output.result(
         {
           directory,
           created: true,
-          clusterId: founded.clusterId,
-          shortCode: shortCode(founded.clusterId),
-          name: founded.genesis.name,
-          nodes: founded.nodes.map(({ id, folder, enrolment }) => {
+          clusterId: created.clusterId,
+          shortCode: shortCode(created.clusterId),
+          name: created.genesis.name,
+          nodes: created.nodes.map(({ id, folder, enrolment }) => {
             const place = places.find((each) => each.id === id)
             return {
               id,
@@ -147,23 +144,23 @@ export function define(command: Command, open: OpenSession): void {
               status: place === undefined ? '' : hostPort(place.host, place.statusPort),
             }
           }),
-          people: founded.genesis.people.map(({ id }) => id),
+          people: created.genesis.people.map(({ id }) => id),
           warnings,
         },
         () => [
-          `Created cluster "${founded.genesis.name}" in ${directory}`,
-          `  short code  ${shortCode(founded.clusterId)}`,
-          `  cluster id  ${founded.clusterId}`,
+          `Created cluster "${created.genesis.name}" in ${directory}`,
+          `  short code  ${shortCode(created.clusterId)}`,
+          `  cluster id  ${created.clusterId}`,
           `  nodes       ${places.map(({ id }) => id).join(', ')}`,
           ...places.flatMap(({ request }) => (request ? [`    ${requestLine(request)}`] : [])),
-          `  people      ${founded.genesis.people
+          `  people      ${created.genesis.people
             .filter(({ kind }) => kind !== 'service')
             .map(({ id }) => id)
             .join(', ')}`,
         ],
       )
       for (const warning of warnings) output.warn(warning)
-      output.note(...nextSteps(session, places, founded))
+      output.note(...nextSteps(session, places, created))
     })
 }
 
@@ -209,7 +206,7 @@ function placementOf(
  * Returns what is missing from an existing cluster: the ids of nodes without a folder, and `cluster.json`. Returns null
  * if no node is left or `init` never finished. `init` writes the node folders first and `cluster.json` last.
  */
-async function lostOf(
+async function missingParts(
   directory: string,
   elsewhere: ReadonlyMap<string, string>,
 ): Promise<readonly string[] | null> {
@@ -224,7 +221,7 @@ async function lostOf(
 
 const clusterFile = 'cluster.json'
 
-function lossOf(what: string): string {
+function missingPartWarning(what: string): string {
   if (what === clusterFile) {
     return 'cluster.json and the keys in its folder are missing. The nodes can run without them. Restore the folder from a copy.'
   }
@@ -234,18 +231,18 @@ function lossOf(what: string): string {
   )
 }
 
-interface Begun {
+interface InitPlan {
   readonly founding: GenesisPlan
   readonly peopleKeys: ReadonlyMap<string, Signer>
   readonly places: readonly PlannedNode[]
 }
 
 /** Returns null with `--draft`. */
-async function foundingOf(
+async function planInit(
   session: Session,
   options: Options,
   given: readonly PlannedNode[] | undefined,
-): Promise<Begun | null> {
+): Promise<InitPlan | null> {
   const { example = false, genesisFile } = options
   if (example && genesisFile !== undefined) {
     throw usage('Use --example or --genesis-file, not both.')

@@ -75,14 +75,18 @@ export async function proposeNewNode(
   options: NewNodeOptions,
   instead?: string,
 ): Promise<void> {
-  const handed = await handedRequest(session, id, options)
-  const place = handed?.place ?? placeOf(id, options)
+  const nodeRequest = await readRequestFile(session, id, options)
+  const place = nodeRequest?.place ?? placeOf(id, options)
   const { person } = await session.signer()
   const cluster = await session.cluster()
   const client = await session.client()
   const members = await readNodes(client)
   const present = members.find((node) => node.id === id)
-  if (handed !== null && present !== undefined && nodeCode(present) !== requestCode(handed)) {
+  if (
+    nodeRequest !== null &&
+    present !== undefined &&
+    nodeCode(present) !== requestCode(nodeRequest)
+  ) {
     throw badInput(
       `${id} is already a member, with other keys.`,
       'Choose an id that was never used before.',
@@ -105,7 +109,7 @@ export async function proposeNewNode(
       ? path.join(session.directory, 'nodes', id)
       : session.resolve(options.place)
   const document: GenesisNode =
-    handed === null
+    nodeRequest === null
       ? await addedNode({
           ...common,
           place,
@@ -114,7 +118,7 @@ export async function proposeNewNode(
           ...definedFields({ listen: options.listen }),
         })
       : present === undefined
-        ? await enrolledNode(common, handed)
+        ? await enrolledNode(common, nodeRequest)
         : { ...present, role }
   await putClusterNode(session.directory, {
     id,
@@ -124,11 +128,11 @@ export async function proposeNewNode(
   })
   const enrolment = enrolmentFileOf(cluster.directory, id)
   const material =
-    handed === null
+    nodeRequest === null
       ? { node: id, folder, configuration: path.join(folder, 'node.json') }
-      : { node: id, folder: '', configuration: '', enrolment, nodeCode: requestCode(handed) }
+      : { node: id, folder: '', configuration: '', enrolment, nodeCode: requestCode(nodeRequest) }
   if (present !== undefined && isSame(present, document)) {
-    reportAsItIs(session, material, `${id} is already a member.`)
+    reportNothingToPropose(session, material, `${id} is already a member.`)
     return
   }
   await proposeNodes(
@@ -141,7 +145,8 @@ export async function proposeNewNode(
         ...(instead === undefined ? [] : [{ action: 'delete', path: nodePath(instead) } as const]),
       ],
       title: titleFor(id, role, instead),
-      next: handed === null ? stepsWithFolder(id, person, folder) : stepsWithEnrolment(enrolment),
+      next:
+        nodeRequest === null ? stepsWithFolder(id, person, folder) : stepsWithEnrolment(enrolment),
       json: material,
     },
     options,
@@ -149,7 +154,7 @@ export async function proposeNewNode(
 }
 
 /** Reads the `--key-file` request. Returns null if the keys are to be created here. */
-async function handedRequest(
+async function readRequestFile(
   session: Session,
   id: string,
   { keyFile, peer, clientPort, statusPort, place, listen }: NewNodeOptions,
@@ -245,7 +250,7 @@ export async function proposeNodes(
 }
 
 /** Reports that nothing had to be proposed, with the same `--json` fields as a proposal. */
-export function reportAsItIs(session: Session, json: object, sentence: string): void {
+export function reportNothingToPropose(session: Session, json: object, sentence: string): void {
   session.output.result(
     {
       changeId: '',

@@ -13,13 +13,13 @@ export function define(command: Command, open: OpenSession): void {
     const client = await connect()
     const nodes = await readNodes(client)
     const statuses = await askEveryNode(client, eachNodeMs)
-    const heard = new Map(statuses.map((status) => [status.nodeId, status]))
-    const rows = nodes.map((node) => ({ node, status: heard.get(node.id) }))
-    const peers = [...heard.values()].find(({ role }) => role === 'leader')?.peers ?? []
+    const statusById = new Map(statuses.map((status) => [status.nodeId, status]))
+    const rows = nodes.map((node) => ({ node, status: statusById.get(node.id) }))
+    const peers = [...statusById.values()].find(({ role }) => role === 'leader')?.peers ?? []
     const lacks = new Map(peers.map((peer) => [peer.nodeId, promotionText(peer)]))
     const members = new Set(nodes.map(({ id }) => id))
     // Removed nodes that are still running. The operator should stop them.
-    const left = [...heard.values()].filter(
+    const left = [...statusById.values()].filter(
       ({ nodeId, removed }) => removed && !members.has(nodeId),
     )
     output.result(
@@ -32,7 +32,7 @@ export function define(command: Command, open: OpenSession): void {
           incarnation: node.incarnation,
           answers: status !== undefined,
           notPromoted: lacks.get(node.id) ?? null,
-          ...(status !== undefined && { raftRole: nowOf(status), ready: status.ready }),
+          ...(status !== undefined && { raftRole: raftRoleOf(status), ready: status.ready }),
         })),
         removed: left.map(({ nodeId }) => nodeId),
       },
@@ -45,7 +45,7 @@ export function define(command: Command, open: OpenSession): void {
               escapeLine(node.address),
               node.role,
               escapeLine(node.owner),
-              status === undefined ? 'no answer' : escapeLine(nowOf(status)),
+              status === undefined ? 'no answer' : escapeLine(raftRoleOf(status)),
               status === undefined ? '?' : status.ready ? 'yes' : 'no',
               notPromotedText(lacks.get(node.id)),
             ]),
@@ -69,6 +69,6 @@ function notPromotedText(lacks: string | null | undefined): string {
 }
 
 /** A removed node is shown as removed, whatever its last Raft role was. */
-function nowOf(status: StatusView): string {
+function raftRoleOf(status: StatusView): string {
   return status.removed ? 'removed' : status.role
 }

@@ -9,7 +9,7 @@ import type { OpenSession } from '../command-module.js'
 import { badInput, usage } from '../../base/failures.js'
 import { certificateAt, hostPort, type NodeAt } from '../../provisioning/index.js'
 import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
-import { proposeNodes, putClusterNode, reportAsItIs } from './node-change.js'
+import { proposeNodes, putClusterNode, reportNothingToPropose } from './node-change.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
@@ -66,7 +66,7 @@ export function define(command: Command, open: OpenSession): void {
         certificateNamesIt: shown === null ? null : isNamed,
       }
       if (node.address === place.peer) {
-        reportAsItIs(session, json, `${id} already has the address ${place.peer}.`)
+        reportNothingToPropose(session, json, `${id} already has the address ${place.peer}.`)
       } else {
         await refuseOtherMove(session, client, { id, address: place.peer })
         await proposeNodes(

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
 import { nodePath, readNodes } from '../governed-documents.js'
-import { dropClusterNode, proposeNodes, reportAsItIs } from './node-change.js'
+import { dropClusterNode, proposeNodes, reportNothingToPropose } from './node-change.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -18,7 +18,7 @@ export function define(command: Command, open: OpenSession): void {
       const known = members.map((node) => node.id)
       if (!known.includes(id)) {
         if (await dropClusterNode(session.directory, id)) {
-          reportAsItIs(
+          reportNothingToPropose(
             session,
             { node: id },
             `${id} is not a member. Removed it from cluster.json.`,

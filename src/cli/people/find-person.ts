@@ -6,6 +6,7 @@ import type { Governance } from '../governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import { timeText } from '../../base/time-text.js'
 import type { KeyRequest } from '../../provisioning/index.js'
+import { shortId } from '../../base/short-id.js'
 
 export function findPerson({ people, governed }: Governance, text: string): Person {
   const byId = governed.person(text)
@@ -44,10 +45,8 @@ export function nameOf({ id, displayName }: Person): string {
   return displayName === id ? id : `${id} (${displayName})`
 }
 
-const shownLength = 8
-
 export function shortKeyId({ keyId }: Pick<PersonKey, 'keyId'>): string {
-  return keyId.slice(0, shownLength)
+  return shortId(keyId)
 }
 
 export function activeKeysOf({ keys }: Governance, { id }: Person): readonly PersonKey[] {
@@ -116,7 +115,7 @@ export function refuseKnownKey({ governed }: Governance, { keyId, person }: KeyR
 const prefix = '/sys/readers/'
 
 /** Returns the names of the reader lists that contain this person (docs/security.md#read-access). */
-export async function closedPathsFor(
+export async function readerListsOf(
   client: CountersignClient,
   person: string,
 ): Promise<readonly string[]> {

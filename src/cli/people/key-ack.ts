@@ -31,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
       const { signer } = await session.signer()
       const author = await session.author()
       // Read anonymously, because the key cannot authenticate a reader until it is acknowledged.
-      const client = await session.client({ proven: false, asNobody: true })
+      const client = await session.client({ proven: false, anonymous: true })
       const notAfter = await client.notAfter()
       session.output.note(
         ...signatoryLines({ ...author, notAfter }, (await session.cluster()).name),

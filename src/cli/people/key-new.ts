@@ -18,7 +18,7 @@ import {
 import { readAccounts } from '../../provisioning/index.js'
 import { openNamedKey } from './own-key.js'
 import { agentPrefix } from './ssh-keys.js'
-import { readPassphrase } from '../read-material.js'
+import { readPassphrase } from '../local-files.js'
 import type { Session } from '../session.js'
 
 interface Options {

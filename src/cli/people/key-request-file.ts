@@ -184,7 +184,7 @@ async function isPerson(
   if (genesis.people.some(({ id }) => id === person)) return true
   try {
     // Read anonymously, because the key may not be registered yet.
-    const client = await session.client({ proven: false, asNobody: true })
+    const client = await session.client({ proven: false, anonymous: true })
     const { value } = await client.list(`/sys/people/${person}`, { local: true, deadlineMs: 1_500 })
     return value.length > 0
   } catch {

@@ -9,7 +9,7 @@ import {
   writeKeyRequest,
 } from './key-request-file.js'
 import { readAccounts } from '../../provisioning/index.js'
-import { openNamedKey, defaultCaKeyFile } from './own-key.js'
+import { openNamedKey, defaultKeyFile } from './own-key.js'
 
 interface Options {
   readonly uses: string
@@ -40,7 +40,7 @@ export function define(command: Command, open: OpenSession): void {
       const uses = usesOf(options.uses)
       const accounts = readAccounts(options.account)
       const cluster = await clusterFor(session, options.clusterId)
-      const named = session.options.key ?? defaultCaKeyFile(session, person)
+      const named = session.options.key ?? defaultKeyFile(session, person)
       const key = await openNamedKey(session, named, { person })
       await writeKeyRequest(session, { ...key, person, uses, accounts }, cluster)
     })

@@ -5,7 +5,7 @@ import { shortCode } from '../../signing/index.js'
 import type { Governance } from '../governed-documents.js'
 import { readDocument, readTextFile } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { readSigner } from '../read-material.js'
+import { readSigner } from '../local-files.js'
 import type { Session } from '../session.js'
 import {
   decodeKeyRequest,

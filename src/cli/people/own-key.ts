@@ -17,7 +17,7 @@ import type { AsyncSigner } from '../../signing/index.js'
 import { needsPassphrase } from '../../signing/key-file.js'
 import { fingerprintOf, readOpenSshKey, readPublicKeyLine } from '../../signing/ssh/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../read-material.js'
+import { nextWithoutPerson, peekKeyFile, peopleWithKeys, readSigner } from '../local-files.js'
 import type { SharedOptions } from '../shared-options.js'
 import { escapeLine, shortPath } from '../terminal-text.js'
 import {
@@ -74,7 +74,7 @@ export class OwnKey {
    */
   async readAs(reader: Omit<ReadAs, 'signer'>): Promise<ReadAs<AsyncSigner> | undefined> {
     const session = this.#session
-    const named = session.options.key ?? defaultCaKeyFile(session, reader.person)
+    const named = session.options.key ?? defaultKeyFile(session, reader.person)
     if (!named.startsWith(agentPrefix) && !existsSync(session.resolve(named))) {
       if (session.options.key !== undefined) return undefined
       // Reading must still work if the lookup fails, as it does for a person without a key.
@@ -98,7 +98,7 @@ export class OwnKey {
     const session = this.#session
     const { key } = session.options
     const person = session.person() ?? this.#onlyPerson()
-    const hasFile = person !== undefined && existsSync(defaultCaKeyFile(session, person))
+    const hasFile = person !== undefined && existsSync(defaultKeyFile(session, person))
     const mayBeInAgent = key === undefined ? !hasFile : key === agentPrefix || person === undefined
     const found = mayBeInAgent ? await this.#inAgent(person) : undefined
     if (found !== undefined) return found
@@ -106,7 +106,7 @@ export class OwnKey {
       const { environment, directory } = session
       throw usage('It is not clear who signs.', nextWithoutPerson(environment, directory))
     }
-    const { signer } = await openNamedKey(session, key ?? defaultCaKeyFile(session, person), {
+    const { signer } = await openNamedKey(session, key ?? defaultKeyFile(session, person), {
       person,
     })
     return { person, signer }
@@ -138,7 +138,7 @@ export class OwnKey {
     const keys =
       key === undefined ? await keysInAgentIfAny(session) : await agentKeysNamed(session, key)
     if (keys === undefined || keys.length === 0) return undefined
-    const known = await this.#asEverybody((client) =>
+    const known = await this.#readAnonymously((client) =>
       registered(keys, (keyId) => this.#keyDocument(client, keyId)),
     )
     const own = known.filter((each) => person === undefined || each.person === person)
@@ -165,13 +165,13 @@ export class OwnKey {
   }
 
   #isReadingRestricted(): Promise<boolean> {
-    return this.#asEverybody(
+    return this.#readAnonymously(
       async (client) => (await client.list('/sys/readers/')).value.length > 0,
     )
   }
 
   /** Reads with a temporary anonymous client. `/sys/` is public, and the session's own client needs the key first. */
-  async #asEverybody<T>(read: (client: CountersignClient) => Promise<T>): Promise<T> {
+  async #readAnonymously<T>(read: (client: CountersignClient) => Promise<T>): Promise<T> {
     const client = await this.#dial({ local: true })
     try {
       return await read(client)
@@ -181,7 +181,7 @@ export class OwnKey {
   }
 }
 
-export function defaultCaKeyFile({ directory }: KeyContext, person: string): string {
+export function defaultKeyFile({ directory }: KeyContext, person: string): string {
   if (!isId(person)) {
     throw badInput(`"${person}" is not a valid id. Use lower-case letters, digits and "-".`)
   }

@@ -12,7 +12,7 @@ import {
   withoutMember,
   type IdentityPlan,
 } from './propose-identity.js'
-import { activeKeysOf, closedPathsFor, findPerson, nameOf } from './find-person.js'
+import { activeKeysOf, readerListsOf, findPerson, nameOf } from './find-person.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -28,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
           if (person.status === 'removed') {
             throw badInput(`${nameOf(person)} was already removed.`, 'There is nothing to do.')
           }
-          const readers = await closedPathsFor(client, person.id)
+          const readers = await readerListsOf(client, person.id)
           return planOf(found, genesis, person, readers)
         },
         options,

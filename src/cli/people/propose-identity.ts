@@ -64,7 +64,7 @@ export async function proposeIdentity(
   const found = await readGovernance(client, genesis)
   const first = await plan(found, genesis)
   const documents = documentsOf(first.ops)
-  refuseDeadEnd(found, documents, genesis, first.otherwise)
+  refuseTooFewApprovers(found, documents, genesis, first.otherwise)
   const openChanges = await affectedBy(session, client, { found, documents, genesis })
   const { output } = session
   const delay = delayOf(found, documents, genesis)
@@ -158,7 +158,7 @@ export function documentsOf(ops: readonly ProposedOp[]): readonly GovernedDocume
 }
 
 /** Refuses a change that would leave too few approvers. The nodes refuse it too, but cannot suggest an alternative. */
-function refuseDeadEnd(
+function refuseTooFewApprovers(
   { governed }: Governance,
   documents: readonly GovernedDocument[],
   { floor }: Genesis,

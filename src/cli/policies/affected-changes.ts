@@ -35,7 +35,7 @@ export function affectedJson({ change, effect, why, lost }: AffectedChange): obj
   return { changeId, title, author, state, openedAt, effect, why: why ?? null, lost }
 }
 
-const said: Readonly<Record<AffectedChange['effect'], string>> = {
+const effectWords: Readonly<Record<AffectedChange['effect'], string>> = {
   voided: 'VOIDED',
   rejected: 'REJECTED',
   reopened: 'OPEN again',
@@ -53,7 +53,7 @@ export function affectedRows(
     affected.map(({ change, effect, why, lost }) => [
       shortId(change.changeId),
       change.state,
-      said[effect],
+      effectWords[effect],
       cut(escapeLine(change.title), Math.max(20, Math.floor(columns / 4))),
       escapeLine(plainWords(why?.message ?? `Loses the approval of ${lost.join(', ')}.`)),
     ]),

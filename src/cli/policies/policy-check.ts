@@ -8,7 +8,6 @@ import {
   type Genesis,
   type Governed,
   type PolicyDocument,
-  type Rule,
   type Signal,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
@@ -43,7 +42,7 @@ export function define(command: Command, open: OpenSession): void {
       const { document, policy } = await readPolicy(session.resolve(file), file)
       const against = await checkPolicy(session, options, name, policy)
       const remarks = [
-        ...idleFields(policy),
+        ...ineffectiveFields(policy),
         ...(against === 'cluster' ? await watchRemarks(await session.client(), policy) : []),
       ]
       const canonical = encodeCanonical(document)
@@ -108,32 +107,23 @@ async function fromGenesis(
 }
 
 /** A warning about a policy field that is valid but has no effect or is unsafe. */
-export interface PolicyRemark {
+interface PolicyRemark {
   readonly rule: string
   readonly field: string
   readonly message: string
 }
 
-export function idleFields(policy: PolicyDocument): PolicyRemark[] {
+function ineffectiveFields(policy: PolicyDocument): PolicyRemark[] {
   const bakes = policy.rules.some(({ bake }) => bake !== undefined)
-  return policy.rules.flatMap((rule) =>
-    remarksOn(rule, bakes).map(([field, message]) => ({ rule: rule.id, field, message })),
-  )
-}
-
-function remarksOn(rule: Rule, bakes: boolean): [string, string][] {
-  const found: [string, string][] = []
-  if (rule.rollback?.plan === 'inverse' && !bakes) {
-    found.push([
-      'rollback',
-      'a rollback is only possible during the bake time, and no rule of this policy has `bake`',
-    ])
-  }
-  return found
+  const message =
+    'a rollback is only possible during the bake time, and no rule of this policy has `bake`'
+  return policy.rules
+    .filter(({ rollback }) => rollback?.plan === 'inverse' && !bakes)
+    .map(({ id }) => ({ rule: id, field: 'rollback', message }))
 }
 
 /** Checks the signals that a policy watches against those defined in the cluster. */
-export async function watchRemarks(
+async function watchRemarks(
   client: CountersignClient,
   policy: PolicyDocument,
 ): Promise<readonly PolicyRemark[]> {
@@ -148,13 +138,13 @@ export async function watchRemarks(
   )
   return policy.rules.flatMap(({ id, bake }) =>
     (bake?.watch ?? []).flatMap((name) => {
-      const message = doubtAbout(name, signals.get(name))
+      const message = signalWarning(name, signals.get(name))
       return message === null ? [] : [{ rule: id, field: 'bake.watch', message }]
     }),
   )
 }
 
-function doubtAbout(name: string, signal: Signal | undefined): string | null {
+function signalWarning(name: string, signal: Signal | undefined): string | null {
   if (signal === undefined) return `there is no signal ${name}: define it at /sys/signals/${name}`
   if (signal.sources.length > 1) return null
   return `${name} has only one source: that source alone controls what the nodes see`

@@ -130,7 +130,7 @@ const stepsMax = 100_000_000
 const faultsMax = 100
 
 /** Reads a hand-written schema document from the path `at`. `file` names it in messages. */
-export async function readSchema(at: string, file: string): Promise<SchemaDocument> {
+async function readSchema(at: string, file: string): Promise<SchemaDocument> {
   const document = await readDocument(at)
   const first = schemaDocument(document, '')
   if (first === null) return document as unknown as SchemaDocument

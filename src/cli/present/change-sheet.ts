@@ -179,8 +179,8 @@ export function decisionLines(
   style: Style,
   comments: 'whole' | 'brief' = 'whole',
 ): string[] {
-  const said = [...change.decisions, ...change.actions].sort((a, b) => a.index - b.index)
-  const lastOf = new Map(said.map((one) => [one.person, one]))
+  const entries = [...change.decisions, ...change.actions].sort((a, b) => a.index - b.index)
+  const lastOf = new Map(entries.map((one) => [one.person, one]))
   const shownComment = (one: DecisionView | ActionView): string | undefined => {
     const comment = commentOf(one)
     if (comments === 'whole' || comment === undefined) return comment
@@ -188,7 +188,7 @@ export function decisionLines(
     const start = Array.from(comment).slice(0, briefCharactersMax).join('')
     return start === comment ? comment : `${start}… (the rest: countersign show)`
   }
-  return said.flatMap((one) => {
+  return entries.flatMap((one) => {
     const what = 'action' in one ? actionWords[one.action] : decisionText(change, one, style)
     const comment = shownComment(one)
     return [
@@ -242,9 +242,9 @@ function notCountedText(decision: DecisionView, style: Style): string {
 }
 
 /** Omits a comment that cannot be decoded. `approve` and `show` do not depend on comments. */
-function commentOf(said: DecisionView | ActionView): string | undefined {
+function commentOf(entry: DecisionView | ActionView): string | undefined {
   try {
-    return openComment(said)
+    return openComment(entry)
   } catch {
     return undefined
   }
@@ -263,13 +263,13 @@ export function sinceDecision(
   person: string | undefined,
 ): SinceDecision | undefined {
   const isStillOpen = isOpen(change)
-  const said = person === undefined || !isStillOpen ? undefined : earlierDecision(change, person)
-  if (said === undefined) return undefined
-  const { revision } = said
+  const earlier = person === undefined || !isStillOpen ? undefined : earlierDecision(change, person)
+  if (earlier === undefined) return undefined
+  const { revision } = earlier
   if (!change.revisions.some((kept) => kept.revision === revision)) return undefined
   const { clusterId } = opened.body
   return {
-    decision: said.decision === 'reject' ? 'reject' : 'approve',
+    decision: earlier.decision === 'reject' ? 'reject' : 'approve',
     revision,
     difference: compareRevisions(openRevision(change, { clusterId, revision }), opened, timeText),
   }
@@ -278,8 +278,8 @@ export function sinceDecision(
 function sinceDecisionLines(since: SinceDecision | undefined, style: Style): string[] {
   if (since === undefined) return []
   const { decision, revision, difference } = since
-  const said = `You ${decision === 'approve' ? 'approved' : 'rejected'} revision ${revision}.`
+  const intro = `You ${decision === 'approve' ? 'approved' : 'rejected'} revision ${revision}.`
   return isSameContent(difference)
-    ? [style.bold(`${said} This revision has the same content, based on newer values.`)]
-    : [style.bold(`${said} Since then:`), ...revisionDifferenceLines(difference, style)]
+    ? [style.bold(`${intro} This revision has the same content, based on newer values.`)]
+    : [style.bold(`${intro} Since then:`), ...revisionDifferenceLines(difference, style)]
 }

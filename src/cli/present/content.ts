@@ -28,7 +28,7 @@ export function writerText({
 }
 
 /** Keeps the first few warnings and counts the rest. */
-export function shortened(remarks: readonly string[]): readonly string[] {
+export function limitRemarks(remarks: readonly string[]): readonly string[] {
   const more = remarks.length - remarksMax
   const shown = remarks.slice(0, remarksMax).map(escapeLine)
   return more > 0 ? [...shown, `${more} more strings look like numbers or booleans.`] : shown

@@ -218,18 +218,18 @@ function reasonText({ meaning, valueMilli, logOddsMilli }: Reason): string {
 
 export type DecisionWord = keyof typeof questions
 
-export interface Questioned {
+export interface PromptedChange {
   readonly title: string
   /** The most severe finding of its risk report. */
   readonly worst?: Finding
 }
 
-export function decisionQuestion(word: DecisionWord, changes: readonly Questioned[]): string {
+export function decisionQuestion(word: DecisionWord, changes: readonly PromptedChange[]): string {
   const [verb, tail] = wording[word]
   return `${verb} ${namesOf(changes)}${tail}?${worstText(changes)}`
 }
 
-export function proposalQuestion(changes: readonly Questioned[], revision = 1): string {
+export function proposalQuestion(changes: readonly PromptedChange[], revision = 1): string {
   const what = revision === 1 ? 'Propose' : `Propose revision ${revision} of`
   return `${what} ${namesOf(changes)}?${worstText(changes)}`
 }
@@ -246,19 +246,19 @@ const wording: Readonly<Record<DecisionWord, readonly [verb: string, tail: strin
   resume: ['Resume the rollout of', ''],
 }
 
-function namesOf(changes: readonly Questioned[]): string {
+function namesOf(changes: readonly PromptedChange[]): string {
   const [only] = changes
   return only !== undefined && changes.length === 1
     ? `"${escapeLine(only.title)}"`
     : `these ${changes.length} changes`
 }
 
-const gravity = { high: 2, medium: 1, low: 0 } as const
+const severityRank = { high: 2, medium: 1, low: 0 } as const
 
-function worstText(changes: readonly Questioned[]): string {
+function worstText(changes: readonly PromptedChange[]): string {
   const found = changes
     .flatMap(({ title, worst }) => (worst === undefined ? [] : [{ title, worst }]))
-    .sort((a, b) => gravity[b.worst.severity] - gravity[a.worst.severity])
+    .sort((a, b) => severityRank[b.worst.severity] - severityRank[a.worst.severity])
   const [first] = found
   if (first === undefined) return ''
   const { path, severity, message } = first.worst

@@ -24,13 +24,13 @@ export function rolloutText(
   const { state, share } = rollout
   if (state === 'everywhere') return 'has reached all units'
   const some = share === 0 ? 'the units with its labels' : `${share} % of the units`
-  return `has reached ${some} (${placeText(rollout)}); ${nextText(rollout, options)}`
+  return `has reached ${some} (${stageNumberText(rollout)}); ${nextText(rollout, options)}`
 }
 
 /** A note for a path whose new value is still being rolled out. */
-export function comingText(rollout: EntryRollout, has: number): string {
+export function pendingRolloutText(rollout: EntryRollout, has: number): string {
   const { changeId, modRevision } = rollout
-  const change = `change ${shortId(changeId)}, ${placeText(rollout)}`
+  const change = `change ${shortId(changeId)}, ${stageNumberText(rollout)}`
   return has === modRevision
     ? `not all units have this value yet: ${change}`
     : `revision ${modRevision} is being rolled out: ${change}`
@@ -70,7 +70,7 @@ export function rolloutLines(
   ]
 }
 
-function placeText({ stage, stages }: Pick<RolloutSummary, 'stage' | 'stages'>): string {
+function stageNumberText({ stage, stages }: Pick<RolloutSummary, 'stage' | 'stages'>): string {
   return `stage ${stage + 1} of ${stages}`
 }
 
@@ -111,17 +111,10 @@ function names(people: readonly string[]): string {
   return people.map(escapeLine).join(', ')
 }
 
-interface Shown {
-  readonly style: Style
-  readonly nowMs: number
-  /** True if the change has a staged rollout. */
-  readonly isStaged: boolean
-}
-
 /** Renders the rollback that is approved with a change: what it does, who may use it, and until when. */
 export function rollbackLines(
   rollback: RollbackView | undefined,
-  { style, nowMs, isStaged }: Shown,
+  { style, nowMs, isStaged }: Options & { readonly isStaged: boolean },
 ): string[] {
   if (rollback === undefined) return []
   const { state, steps, stays, until, forMs, asked, first, expectedMs } = rollback
@@ -150,7 +143,7 @@ export function rollbackLines(
     `Rollback: ${head}`,
     ...steps.map(({ path, does }) => `  ${doing[does]} ${escapeLine(path)}`),
     ...stays.map((path) => `  ${style.yellow('does not restore')} ${escapeLine(path)}`),
-    ...whoLines(rollback),
+    ...rollbackRequirementLines(rollback),
     ...(asked.length === 0 ? [] : [`  requested by ${names(asked)}`]),
     ...(expectedMs === undefined || expectedMs < 1000
       ? []
@@ -160,7 +153,10 @@ export function rollbackLines(
 }
 
 /** Lists who must request the rollback. */
-export function whoLines({ by, people }: Pick<RollbackView, 'by' | 'people'>): string[] {
+export function rollbackRequirementLines({
+  by,
+  people,
+}: Pick<RollbackView, 'by' | 'people'>): string[] {
   const rules = by.map(({ policy, rule, lines }) => {
     const each = lines.map(({ count, group }) => `${count} from ${escapeLine(group)}`)
     return `${each.join(' or ')} (${escapeLine(policy)}/${escapeLine(rule)})`

@@ -7,7 +7,7 @@ import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { findChangeId } from '../../client/changes/index.js'
-import { levelOption } from './options.js'
+import { levelOption } from '../shared-options.js'
 
 interface Options {
   readonly out?: string
@@ -47,7 +47,12 @@ export function define(command: Command, open: OpenSession): void {
       if (checked.failure !== null) {
         output.warn(`${escapeLine(checked.failure.message)} It may need a trust policy.`)
       }
-      if (out !== undefined) await write(session.resolve(out), bytes)
+      if (out !== undefined) {
+        const file = session.resolve(out)
+        await writeFile(file, bytes).catch((thrown: unknown) => {
+          throw readFailure(file, thrown)
+        })
+      }
       const receipt = new TextDecoder().decode(bytes)
       output.result({ ...checked.result, receipt, file: out ?? null }, () => {
         if (out !== undefined) return [`receipt of ${shortId(changeId)}: ${escapeLine(out)}`]
@@ -63,11 +68,3 @@ const remarks = `
 A receipt proves what a change wrote, who proposed it, who approved it and under
 which rules. Anybody can verify it without the cluster:
   countersign audit verify FILE --genesis genesis.json`
-
-async function write(file: string, bytes: Uint8Array): Promise<void> {
-  try {
-    await writeFile(file, bytes)
-  } catch (thrown) {
-    throw readFailure(file, thrown)
-  }
-}

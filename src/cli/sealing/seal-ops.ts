@@ -1,5 +1,4 @@
 /** `--seal` and `--for`: operations whose values are sealed on this machine. */
-import { CountersignError } from '../../base/errors.js'
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes, readTextFile } from '../../formats/index.js'
@@ -88,7 +87,8 @@ export async function readIdentities(
 ): Promise<string> {
   const file = option ?? environment.variables['COUNTERSIGN_IDENTITY']
   if (file !== undefined && file !== '') return readTextFile(resolve(file))
-  throw new CountersignError('USAGE', 'An identity file is needed to open a sealed value.', {
-    details: { next: 'Add --identity <file>, or set COUNTERSIGN_IDENTITY.' },
-  })
+  throw usage(
+    'An identity file is needed to open a sealed value.',
+    'Add --identity <file>, or set COUNTERSIGN_IDENTITY.',
+  )
 }

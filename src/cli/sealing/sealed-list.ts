@@ -1,9 +1,8 @@
 import type { Command } from 'commander'
-import type { Service } from '../../approval/index.js'
+import { markOf, readSealedFor, type Service } from '../../approval/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
-import { sealStatusOf, type SealStatus } from './seal-status.js'
 
 interface Options {
   readonly for?: string
@@ -66,5 +65,28 @@ function stateText({ state, changed }: SealStatus): string {
       return `seal again: ${changed.join(', ')} changed`
     case 'unknown':
       return 'external key'
+  }
+}
+
+interface SealStatus {
+  /** `unknown`: the reference names a key outside of the cluster. */
+  readonly state: 'current' | 'seal-again' | 'unknown'
+  readonly services: readonly string[]
+  /** Services whose recipient has changed or was removed. */
+  readonly changed: readonly string[]
+}
+
+/** Checks whether a value is sealed for the current recipients of its services. */
+function sealStatusOf(keyReference: string, recipients: ReadonlyMap<string, string>): SealStatus {
+  const sealedFor = readSealedFor(keyReference)
+  if (sealedFor === null) return { state: 'unknown', services: [], changed: [] }
+  const changed = sealedFor.filter(({ service, mark }) => {
+    const recipient = recipients.get(service)
+    return recipient === undefined || markOf(recipient) !== mark
+  })
+  return {
+    state: changed.length === 0 ? 'current' : 'seal-again',
+    services: sealedFor.map(({ service }) => service),
+    changed: changed.map(({ service }) => service),
   }
 }

@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { openSealed } from '../../client/index.js'
 import type { OpenSession } from '../command-module.js'
 import { badInput } from '../../base/failures.js'
-import { provenOption } from '../receipt/options.js'
+import { provenOption } from '../shared-options.js'
 import { readIdentities } from './seal-ops.js'
 
 interface Options {

@@ -18,7 +18,7 @@ interface Options {
 }
 
 /** A finding and its lines in the file. A key that is set twice has two lines. */
-interface Place extends Finding {
+interface LocatedFinding extends Finding {
   readonly lines: readonly number[]
 }
 
@@ -51,7 +51,7 @@ export function define(command: Command, open: OpenSession): void {
         output.warn(`skipped lines that are not settings in ${some}${more}`)
       }
       const found = checkSettings(file.settings, known.files)
-      const findings = placesOf(file, [...found, ...excusedFindings(file, known, found)])
+      const findings = locateFindings(file, [...found, ...excusedFindings(file, known, found)])
       const doubtful = findings.filter(({ severity }) => severity !== 'low')
       const result = {
         file: name,
@@ -128,8 +128,11 @@ function basisText(result: {
     : `${all}, ${compared} compared with ${files}; the rest checked with general rules only`
 }
 
-function placesOf(file: ConfigurationFile, findings: readonly Finding[]): readonly Place[] {
-  const odd = file.odd.map(({ line, why }): Place => ({
+function locateFindings(
+  file: ConfigurationFile,
+  findings: readonly Finding[],
+): readonly LocatedFinding[] {
+  const odd = file.odd.map(({ line, why }): LocatedFinding => ({
     ruleId: 'values.syntax',
     severity: 'medium',
     message: why,
@@ -145,7 +148,10 @@ function placesOf(file: ConfigurationFile, findings: readonly Finding[]): readon
   return [...odd, ...places].sort((a, b) => (a.lines[0] ?? 0) - (b.lines[0] ?? 0))
 }
 
-function linesOf({ lines, path: key, severity, message, advice }: Place, style: Style): string[] {
+function linesOf(
+  { lines, path: key, severity, message, advice }: LocatedFinding,
+  style: Style,
+): string[] {
   const at = `line ${lines.join(', ')}`
   const colour = colours[severity]
   return [

@@ -4,7 +4,7 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
-import { provenOption } from '../receipt/options.js'
+import { provenOption } from '../shared-options.js'
 import {
   compareSettings,
   leftOutLines,

@@ -1,7 +1,11 @@
 import type { Command } from 'commander'
-import { limits } from '../../approval/index.js'
-import { recipientsOf, signAsync, type CountersignClient } from '../../client/index.js'
-import { isOfDrill } from '../../approval/index.js'
+import { isOfDrill, isOpen, limits } from '../../approval/index.js'
+import {
+  recipientsOf,
+  signAsync,
+  composeAction,
+  type CountersignClient,
+} from '../../client/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
@@ -15,8 +19,8 @@ import type { OpenSession } from '../command-module.js'
 import { usage } from '../../base/failures.js'
 import { explain } from '../failure-text.js'
 import { countOption, gather } from '../shared-options.js'
-import { refuseProductionChange, verifiedDiff } from '../../client/changes/index.js'
-import { diffLines } from '../present/diff.js'
+import { refuseProductionChange, verifiedDiff, isDrillFolder } from '../../client/changes/index.js'
+import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import { decisionQuestion, proposalQuestion, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
@@ -28,12 +32,12 @@ import {
   readSettings,
   secretLines,
   sourceOf,
+  isUntouched,
   type EarlierChange,
   type ImportPlan,
   type ImportRequest,
   type LeftOut,
 } from '../../client/import/index.js'
-import { withdrawOutdated } from './withdraw-outdated.js'
 import {
   quotaLines,
   quotaNext,
@@ -42,10 +46,16 @@ import {
   resumeNext,
   type Quota,
 } from './import-quota.js'
-import { planLines } from './plan-lines.js'
 import { addPlacingOptions, placingOf, type PlacingOptions } from './placing-options.js'
-import { onBaseOf, prepareChanges, splitDifferences, type Prepared } from './prepare-changes.js'
+import {
+  onBaseOf,
+  prepareChanges,
+  splitDifferences,
+  type PreparedChange,
+} from './prepare-changes.js'
 import { escapeLine } from '../terminal-text.js'
+import { shortId } from '../../base/short-id.js'
+import { limitRemarks } from '../present/content.js'
 
 interface Options extends PlacingOptions {
   readonly prune?: true
@@ -94,7 +104,7 @@ export function define(command: Command, open: OpenSession): void {
       const author = await session.author()
       const client = await session.client()
       const services = [...new Set(options.sealSecrets)]
-      const wish: ImportRequest = {
+      const request: ImportRequest = {
         settings,
         leftOut,
         author,
@@ -102,7 +112,7 @@ export function define(command: Command, open: OpenSession): void {
         origin: { below: placing.below, source: sourceOf(place, resolved) },
         sealFor: services.length === 0 ? [] : await recipientsOf(client, services),
       }
-      const done: Done = { changes: [], withdrawn: [] }
+      const done: ImportProgress = { changes: [], withdrawn: [] }
       const asked = await lookUpRequesters(session, client, requesters)
       output.note(...asked.caveats.map(escapeLine))
       const reason = [options.reason ?? [], asked.caveats].flat().join('\n')
@@ -114,11 +124,11 @@ export function define(command: Command, open: OpenSession): void {
       }
       for (let round = 1; ; round += 1) {
         try {
-          await importOnce(session, client, { wish, options: named, done })
+          await importOnce(session, client, { request, options: named, done })
           return
         } catch (thrown) {
           const error = explainUnsatisfiable(thrown, asked)
-          if (!movedCodes.has(error.code) || round === roundsMax) throw error
+          if (!conflictCodes.has(error.code) || round === roundsMax) throw error
           const why = escapeLine(explain(error).message)
           output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
         }
@@ -133,7 +143,7 @@ If the files have changed since an earlier import, its outdated changes are with
 Sealed values are never changed, not even with --prune.`
 
 /** Errors that mean a concurrent write, decision or proposal between the comparison and the signature. */
-const movedCodes: ReadonlySet<ErrorCode> = new Set([
+const conflictCodes: ReadonlySet<ErrorCode> = new Set([
   'STALE_BASE',
   'ASSERT_FAILED',
   'WRONG_REVISION',
@@ -143,20 +153,20 @@ const movedCodes: ReadonlySet<ErrorCode> = new Set([
 const roundsMax = 5
 
 /** The work done so far, accumulated across retries. */
-interface Done {
-  readonly changes: Proposed[]
+interface ImportProgress {
+  readonly changes: ProposedChange[]
   readonly withdrawn: EarlierChange[]
 }
 
 interface Task {
-  readonly wish: ImportRequest
+  readonly request: ImportRequest
   readonly options: Options & { readonly title: string }
-  readonly done: Done
+  readonly done: ImportProgress
 }
 
 async function importOnce(session: Session, client: CountersignClient, task: Task): Promise<void> {
   const { output } = session
-  const { wish, options, done } = task
+  const { request, options, done } = task
   const { plan, prepared, differences, secrets, quota, needed } = await prepare(
     session,
     client,
@@ -167,12 +177,12 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
   const shown = maskSecrets(verified, secrets)
   const result = (): object => ({
-    below: wish.origin.below,
+    below: request.origin.below,
     same: plan.same,
     waiting: plan.waiting,
     differences: plainJson(shown),
     changes: done.changes,
-    leftOut: wish.leftOut.map(({ file, why }) => ({ file, why })),
+    leftOut: request.leftOut.map(({ file, why }) => ({ file, why })),
     kept: plan.kept,
     sealed: plan.sealed,
     sealedWaiting: plan.sealedWaiting,
@@ -219,7 +229,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   }
   await proposeAll(session, client, prepared, done.changes)
   if (session.options.yes === true && prepared.length > 0) {
-    await withdrawOlderRuns(session, client, { wish, done })
+    await withdrawOlderRuns(session, client, { request, done })
   }
   if (prepared.length < needed) {
     output.note(...doneLines(done))
@@ -234,12 +244,12 @@ const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ ch
 async function withdrawOlderRuns(
   session: Session,
   client: CountersignClient,
-  { wish, done }: Pick<Task, 'wish' | 'done'>,
+  { request, done }: Pick<Task, 'request' | 'done'>,
 ): Promise<void> {
   const [first] = done.changes
   if (first === undefined) return
   const { openedIndex } = (await client.getChange(first.changeId)).value
-  const { overtaken } = await planImport(client, wish)
+  const { overtaken } = await planImport(client, request)
   for (const each of overtaken) {
     if (each.change.openedIndex > openedIndex) continue
     await withdrawOutdated(session, client, each)
@@ -247,7 +257,7 @@ async function withdrawOlderRuns(
   }
 }
 
-function doneLines({ changes, withdrawn }: Done): readonly string[] {
+function doneLines({ changes, withdrawn }: ImportProgress): readonly string[] {
   return [
     ...withdrawn.map(({ change }) => `change ${change.changeId}  WITHDRAWN`),
     ...changes.map(
@@ -257,9 +267,9 @@ function doneLines({ changes, withdrawn }: Done): readonly string[] {
   ]
 }
 
-interface Ready {
+interface PreparedImport {
   readonly plan: ImportPlan
-  readonly prepared: readonly Prepared[]
+  readonly prepared: readonly PreparedChange[]
   /** The differences that the prepared changes write. */
   readonly differences: readonly DiffView[]
   /** The number of changes in the whole import. Those beyond the quota are not prepared. */
@@ -272,11 +282,11 @@ interface Ready {
 async function prepare(
   session: Session,
   client: CountersignClient,
-  { wish, options }: Task,
+  { request, options }: Task,
   alsoSecret: ReadonlySet<string> = new Set(),
-): Promise<Ready> {
-  const { origin, sealFor } = wish
-  const plan = await planImport(client, { ...wish, alsoSecret })
+): Promise<PreparedImport> {
+  const { origin, sealFor } = request
+  const plan = await planImport(client, { ...request, alsoSecret })
   const { entries, overtaken } = plan
   const batches = splitDifferences(plan.differences, options.perChange)
   const needed = batches.length
@@ -295,10 +305,15 @@ async function prepare(
   // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
   const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
   if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
-  return prepare(session, client, { wish, options, done: { changes: [], withdrawn: [] } }, secrets)
+  return prepare(
+    session,
+    client,
+    { request, options, done: { changes: [], withdrawn: [] } },
+    secrets,
+  )
 }
 
-interface Proposed {
+interface ProposedChange {
   readonly changeId: string
   readonly state: string
   readonly paths: number
@@ -309,8 +324,8 @@ interface Proposed {
 async function proposeAll(
   session: Session,
   client: CountersignClient,
-  prepared: readonly Prepared[],
-  changes: Proposed[],
+  prepared: readonly PreparedChange[],
+  changes: ProposedChange[],
 ): Promise<void> {
   const { output } = session
   const { signer } = await session.signer()
@@ -332,4 +347,68 @@ async function proposeAll(
     const details = { ...error.details, next }
     throw new CountersignError(error.code, `${message} (${sent})`, { details, cause: error })
   }
+}
+
+/** Returns the notes that are shown with the differences. */
+function planLines({
+  overtaken,
+  rivals,
+  sealed,
+  sealedWaiting,
+  kept,
+  remarks,
+}: ImportPlan): readonly string[] {
+  return [
+    ...limitRemarks(remarks),
+    ...overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
+    ...rivals.map(
+      (each) =>
+        `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
+    ),
+    ...(sealed.length === 0
+      ? []
+      : [
+          `already sealed, so not compared with the files: ${namesOf(sealed)}`,
+          '  to change a secret: countersign propose --seal <path> --for <service>',
+        ]),
+    ...(sealedWaiting.length === 0
+      ? []
+      : [
+          `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
+          '  if a secret has changed since, withdraw the change and import again',
+        ]),
+    ...(kept.length === 0
+      ? []
+      : [`not deleted, because they may be in files that were left out: ${namesOf(kept)}`]),
+  ]
+}
+
+function nameOf({ change: { changeId, title } }: EarlierChange): string {
+  return `change ${shortId(changeId)} "${escapeLine(title)}"`
+}
+
+/** Withdraws a change of an earlier import that no longer matches the files. */
+async function withdrawOutdated(
+  session: Session,
+  client: CountersignClient,
+  { change, opened }: EarlierChange,
+): Promise<void> {
+  const { value: now } = await client.getChange(change.changeId)
+  if (isOpen(now) && !isUntouched(now)) {
+    throw new CountersignError(
+      'WRONG_REVISION',
+      `Change ${shortId(change.changeId)} has approvals now.`,
+    )
+  }
+  if (isDrillFolder(await session.cluster())) refuseProductionChange(opened.body)
+  const { signer } = await session.signer()
+  const message = composeAction({
+    ...(await session.author()),
+    notAfter: await client.notAfter(),
+    action: 'withdraw',
+    change,
+    contentDigest: opened.contentDigest,
+    comment: 'The imported files have changed since.',
+  })
+  await client.withdraw(await signAsync(message, signer))
 }

@@ -5,14 +5,14 @@ import type { Composed, CountersignClient, ProposedOp } from '../../client/index
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
 import { composeChange, previewMessage, tierIn } from '../../client/changes/index.js'
-import type { Questioned } from '../present/review.js'
+import type { PromptedChange } from '../present/review.js'
 import { previewLines, worstIn } from '../present/risk.js'
 import { needText, requestersText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { nextIdOf, type ImportOrigin } from '../../client/import/index.js'
 
-export interface Prepared extends Questioned {
+export interface PreparedChange extends PromptedChange {
   readonly message: Composed<ProposeBody>
   readonly paths: number
   /** Notes to show before the change is signed. */
@@ -21,7 +21,7 @@ export interface Prepared extends Questioned {
   readonly risk: Json
 }
 
-interface Wanted {
+interface PrepareOptions {
   readonly title: string
   /** The maximum number of changes to prepare. */
   readonly most: number
@@ -60,12 +60,12 @@ export async function prepareChanges(
   session: Session,
   client: CountersignClient,
   batches: readonly (readonly DiffView[])[],
-  { title, most, reason, model, requestedBy = [], origin, freesQuota }: Wanted,
-): Promise<readonly Prepared[]> {
+  { title, most, reason, model, requestedBy = [], origin, freesQuota }: PrepareOptions,
+): Promise<readonly PreparedChange[]> {
   const { output } = session
   const { signer } = await session.signer()
   const author = await session.author()
-  const prepared: Prepared[] = []
+  const prepared: PreparedChange[] = []
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
     const place = batches.length === 1 ? '' : ` (${index + 1} of ${batches.length})`

@@ -16,7 +16,7 @@ const explainedForMs = 10_000
 /** A node that takes longer is shown as not answering. */
 const answerMsMax = 2_000
 
-interface Explained {
+interface CachedExplanation {
   readonly updatedIndex: number
   readonly atMs: number
   readonly missing: string
@@ -27,8 +27,8 @@ export class ClusterWatch {
   readonly #nameOf: (address: string) => string
   readonly #everyMs: number
   readonly #signal: AbortSignal
-  readonly #heard = new Map<string, StatusView | CountersignError>()
-  readonly #explained = new Map<string, Explained>()
+  readonly #responses = new Map<string, StatusView | CountersignError>()
+  readonly #explained = new Map<string, CachedExplanation>()
   readonly #rates = new Rates()
   #changes: readonly ChangeSummary[] = []
   #incidents: readonly IncidentSummary[] = []
@@ -59,17 +59,18 @@ export class ClusterWatch {
 
   /** The error if every node is unreachable or refuses the client, else null. */
   get failure(): CountersignError | null {
-    const answers = [...this.#heard.values()]
+    const answers = [...this.#responses.values()]
     const failures = answers.filter((answer) => answer instanceof CountersignError)
     if (failures.length < answers.length) return null
     return failures.find(({ code }) => code !== 'UNREACHABLE') ?? failures[0] ?? null
   }
 
-  picture(): Picture {
-    const nodes = this.#client.addresses.map((address): HeardNode => {
-      const heard = this.#heard.get(address)
-      const status = heard === undefined || heard instanceof CountersignError ? null : heard
-      const problem = heard instanceof CountersignError ? heard.code : null
+  snapshot(): ClusterSnapshot {
+    const nodes = this.#client.addresses.map((address): PolledNode => {
+      const response = this.#responses.get(address)
+      const status =
+        response === undefined || response instanceof CountersignError ? null : response
+      const problem = response instanceof CountersignError ? response.code : null
       return { name: status?.nodeId ?? this.#nameOf(address), address, status, problem }
     })
     const newest = newestStatus({ nodes })
@@ -104,7 +105,7 @@ export class ClusterWatch {
     const answer = await this.#client
       .status(address, how)
       .catch((thrown: unknown) => CountersignError.from(thrown))
-    this.#heard.set(address, answer)
+    this.#responses.set(address, answer)
   }
 
   async #askCluster(): Promise<void> {
@@ -139,7 +140,7 @@ export class ClusterWatch {
 }
 
 /** One node as `top` shows it. */
-export interface HeardNode {
+export interface PolledNode {
   /** The node's id, or its address if the id is not known. */
   readonly name: string
   readonly address: string
@@ -154,8 +155,8 @@ export interface WaitingChange {
   readonly missing: string | null
 }
 
-export interface Picture {
-  readonly nodes: readonly HeardNode[]
+export interface ClusterSnapshot {
+  readonly nodes: readonly PolledNode[]
   readonly perSecond: Counts | null
   readonly changes: readonly WaitingChange[]
   readonly incidents: readonly IncidentSummary[]
@@ -164,7 +165,7 @@ export interface Picture {
 }
 
 /** Returns the status of the node with the highest applied index. */
-export function newestStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | undefined {
+export function newestStatus({ nodes }: Pick<ClusterSnapshot, 'nodes'>): StatusView | undefined {
   const known = nodes.flatMap(({ status }) => status ?? [])
   return known.reduce<StatusView | undefined>(
     (newest, each) =>
@@ -174,7 +175,7 @@ export function newestStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | un
 }
 
 /** If several nodes claim to be leader, the highest term wins. */
-export function leaderStatus({ nodes }: Pick<Picture, 'nodes'>): StatusView | undefined {
+export function leaderStatus({ nodes }: Pick<ClusterSnapshot, 'nodes'>): StatusView | undefined {
   const leaders = nodes.flatMap(({ status }) => (status?.role === 'leader' ? status : []))
   return leaders.sort((a, b) => b.term - a.term)[0]
 }
@@ -195,10 +196,10 @@ function missingText({ state, explanation }: ChangeView): string {
   return state === 'APPROVED' ? 'activate it' : 'nothing'
 }
 
-export function pictureJson(picture: Picture): object {
-  const { nodes, perSecond, changes, incidents, problem } = picture
-  const newest = newestStatus(picture)
-  const leader = leaderStatus(picture)
+export function snapshotJson(snapshot: ClusterSnapshot): object {
+  const { nodes, perSecond, changes, incidents, problem } = snapshot
+  const newest = newestStatus(snapshot)
+  const leader = leaderStatus(snapshot)
   const lag = new Map(leader?.peers.map((peer) => [peer.nodeId, peer]))
   const health = new Map((leader ?? newest)?.health.map((each) => [each.nodeId, each.symptoms]))
   return {

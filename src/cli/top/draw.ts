@@ -9,34 +9,41 @@ import { distanceText, timeText } from '../../base/time-text.js'
 import {
   leaderStatus,
   newestStatus,
-  type HeardNode,
-  type Picture,
+  type PolledNode,
+  type ClusterSnapshot,
   type WaitingChange,
 } from './cluster-watch.js'
 import type { Sort, View } from './view.js'
 
-export interface Paper {
+export interface Viewport {
   readonly rows: number
   readonly columns: number
   readonly style: Style
   readonly nowMs: number
 }
 
-export function drawTop(picture: Picture, view: View, paper: Paper): string[] {
-  const { rows, columns, style } = paper
-  const lines = view.page === null ? clusterLines(picture, view, paper) : pageLines(view, rows)
+export function drawTop(snapshot: ClusterSnapshot, view: View, viewport: Viewport): string[] {
+  const { rows, columns, style } = viewport
+  const lines = view.page === null ? clusterLines(snapshot, view, viewport) : pageLines(view, rows)
   const shown = lines.slice(0, rows - 1).map((line) => cut(line, columns))
   while (shown.length < rows - 1) shown.push('')
   return [...shown, cut(style.dim(keysText(view)), columns)]
 }
 
 /** Returns all lines without a height limit, for `--once` or a pipe. */
-export function printedLines(picture: Picture, view: View, paper: Omit<Paper, 'rows'>): string[] {
-  return clusterLines(picture, view, { ...paper, rows: Infinity })
+export function printedLines(
+  snapshot: ClusterSnapshot,
+  view: View,
+  viewport: Omit<Viewport, 'rows'>,
+): string[] {
+  return clusterLines(snapshot, view, { ...viewport, rows: Infinity })
 }
 
 /** Returns the changes that match the filter, in screen order. */
-export function shownChanges({ changes }: Picture, { filter }: View): readonly WaitingChange[] {
+export function shownChanges(
+  { changes }: ClusterSnapshot,
+  { filter }: View,
+): readonly WaitingChange[] {
   return changes.filter(({ summary: { changeId, title, author, paths } }) =>
     [changeId, title, author, ...paths].some((text) => has(text, filter)),
   )
@@ -53,15 +60,15 @@ function keysText({ page, isTyping, filter, sort }: View): string {
   return `q quit   s sort: ${sort}   up, down, enter: open   ${filtered}`
 }
 
-function clusterLines(picture: Picture, view: View, paper: Paper): string[] {
-  const { style, nowMs } = paper
-  const newest = newestStatus(picture)
-  const nodes = nodeLines(picture, view, style)
-  const changes = shownChanges(picture, view)
+function clusterLines(snapshot: ClusterSnapshot, view: View, viewport: Viewport): string[] {
+  const { style, nowMs } = viewport
+  const newest = newestStatus(snapshot)
+  const nodes = nodeLines(snapshot, view, style)
+  const changes = shownChanges(snapshot, view)
   const sections: Section[] = [
     {
       title: `OPEN CHANGES ${changes.length}`,
-      lines: changeLines(changes, view, paper),
+      lines: changeLines(changes, view, viewport),
       isHeaded: true,
     },
     {
@@ -76,16 +83,16 @@ function clusterLines(picture: Picture, view: View, paper: Paper): string[] {
         named(changeId, title, rolloutText(rollout, { style, nowMs })),
       ),
     },
-    { title: 'INCIDENTS', lines: incidentLines(picture, paper) },
+    { title: 'INCIDENTS', lines: incidentLines(snapshot, viewport) },
   ]
-  const top = [...headLines(picture, paper), '', ...nodes]
-  return [...top, ...fitted(sections, paper.rows - 1 - top.length, style)]
+  const top = [...headLines(snapshot, viewport), '', ...nodes]
+  return [...top, ...fitted(sections, viewport.rows - 1 - top.length, style)]
 }
 
-function headLines(picture: Picture, { style, nowMs }: Paper): string[] {
-  const newest = newestStatus(picture)
-  const leader = leaderStatus(picture)
-  const { perSecond, problem } = picture
+function headLines(snapshot: ClusterSnapshot, { style, nowMs }: Viewport): string[] {
+  const newest = newestStatus(snapshot)
+  const leader = leaderStatus(snapshot)
+  const { perSecond, problem } = snapshot
   const rate = (value: number | undefined) => (value === undefined ? '-' : value.toFixed(1))
   const led =
     leader === undefined
@@ -100,18 +107,18 @@ function headLines(picture: Picture, { style, nowMs }: Paper): string[] {
   ]
 }
 
-function nodeLines(picture: Picture, { filter, sort }: View, style: Style): string[] {
-  const leader = leaderStatus(picture)
-  const newest = newestStatus(picture)
+function nodeLines(snapshot: ClusterSnapshot, { filter, sort }: View, style: Style): string[] {
+  const leader = leaderStatus(snapshot)
+  const newest = newestStatus(snapshot)
   const links = new Map(leader?.peers.map((peer) => [peer.nodeId, peer]))
   const symptoms = new Map((leader ?? newest)?.health.map((each) => [each.nodeId, each.symptoms]))
-  const lagOf = (node: HeardNode) =>
+  const lagOf = (node: PolledNode) =>
     links.get(node.name)?.lag ?? (node.status === null ? Infinity : 0)
-  const nodes = picture.nodes
+  const nodes = snapshot.nodes
     .filter(({ name, address }) => has(name, filter) || has(address, filter))
     .sort(orders(lagOf)[sort])
   // A filter that matches no node is meant for changes, so show all nodes.
-  const rows = (nodes.length === 0 ? picture.nodes : nodes).map((node) => {
+  const rows = (nodes.length === 0 ? snapshot.nodes : nodes).map((node) => {
     const { name, status, problem } = node
     const link = links.get(name)
     const linked =
@@ -151,11 +158,11 @@ function healthText(symptoms: readonly string[], isIsolated: boolean, style: Sty
   return bad.length === 0 ? 'healthy' : style.yellow(bad.join(', '))
 }
 
-type Order = (a: HeardNode, b: HeardNode) => number
+type Order = (a: PolledNode, b: PolledNode) => number
 
-function orders(lagOf: (node: HeardNode) => number): Readonly<Record<Sort, Order>> {
+function orders(lagOf: (node: PolledNode) => number): Readonly<Record<Sort, Order>> {
   const name: Order = (a, b) => (a.name < b.name ? -1 : 1)
-  const rank = ({ status }: HeardNode) => (status === null ? 2 : status.role === 'leader' ? 0 : 1)
+  const rank = ({ status }: PolledNode) => (status === null ? 2 : status.role === 'leader' ? 0 : 1)
   return {
     name,
     lag: (a, b) => (lagOf(a) === lagOf(b) ? name(a, b) : lagOf(b) > lagOf(a) ? 1 : -1),
@@ -166,7 +173,7 @@ function orders(lagOf: (node: HeardNode) => number): Readonly<Record<Sort, Order
 function changeLines(
   changes: readonly WaitingChange[],
   { selected }: View,
-  { rows, style, nowMs }: Paper,
+  { rows, style, nowMs }: Viewport,
 ): string[] {
   const chosen =
     rows === Infinity
@@ -189,7 +196,7 @@ function changeLines(
   )
 }
 
-function incidentLines({ incidents }: Picture, { style, nowMs }: Paper): string[] {
+function incidentLines({ incidents }: ClusterSnapshot, { style, nowMs }: Viewport): string[] {
   return table(
     [],
     incidents.map(({ changeId, state, trigger, detectedAt, timeToRestoreMs, title }) => [
@@ -216,10 +223,10 @@ function fitted(sections: readonly Section[], rows: number, style: Style): strin
   const least = filled.map(({ lines, isHeaded }) => Math.min(lines.length, isHeaded ? 3 : 2))
   let left = rows - least.reduce((sum, count) => sum + count + 2, 0)
   return filled.flatMap(({ title, lines }, at) => {
-    const least_ = least[at] ?? 0
-    const more = Math.max(0, Math.min(lines.length - least_, left))
+    const minimum = least[at] ?? 0
+    const more = Math.max(0, Math.min(lines.length - minimum, left))
     left -= more
-    const shown = lines.slice(0, least_ + more)
+    const shown = lines.slice(0, minimum + more)
     const hidden = lines.length - shown.length
     const rest = hidden === 0 ? '' : style.dim(` (${hidden} more)`)
     return ['', `${style.bold(title)}${rest}`, ...shown]

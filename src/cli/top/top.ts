@@ -7,7 +7,7 @@ import { parseTime } from '../../base/time-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { wholeChangeLines } from '../present/change-sheet.js'
 import type { Session } from '../session.js'
-import { ClusterWatch, pictureJson } from './cluster-watch.js'
+import { ClusterWatch, snapshotJson } from './cluster-watch.js'
 import { drawTop, printedLines, shownChanges } from './draw.js'
 import { firstView, press, type Key } from './view.js'
 
@@ -75,14 +75,14 @@ async function print(
   { everyMs, signal, isOnce }: Running & { readonly isOnce: boolean },
 ): Promise<void> {
   // Take a first sample, because a rate needs two.
-  watch.picture()
+  watch.snapshot()
   for (;;) {
     await pause(everyMs, undefined, { signal }).catch(() => undefined)
     if (signal.aborted) return
-    const picture = watch.picture()
-    const paper = { columns: output.columns, style: output.style, nowMs: environment.wallMs() }
-    output.result(plainJson(pictureJson(picture)) as object, () =>
-      printedLines(picture, firstView, paper),
+    const snapshot = watch.snapshot()
+    const viewport = { columns: output.columns, style: output.style, nowMs: environment.wallMs() }
+    output.result(plainJson(snapshotJson(snapshot)) as object, () =>
+      printedLines(snapshot, firstView, viewport),
     )
     if (isOnce) return
   }
@@ -95,11 +95,11 @@ async function show(
 ): Promise<void> {
   const { environment, output } = session
   let view = firstView
-  let picture = watch.picture()
+  let snapshot = watch.snapshot()
   const screen = await environment.openScreen({ pressed, cleared: draw, interrupted: end })
   try {
     while (!signal.aborted) {
-      picture = watch.picture()
+      snapshot = watch.snapshot()
       draw()
       await pause(everyMs, undefined, { signal }).catch(() => undefined)
     }
@@ -108,17 +108,17 @@ async function show(
   }
 
   function draw(): void {
-    const paper = { ...screen.size(), style: output.style, nowMs: environment.wallMs() }
-    screen.draw(drawTop(picture, view, paper))
+    const viewport = { ...screen.size(), style: output.style, nowMs: environment.wallMs() }
+    screen.draw(drawTop(snapshot, view, viewport))
   }
 
   function pressed(key: Key): void {
-    const ids = shownChanges(picture, view).map(({ summary }) => summary.changeId)
-    const { wish, ...next } = press(view, key, { ids, pageRows: screen.size().rows - 1 })
+    const ids = shownChanges(snapshot, view).map(({ summary }) => summary.changeId)
+    const { action, ...next } = press(view, key, { ids, pageRows: screen.size().rows - 1 })
     view = next.view
     const chosen = ids.find((id) => id === view.selected) ?? ids[0]
-    if (wish === 'quit') end()
-    else if (wish === 'open' && chosen !== undefined) void openPage(chosen)
+    if (action === 'quit') end()
+    else if (action === 'open' && chosen !== undefined) void openPage(chosen)
     draw()
   }
 

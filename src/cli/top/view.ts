@@ -32,9 +32,9 @@ export interface Key {
   readonly text: string
 }
 
-export interface Pressed {
+export interface KeyResult {
   readonly view: View
-  readonly wish?: 'quit' | 'open'
+  readonly action?: 'quit' | 'open'
 }
 
 /** Applies a key press. `ids` are the changes on the screen, and `pageRows` is the height of a page. */
@@ -42,35 +42,35 @@ export function press(
   view: View,
   { name, text }: Key,
   on: { readonly ids: readonly string[]; readonly pageRows: number },
-): Pressed {
-  if (view.isTyping) return { view: typed(view, { name, text }) }
-  if (view.page !== null) return { view: turned(view, view.page, name, on.pageRows) }
+): KeyResult {
+  if (view.isTyping) return { view: editFilter(view, { name, text }) }
+  if (view.page !== null) return { view: scrollPage(view, view.page, name, on.pageRows) }
   switch (name) {
     case 'q':
-      return { view, wish: 'quit' }
+      return { view, action: 'quit' }
     case 's':
-      return { view: { ...view, sort: after(sorts, view.sort) } }
+      return { view: { ...view, sort: nextSort(sorts, view.sort) } }
     case 'escape':
       return { view: { ...view, filter: '' } }
     case 'up':
-      return { view: { ...view, selected: beside(on.ids, view.selected, -1) } }
+      return { view: { ...view, selected: neighbour(on.ids, view.selected, -1) } }
     case 'down':
-      return { view: { ...view, selected: beside(on.ids, view.selected, 1) } }
+      return { view: { ...view, selected: neighbour(on.ids, view.selected, 1) } }
     case 'return':
-      return on.ids.length === 0 ? { view } : { view, wish: 'open' }
+      return on.ids.length === 0 ? { view } : { view, action: 'open' }
     default:
       return text === '/' ? { view: { ...view, isTyping: true } } : { view }
   }
 }
 
-function typed(view: View, { name, text }: Key): View {
+function editFilter(view: View, { name, text }: Key): View {
   if (name === 'return') return { ...view, isTyping: false }
   if (name === 'escape') return { ...view, isTyping: false, filter: '' }
   if (name === 'backspace') return { ...view, filter: view.filter.slice(0, -1) }
   return { ...view, filter: view.filter + text }
 }
 
-function turned(view: View, page: readonly string[], name: string, rows: number): View {
+function scrollPage(view: View, page: readonly string[], name: string, rows: number): View {
   const steps = { up: -1, down: 1, pageup: -rows, pagedown: rows, space: rows } as const
   if (Object.hasOwn(steps, name)) {
     const scrolled = view.scrolled + steps[name as keyof typeof steps]
@@ -80,11 +80,11 @@ function turned(view: View, page: readonly string[], name: string, rows: number)
   return isBack ? { ...view, page: null, scrolled: 0 } : view
 }
 
-function after(all: typeof sorts, one: Sort): Sort {
+function nextSort(all: typeof sorts, one: Sort): Sort {
   return all[(all.indexOf(one) + 1) % all.length] ?? one
 }
 
-function beside(ids: readonly string[], selected: string | null, step: number): string | null {
+function neighbour(ids: readonly string[], selected: string | null, step: number): string | null {
   const at = Math.max(0, selected === null ? 0 : ids.indexOf(selected))
   return ids[Math.max(0, Math.min(at + step, ids.length - 1))] ?? null
 }

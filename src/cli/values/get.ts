@@ -6,10 +6,9 @@ import { badInput } from '../../base/failures.js'
 import { contentLine, contentLines, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'
-import { comingText } from '../present/rollout.js'
-import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
+import { pendingRolloutText } from '../present/rollout.js'
+import { addReaderOptions, readerOf, provenOption, type ReaderOptions } from '../shared-options.js'
 import { shellWord } from '../terminal-text.js'
-import { provenOption } from '../receipt/options.js'
 
 interface Options extends ReaderOptions {
   readonly local?: true
@@ -57,7 +56,7 @@ export function define(command: Command, open: OpenSession): void {
         )
       }
       if (entry.rollout !== undefined) {
-        output.note(output.remarkStyle.yellow(comingText(entry.rollout, entry.modRevision)))
+        output.note(output.remarkStyle.yellow(pendingRolloutText(entry.rollout, entry.modRevision)))
       }
     })
 }

@@ -6,7 +6,7 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { countOption } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
-import { comingText } from '../present/rollout.js'
+import { pendingRolloutText } from '../present/rollout.js'
 import { timeText } from '../../base/time-text.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -27,7 +27,7 @@ export function define(command: Command, open: OpenSession): void {
           ...(write.title === '' ? [] : [`  ${whoText(write)}`]),
           ...(write.rollout === undefined
             ? []
-            : [`  ${style.yellow(comingText(write.rollout, write.modRevision))}`]),
+            : [`  ${style.yellow(pendingRolloutText(write.rollout, write.modRevision))}`]),
         ]),
       )
       if (value.length === 0) output.note(`${escapeLine(path)} was never written.`)

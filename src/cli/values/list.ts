@@ -4,7 +4,7 @@ import { cut, table } from '../columns.js'
 import { escapeLine } from '../terminal-text.js'
 import { contentLine } from '../present/content.js'
 import { plainJson } from '../present/plain-json.js'
-import { comingText } from '../present/rollout.js'
+import { pendingRolloutText } from '../present/rollout.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
 
 interface Options extends ReaderOptions {
@@ -39,7 +39,7 @@ export function define(command: Command, open: OpenSession): void {
       })
       for (const { path, modRevision, rollout } of entries) {
         if (rollout === undefined) continue
-        const coming = `${escapeLine(path)}: ${comingText(rollout, modRevision)}`
+        const coming = `${escapeLine(path)}: ${pendingRolloutText(rollout, modRevision)}`
         output.note(output.remarkStyle.yellow(coming))
       }
       const hidden = value.length - entries.length

@@ -10,8 +10,7 @@ import { failureJson } from '../output.js'
 import { contentLine } from '../present/content.js'
 import { plainJson } from '../present/plain-json.js'
 import { timeText } from '../../base/time-text.js'
-import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
-import { provenOption } from '../receipt/options.js'
+import { addReaderOptions, readerOf, provenOption, type ReaderOptions } from '../shared-options.js'
 
 interface Options extends ReaderOptions {
   readonly after?: string
@@ -34,17 +33,15 @@ export function define(command: Command, open: OpenSession): void {
     .option('--local', 'start from any node or edge, without the leader; may be out of date')
     .addHelpText('after', jsonHelp)
     .action(async (prefix: string, options: Options) => {
-      const { output, client: connect, environment } = open()
+      const session = open()
+      const { output, client: connect } = session
       const isLocal = options.local === true
       const client = await connect({ proven: options.proven === true, local: isLocal })
       const { consumer } = options
       // Without --unit, the whole service counts as one rollout unit.
       const reader = readerOf({ ...(consumer !== undefined && { unit: consumer }), ...options })
       let isBroken = false
-      const stop = new AbortController()
-      const done = environment.onInterrupt(() => {
-        stop.abort()
-      })
+      const { stop, done } = session.abortOnInterrupt()
       try {
         let afterRevision = options.after === undefined ? undefined : parseRevision(options.after)
         if (!prefix.endsWith('/') && (await hasValuesUnder(`${prefix}/`))) {

@@ -1,8 +1,7 @@
 /** Whose word the gate needs for "the approval still holds". */
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
-import { askMajority } from '../../../src/cli/deployments/ask-majority.js'
-import { votersOf } from '../../../src/cli/deployments/voters.js'
+import { askMajority, votersOf } from '../../../src/cli/deployments/ask-majority.js'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../../src/client/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'

@@ -2,7 +2,7 @@
 import t from 'tap'
 import type { Stage } from '../../../src/approval/index.js'
 import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
-import { comingText, rolloutLines, rolloutText } from '../../../src/cli/present/rollout.js'
+import { pendingRolloutText, rolloutLines, rolloutText } from '../../../src/cli/present/rollout.js'
 import { stageText } from '../../../src/client/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
@@ -109,9 +109,12 @@ await t.test('a paused one says who has paused it, and who wants it to go on', a
 
 await t.test('an entry says what is on its way, or who does not have it yet', async (t) => {
   const rollout = { changeId: 'abcdef0123456789', modRevision: 20, stage: 0, stages: 3, share: 10 }
-  t.equal(comingText(rollout, 7), 'revision 20 is being rolled out: change abcdef01, stage 1 of 3')
   t.equal(
-    comingText(rollout, 20),
+    pendingRolloutText(rollout, 7),
+    'revision 20 is being rolled out: change abcdef01, stage 1 of 3',
+  )
+  t.equal(
+    pendingRolloutText(rollout, 20),
     'not all units have this value yet: change abcdef01, stage 1 of 3',
   )
 })

@@ -5,7 +5,7 @@ import t from 'tap'
 import stringWidth from 'string-width'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { drawTop } from '../../../src/cli/top/draw.js'
-import { Rates, type Picture } from '../../../src/cli/top/cluster-watch.js'
+import { Rates, type ClusterSnapshot } from '../../../src/cli/top/cluster-watch.js'
 import { openScreen, type Screen, type ScreenEvents } from '../../../src/cli/top/screen.js'
 import { firstView, press, type View } from '../../../src/cli/top/view.js'
 import type { CountersignClient } from '../../../src/client/index.js'
@@ -106,7 +106,7 @@ await t.test('a cluster with open changes, live, while a node goes away', async 
   t.notMatch(drawn.join(''), '\u001b')
 })
 
-const many: Picture = {
+const many: ClusterSnapshot = {
   nodes: Array.from({ length: 5 }, (_, i) => ({
     ...{ name: `node-${i}`, address: `10.0.0.${i}:7200` },
     ...{ status: null, problem: 'UNREACHABLE' },
@@ -116,7 +116,7 @@ const many: Picture = {
     summary: {
       ...{ changeId: i.toString(16).padStart(32, '0'), state: 'OPEN', author: 'alice' },
       ...{ title: `変更 ${'long '.repeat(30)}`, paths: [`/prod/${i}`], openedAt: 0 },
-    } as unknown as Picture['changes'][number]['summary'],
+    } as unknown as ClusterSnapshot['changes'][number]['summary'],
     missing: '2 of operators',
   })),
   incidents: [],
@@ -165,7 +165,7 @@ await t.test('keys', (t) => {
   t.equal(after(firstView, 's', 's', 's').sort, 'name')
   t.match(after(firstView, '/', 'q', 's', 'x', 'backspace'), { filter: 'qs', isTyping: true })
   t.match(after(firstView, '/', 'q', 'return', 'escape'), { filter: '', isTyping: false })
-  t.equal(press(firstView, { name: 'return', text: '' }, { ...on, ids: [] }).wish, undefined)
+  t.equal(press(firstView, { name: 'return', text: '' }, { ...on, ids: [] }).action, undefined)
   const page = { ...firstView, page: Array.from({ length: 25 }, String) }
   t.equal(after(page, 'space', 'space', 'space').scrolled, 15)
   t.equal(after(page, 'up').scrolled, 0)

@@ -19,12 +19,12 @@ import {
 } from '../../client/review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
 
-export type Standing =
+export type DeploymentStatus =
   | { readonly kind: 'approved'; readonly changeId: Hex16 }
   | { readonly kind: 'asked'; readonly change: ChangeView }
-  | Unasked
+  | Unrequested
 
-export interface Unasked {
+export interface Unrequested {
   readonly kind: 'unasked'
   /** The latest objection. It applies until `--again` names its change. */
   readonly objection: Objection | null
@@ -34,7 +34,7 @@ export interface Unasked {
   readonly modRevision: Revision
 }
 
-export interface Asker {
+export interface GateIdentity {
   readonly client: CountersignClient
   readonly clusterId: Hex32
   /** The person that the gate runs as, if any. */
@@ -44,15 +44,20 @@ export interface Asker {
 /** Prefix of the reason of a change that the gate proposes after an objection. */
 export const askedAgain = 'Asked again.'
 
-export async function standingOf(asker: Asker, deployment: Deployment): Promise<Standing> {
-  const { client, clusterId } = asker
+export async function readStatus(
+  identity: GateIdentity,
+  deployment: Deployment,
+): Promise<DeploymentStatus> {
+  const { client, clusterId } = identity
   const path = deploymentPath(deployment)
   // List the changes first, so that one that becomes active between the two reads appears in the write.
   const { value: listed } = await client.listChanges({ prefix: path })
   const [write] = (await client.history(path, { limit: 1 })).value
   const summaries = listed.filter(({ paths }) => paths.includes(path))
   const isApproved = write !== undefined && checkDeployment(write, deployment).kind === 'approved'
-  const overruled = isApproved ? await vetoAgainst(write, summaries, asker, deployment) : undefined
+  const overruled = isApproved
+    ? await vetoAgainst(write, summaries, identity, deployment)
+    : undefined
   if (isApproved && overruled === undefined) return { kind: 'approved', changeId: write.changeId }
 
   const changes: ChangeView[] = []
@@ -72,10 +77,10 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
       (veto === undefined || isAskedAgain(change, veto, clusterId)),
   )
   if (asked !== undefined) return { kind: 'asked', change: asked }
-  const [said] = changes.flatMap((change) => objectionFor(asker, change) ?? [])
+  const [latestObjection] = changes.flatMap((change) => objectionFor(identity, change) ?? [])
   return {
     kind: 'unasked',
-    objection: said ?? (write === undefined ? null : revocationIn(write)),
+    objection: latestObjection ?? (write === undefined ? null : revocationIn(write)),
     newest: summaries[0]?.changeId ?? null,
     modRevision: write === undefined || write.content.kind === 'deleted' ? 0 : write.modRevision,
   }
@@ -85,7 +90,7 @@ export async function standingOf(asker: Asker, deployment: Deployment): Promise<
  * Returns the change's objection. A withdrawal counts only for the gate's own changes, because any proposer can open a
  * change and withdraw it.
  */
-export function objectionFor({ person }: Asker, change: ChangeView): Objection | null {
+export function objectionFor({ person }: GateIdentity, change: ChangeView): Objection | null {
   const objection = objectionIn(change)
   const isOthers = person !== undefined && change.revisions[0]?.author !== person
   return objection?.kind === 'withdrawn' && isOthers ? null : objection
@@ -98,7 +103,7 @@ export function objectionFor({ person }: Asker, change: ChangeView): Objection |
 async function vetoAgainst(
   write: HistoryView,
   summaries: readonly ChangeSummary[],
-  { client, clusterId }: Asker,
+  { client, clusterId }: GateIdentity,
   key: DeploymentKey,
 ): Promise<ChangeView | undefined> {
   const rejected = summaries.filter(
@@ -149,6 +154,6 @@ function approvalIn({ body, values }: OpenedRevision, key: DeploymentKey): Deplo
   if (op?.action !== 'put' || 'sealed' in op) return null
   const value = 'value' in op ? op.value : values.get(op.detached.digest)
   if (value === undefined) return null
-  const judged = checkDeployment({ path: op.path, content: { kind: 'value', value } }, key)
-  return judged.kind === 'approved' ? judged.deployment : null
+  const checked = checkDeployment({ path: op.path, content: { kind: 'value', value } }, key)
+  return checked.kind === 'approved' ? checked.deployment : null
 }

@@ -17,7 +17,7 @@ import { readBytes, readTextFile } from '../formats/index.js'
 import type { CliEnvironment } from './environment.js'
 import { escapeLine, shellWord, shortPath } from './terminal-text.js'
 
-export async function readMaterial(
+export async function readClusterFolder(
   environment: CliEnvironment,
   directory: string,
 ): Promise<ClusterDirectory> {
@@ -134,7 +134,7 @@ async function passphraseOf(environment: CliEnvironment, source: KeySource): Pro
   }
   const answer = await environment.ask(`Passphrase of ${source.file}: `, { hidden: true })
   if (answer === null) throw cancelled('No passphrase was given. Nothing was sent.')
-  return { passphrase: answer, otherwise: [withMark(answer)] }
+  return { passphrase: answer, otherwise: [withByteOrderMark(answer)] }
 }
 
 /** Returns the first line of the file. */
@@ -149,8 +149,8 @@ async function passphraseIn(file: string): Promise<Passphrase> {
   const before = firstLine(Buffer.from(bytes).toString('utf8').replaceAll('\r\n', '\n'))
   if (decoded.kind === 'refused') return { passphrase: before }
   const passphrase = firstLine(decoded.text)
-  return { passphrase, otherwise: [...new Set([withMark(passphrase), before])] }
+  return { passphrase, otherwise: [...new Set([withByteOrderMark(passphrase), before])] }
 }
 
 const firstLine = (text: string): string => text.split('\n', 1)[0] ?? ''
-const withMark = (passphrase: string): string => `\ufeff${passphrase}`
+const withByteOrderMark = (passphrase: string): string => `\ufeff${passphrase}`
