@@ -1,5 +1,6 @@
 /**
- * Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages and product texts.
+ * Words that readers stumble over, each with the usual term. The tidy test keeps them out of pages, product texts and
+ * comments.
  */
 import ts from 'typescript'
 
@@ -46,6 +47,29 @@ export function sentencesIn(file: string, source: string): readonly (readonly [n
       found.push([parsed.getLineAndCharacterOfPosition(node.getStart(parsed)).line + 1, node.text])
     }
     ts.forEachChild(node, visit)
+  }
+  visit(parsed)
+  return found
+}
+
+/** Returns the lines of a program's comments, each with its line number. */
+export function commentLinesIn(
+  file: string,
+  source: string,
+): readonly (readonly [number, string])[] {
+  const parsed = ts.createSourceFile(file, source, ts.ScriptTarget.Latest)
+  const found: [number, string][] = []
+  const visit = (node: ts.Node): void => {
+    if (ts.isJSDoc(node) || ts.isJsxText(node)) return
+    if (!ts.isToken(node)) {
+      node.getChildren(parsed).forEach(visit)
+      return
+    }
+    // Only white space and comments precede a token, so `//` in a string is never taken for a comment.
+    const before = source.slice(node.pos, node.getStart(parsed))
+    if (!before.includes('/')) return
+    const first = parsed.getLineAndCharacterOfPosition(node.pos).line + 1
+    for (const [n, line] of before.split('\n').entries()) found.push([first + n, line])
   }
   visit(parsed)
   return found

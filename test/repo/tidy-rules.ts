@@ -3,7 +3,7 @@
  * findings, each with a line and a remedy.
  */
 import path from 'node:path'
-import { plainerWord, sentencesIn } from './plain-words.js'
+import { commentLinesIn, plainerWord, sentencesIn } from './plain-words.js'
 
 export type Tree = ReadonlyMap<string, string>
 
@@ -307,6 +307,18 @@ const plainWords: TidyRule = (tree) => [
     ),
 ]
 
+/** Checks the words of comments. */
+const plainComments: TidyRule = (tree) =>
+  filesWhere(tree, (file) => /^(src|cluster|scripts|test)\/.*\.(tsx?|[cm]?js)$/.test(file))
+    // Parsing is the slow part.
+    .filter(([, source]) => plainerWord(source) !== undefined)
+    .flatMap(([file, source]) =>
+      commentLinesIn(file, source).flatMap(([line, text]) => {
+        const sentence = plainerWord(text)
+        return sentence === undefined ? [] : [{ file, line, sentence }]
+      }),
+    )
+
 /** Released builds print the paths of pages, so a page that moves leaves a forwarding line behind. */
 const printedPages: TidyRule = (tree) =>
   linesMatching(
@@ -329,5 +341,5 @@ const printedPages: TidyRule = (tree) =>
 export const tidyRules: Readonly<Record<string, TidyRule>> = {
   ...{ vagueName, openEnds, deadCode, sleepingTest, noMachinePath, lockFile, links },
   ...{ shownCommands, documentedCommands, contractSuites, testsMirrorSource },
-  ...{ decisions, citedDecisions, citedPages, printedPages, plainWords },
+  ...{ decisions, citedDecisions, citedPages, printedPages, plainWords, plainComments },
 }

@@ -121,6 +121,23 @@ const bad: Readonly<Record<string, { readonly tree: Record<string, string>; at: 
     },
     at: ['docs/a.md:2', 'src/cli/a.ts:2'],
   },
+  plainComments: {
+    tree: {
+      'src/a.ts': '/**\n * Fine.\n * Whoever reads this.\n */\nconst sick = 1 // set lately\n',
+      'src/web/a.tsx': 'const a = <p>\n// sick\n{/* sick */}\n</p>\n',
+      'cluster/a.ts': 'f(() => {\n  // There is no way back.\n})\n',
+      'scripts/a.js': 'run()\n// Starts anew.\n',
+      'test/a.test.ts': "f('// sick', `${a} // sick`, /[/*] sick/)\n// It is taken back.\n",
+    },
+    at: [
+      'src/a.ts:3',
+      'src/a.ts:5',
+      'src/web/a.tsx:3',
+      'cluster/a.ts:2',
+      'scripts/a.js:2',
+      'test/a.test.ts:2',
+    ],
+  },
 }
 
 await t.test('no house rule is broken', async (t) => {
