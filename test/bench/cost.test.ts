@@ -1,4 +1,4 @@
-/** What the figures of the bench are made of. */
+/** The statistics behind the benchmarks' figures. */
 import t from 'tap'
 import { median } from './cost.js'
 

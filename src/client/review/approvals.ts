@@ -28,10 +28,7 @@ export function groupApprovals(seats: readonly SeatView[]): ApprovalGroup[] {
   })
 }
 
-/**
- * Rewords the recorded message about missing approvals for display. The recorded form cannot change: `Missing: 2 of
- * operators (prod/config); 2 more for the floor of 2.`
- */
+/** Rewords the message about missing approvals for display. Its recorded form, which is parsed here, cannot change. */
 export function missingApprovals(message: string): string {
   const parts = /^Missing: (.+)\.$/.exec(message)?.[1]?.split('; ')
   if (parts === undefined) return message

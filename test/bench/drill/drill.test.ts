@@ -1,4 +1,4 @@
-/** The drill itself: what it says of the response is worth no more than its clock and its incidents. */
+/** Tests the drill's clock and incidents, on which its figures depend. */
 import t from 'tap'
 import { figuresOf } from './figures.js'
 import { drillKinds, planIncident } from './incidents.js'

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { evaluateCiri } from './ciri.js'
 
-/** Two faults: one that is found beside a false alarm, and a broken relation that nobody can see. */
+/** Two faults: one that is found along with a false alarm, and a broken relation that cannot be detected. */
 const folder = t.testdir({
   shot_pool: {
     toy: {

@@ -8,7 +8,7 @@ import { integers } from '../../risk/planted.js'
 
 const columns = 'ns,nd,nf,entrophy,la,ld,lt,fix,ndev,age,nuc,exp,rexp,sexp'
 
-/** More lines, more bugs; nothing else means anything. */
+/** Changes with more lines have more bugs. No other feature predicts them. */
 function project(seed: number): string {
   const draw = integers(seed, 1000)
   const rows = Array.from({ length: 250 }, (_, at) => {

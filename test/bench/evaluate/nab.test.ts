@@ -17,7 +17,7 @@ await t.test('the score: perfect is 100, silence 0, and published figures agree'
     t.equal(scoreOf([1000, 3000], profile), 100)
     t.equal(scoreOf([], profile), 0)
   }
-  // ARTime in the repository of the benchmark: raw score of 116 windows, and what is printed.
+  // ARTime's raw score over 116 windows and its published score, from the benchmark's repository.
   t.equal(scaled(57.66, 116, standard!).toFixed(1), '74.9')
   t.equal(scaled(47.66, 116, lowFalseNegative!).toFixed(1), '80.4')
 })

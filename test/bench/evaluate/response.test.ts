@@ -1,4 +1,4 @@
-/** The evaluations of blame, on folders in the form of the public data that the test makes up. */
+/** Runs the evaluations of blame on synthetic folders in the format of the public data. */
 import t from 'tap'
 import { evaluateChangeRca } from './changerca.js'
 import { evaluatePetShop } from './petshop.js'

@@ -1,4 +1,4 @@
-/** The table of goals says "met" only of what was measured and is within its bound. */
+/** A goal counts as met only if it was measured and is within its bound. */
 import t from 'tap'
 import { goals, checkGoals, tableOf, type GoalName, type Measured } from './goals.js'
 

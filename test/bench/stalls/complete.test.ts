@@ -40,7 +40,7 @@ async function routes(): Promise<readonly string[]> {
       if (method !== 'HEAD') found.push(`${String(method)} ${pattern}`)
     })
   })
-  // No request comes: that these are there is enough for their routes.
+  // No request is sent, so stubs are enough to register the routes.
   const optional = { signals: {}, messages: {} } as Pick<StatusOptions, 'signals' | 'messages'>
   const { genesis } = new StateMachineHarness()
   const server = createStatusServer({ node: new FakeNode(), genesis, listen: '', ...optional })
@@ -49,7 +49,7 @@ async function routes(): Promise<readonly string[]> {
   return found
 }
 
-/** What a start sets going, and the folders of src/node/, without those that do no work of their own. */
+/** Lists the jobs that a node starts and the folders of src/node/, except those that do no work themselves. */
 function jobs(): readonly string[] {
   const folders = readdirSync(path.join(repositoryRoot, 'src/node'), { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
