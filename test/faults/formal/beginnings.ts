@@ -2,11 +2,11 @@
  * Initial states of the search. From empty nodes, a few thousand states cover little more than the first election, so
  * searches also start from hard cases in the literature. Raft can reach each of them.
  */
-import type { Beginning } from './model.js'
+import type { InitialState } from './model.js'
 
 const fresh = { log: [], term: 0, votedFor: null }
 
-export const beginnings: readonly Beginning[] = [
+export const initialStates: readonly InitialState[] = [
   { name: 'rest', nodes: [fresh, fresh, fresh] },
   {
     // Dissertation, figure 3.7 (c), with three nodes. `a` led term 2 and `b` led term 3, and neither replicated its

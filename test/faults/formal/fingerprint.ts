@@ -4,13 +4,13 @@
  * of ignored fields short: ignoring a relevant one hides behaviours.
  */
 import { ticks } from './model.js'
-import type { Names } from './names.js'
+import type { Symmetry } from './names.js'
 
 /** One tick more than the longest timeout of the core. */
 const ageMax = ticks.electionMax + 1
 
 /** Ignored fields: statistics for operators, and numbers that only have to be unique. */
-const undecided = new Set([
+const ignoredFields = new Set([
   'now',
   'electionsStarted',
   'electionsWon',
@@ -33,20 +33,20 @@ const undecided = new Set([
 interface Context {
   /** The current tick of the core being serialized. */
   readonly now: number
-  readonly names: Names
-  readonly naming: number
+  readonly names: Symmetry
+  readonly permutation: number
 }
 
-/** Serializes `value` with the node names permuted by `naming`. */
-export function fingerprint(value: unknown, names: Names, naming: number): string {
+/** Serializes `value` with the node names permuted by `permutation`. */
+export function fingerprint(value: unknown, names: Symmetry, permutation: number): string {
   const parts: string[] = []
-  walk(value, { now: 0, names, naming }, parts)
+  walk(value, { now: 0, names, permutation }, parts)
   return parts.join('')
 }
 
 function walk(value: unknown, context: Context, parts: string[]): void {
   if (typeof value === 'string' && context.names.isName(value)) {
-    parts.push(context.names.renamed(value, context.naming), ';')
+    parts.push(context.names.renamed(value, context.permutation), ';')
   } else if (value === null || typeof value !== 'object') {
     parts.push(String(value), ';')
   } else if (value instanceof Uint8Array) {
@@ -62,7 +62,7 @@ function walk(value: unknown, context: Context, parts: string[]): void {
   }
 }
 
-function isOfNames(value: readonly unknown[], names: Names): boolean {
+function isOfNames(value: readonly unknown[], names: Symmetry): boolean {
   return value.every((each) => typeof each === 'string' && names.isName(each))
 }
 
@@ -89,7 +89,7 @@ function walkObject(
   parts.push('{')
   for (const name of Object.keys(value)) {
     const field = value[name]
-    if (undecided.has(name) || typeof field === 'function') continue
+    if (ignoredFields.has(name) || typeof field === 'function') continue
     parts.push(name, ':')
     if (/(At|until|since)Ticks$/.test(name) && typeof field === 'number') {
       parts.push(String(Math.max(-ageMax, Math.min(ageMax, context.now - field))), ';')

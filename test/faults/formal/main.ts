@@ -11,8 +11,8 @@
  * The last line is a summary. Exits with 1 if a fault was found, or if states remain despite `--exhaust`.
  */
 import { parseArgs } from 'node:util'
-import { beginnings } from './beginnings.js'
-import type { Beginning, Bounds } from './model.js'
+import { initialStates } from './beginnings.js'
+import type { InitialState, Bounds } from './model.js'
 import { search, type SearchResult } from './search.js'
 
 const { values: flags } = parseArgs({
@@ -42,7 +42,7 @@ const more = {
   messages: wholeNumber('messages', flags.messages),
 }
 
-function boundsFrom({ nodes }: Beginning): Bounds {
+function boundsFrom({ nodes }: InitialState): Bounds {
   return {
     ...more,
     nodes: nodes.length,
@@ -53,10 +53,10 @@ function boundsFrom({ nodes }: Beginning): Bounds {
 
 /** The default for an exhaustive search is chosen to fit into memory. */
 const worldsMax = wholeNumber('worlds', flags.worlds ?? (flags.exhaust ? '40000000' : '100000'))
-const wanted = flags.beginning?.split(',') ?? beginnings.map(({ name }) => name)
-const chosen = beginnings.filter(({ name }) => wanted.includes(name))
+const wanted = flags.beginning?.split(',') ?? initialStates.map(({ name }) => name)
+const chosen = initialStates.filter(({ name }) => wanted.includes(name))
 if (chosen.length < wanted.length) {
-  const names = beginnings.map(({ name }) => name).join(', ')
+  const names = initialStates.map(({ name }) => name).join(', ')
   console.error(`There is not each of "${wanted.join(', ')}". They are: ${names}.`)
   process.exit(2)
 }

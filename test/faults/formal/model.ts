@@ -15,7 +15,7 @@ export interface Bounds {
   readonly messages: number
 }
 
-export interface Beginning {
+export interface InitialState {
   readonly name: string
   /** For each node: the terms of its log entries from index 1, its current term, and its vote in that term. */
   readonly nodes: readonly {

@@ -1,29 +1,29 @@
 /**
  * Symmetry reduction. Nodes are interchangeable, so states that differ only in node names behave alike and the search
- * needs only one of them. A naming is a permutation: node `i` takes the name of node `naming[i]`.
+ * needs only one of them. In a permutation, node `i` takes the name of node `permutation[i]`.
  */
 import type { NodeId } from '../../../src/raft/index.js'
 import { nodeId } from './model.js'
 
-export type Naming = readonly number[]
+export type Permutation = readonly number[]
 
-export class Names {
+export class Symmetry {
   /** All permutations. The first is the identity. */
-  readonly namings: readonly Naming[]
+  readonly permutations: readonly Permutation[]
   readonly count: number
   private readonly products: readonly (readonly number[])[]
   private readonly inverses: readonly number[]
 
   constructor(nodes: number) {
-    this.namings = ordersOf(Array.from({ length: nodes }, (_, at) => at))
-    this.count = this.namings.length
-    const numbers = new Map(this.namings.map((naming, number) => [naming.join(), number]))
-    const numberOf = (naming: Naming) => numbers.get(naming.join()) ?? 0
-    this.products = this.namings.map((then) =>
-      this.namings.map((first) => numberOf(first.map((at) => then[at] ?? 0))),
+    this.permutations = permutationsOf(Array.from({ length: nodes }, (_, at) => at))
+    this.count = this.permutations.length
+    const numbers = new Map(this.permutations.map((permutation, number) => [permutation.join(), number]))
+    const numberOf = (permutation: Permutation) => numbers.get(permutation.join()) ?? 0
+    this.products = this.permutations.map((then) =>
+      this.permutations.map((first) => numberOf(first.map((at) => then[at] ?? 0))),
     )
-    this.inverses = this.namings.map((naming) =>
-      numberOf(naming.map((_, at) => naming.indexOf(at))),
+    this.inverses = this.permutations.map((permutation) =>
+      numberOf(permutation.map((_, at) => permutation.indexOf(at))),
     )
   }
 
@@ -32,26 +32,26 @@ export class Names {
     return this.products[then]?.[first] ?? 0
   }
 
-  inverse(naming: number): number {
-    return this.inverses[naming] ?? 0
+  inverse(permutation: number): number {
+    return this.inverses[permutation] ?? 0
   }
 
-  renamed(id: NodeId, naming: number): NodeId {
-    return nodeId(this.namings[naming]?.[placeOf(id)] ?? 0)
+  renamed(id: NodeId, permutation: number): NodeId {
+    return nodeId(this.permutations[permutation]?.[nodeIndex(id)] ?? 0)
   }
 
   isName(text: string): boolean {
-    return text.length === 1 && placeOf(text) >= 0 && placeOf(text) < (this.namings[0]?.length ?? 0)
+    return text.length === 1 && nodeIndex(text) >= 0 && nodeIndex(text) < (this.permutations[0]?.length ?? 0)
   }
 }
 
-export function placeOf(id: NodeId): number {
+export function nodeIndex(id: NodeId): number {
   return id.charCodeAt(0) - 'a'.charCodeAt(0)
 }
 
-function ordersOf(places: Naming): readonly Naming[] {
+function permutationsOf(places: Permutation): readonly Permutation[] {
   if (places.length <= 1) return [places]
   return places.flatMap((first) =>
-    ordersOf(places.filter((place) => place !== first)).map((rest) => [first, ...rest]),
+    permutationsOf(places.filter((place) => place !== first)).map((rest) => [first, ...rest]),
   )
 }

@@ -29,7 +29,7 @@ export interface ObservedNode {
   }
 }
 
-export const nobody = 'nobody'
+export const noNode = 'nobody'
 
 // ---- the specification's side ---------------------------------------------------------------
 

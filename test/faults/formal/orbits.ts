@@ -3,21 +3,21 @@
  * others are stored as a fingerprint and the permutation that produces them.
  */
 import { fingerprint } from './fingerprint.js'
-import type { Names } from './names.js'
+import type { Symmetry } from './names.js'
 
 interface Variant {
   readonly family: number
-  readonly naming: number
+  readonly permutation: number
 }
 
 export class Orbits<Value> {
-  private readonly names: Names
+  private readonly names: Symmetry
   private readonly numbers = new Map<string, number>()
   private readonly variants: Variant[] = []
   /** For each family: its representative, and the numbers of all its renamings. */
   private readonly families: { readonly value: Value; readonly numbers: readonly number[] }[] = []
 
-  constructor(names: Names) {
+  constructor(names: Symmetry) {
     this.names = names
   }
 
@@ -30,22 +30,22 @@ export class Orbits<Value> {
     const known = this.numbers.get(fingerprint(value, this.names, 0))
     if (known !== undefined) return known
     const family = this.families.length
-    const numbers = this.names.namings.map((_, naming) => {
-      const text = fingerprint(value, this.names, naming)
+    const numbers = this.names.permutations.map((_, permutation) => {
+      const text = fingerprint(value, this.names, permutation)
       const before = this.numbers.get(text)
       if (before !== undefined) return before
       const number = this.variants.length
       this.numbers.set(text, number)
-      this.variants.push({ family, naming })
+      this.variants.push({ family, permutation })
       return number
     })
     this.families.push({ value, numbers })
     return numbers[0] ?? 0
   }
 
-  renamed(number: number, naming: number): number {
-    const { family, naming: before } = this.variant(number)
-    return this.family(family).numbers[this.names.product(naming, before)] ?? 0
+  renamed(number: number, permutation: number): number {
+    const { family, permutation: before } = this.variant(number)
+    return this.family(family).numbers[this.names.product(permutation, before)] ?? 0
   }
 
   familyOf(number: number): number {
@@ -53,9 +53,9 @@ export class Orbits<Value> {
   }
 
   /** Returns the representative of the value's family, and the permutation that turns it into this value. */
-  kept(number: number): { readonly value: Value; readonly naming: number } {
-    const { family, naming } = this.variant(number)
-    return { value: this.family(family).value, naming }
+  kept(number: number): { readonly value: Value; readonly permutation: number } {
+    const { family, permutation } = this.variant(number)
+    return { value: this.family(family).value, permutation }
   }
 
   private variant(number: number): Variant {

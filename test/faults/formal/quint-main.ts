@@ -5,7 +5,7 @@
  * or specification and code differ.
  */
 import { parseArgs } from 'node:util'
-import { isByTheCode, randomTraces, scheduleTraces, type Trace } from './quint.js'
+import { followsAllRules, randomTraces, scheduleTraces, type Trace } from './quint.js'
 import { Mismatch, actionOf, replay } from './replay.js'
 
 /** Quint keeps all traces of a run in memory. */
@@ -48,7 +48,7 @@ function replayOne(trace: Trace, name: string): void {
 
 async function main(): Promise<void> {
   for (const [name, trace] of await scheduleTraces()) {
-    if (isByTheCode(trace)) replayOne(trace, name)
+    if (followsAllRules(trace)) replayOne(trace, name)
   }
   for (let first = 0; first < traces; first += tracesOfRunMax) {
     const walk = { traces: Math.min(tracesOfRunMax, traces - first), steps, seed: seed + first }

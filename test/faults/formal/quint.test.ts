@@ -4,7 +4,7 @@
  */
 import t from 'tap'
 import { list } from './itf.js'
-import { isByTheCode, randomTraces, scheduleTraces, type Trace } from './quint.js'
+import { followsAllRules, randomTraces, scheduleTraces, type Trace } from './quint.js'
 import { Mismatch, replay } from './replay.js'
 import { onlyThorough } from '../../support/thorough.js'
 
@@ -14,7 +14,7 @@ const schedules = await scheduleTraces()
 await t.test(
   'figures 7 and 8, votes and approvals end as they must, and the core goes along',
   (t) => {
-    const faithful = [...schedules].filter(([, trace]) => isByTheCode(trace))
+    const faithful = [...schedules].filter(([, trace]) => followsAllRules(trace))
     t.equal(faithful.length, 7)
     for (const [name, trace] of faithful) t.doesNotThrow(() => replay(trace), name)
     t.end()
@@ -40,7 +40,7 @@ const broken: Readonly<Record<string, RegExp | null>> = {
 }
 
 await t.test('an invariant sees each broken rule, and the core does otherwise', (t) => {
-  const names = [...schedules].filter(([, trace]) => !isByTheCode(trace)).map(([name]) => name)
+  const names = [...schedules].filter(([, trace]) => !followsAllRules(trace)).map(([name]) => name)
   t.same(names.sort(), Object.keys(broken).sort())
   for (const [name, difference] of Object.entries(broken)) {
     const mismatch = mismatchOf(schedules.get(name))

@@ -47,7 +47,7 @@ export async function scheduleTraces(): Promise<ReadonlyMap<string, Trace>> {
 }
 
 /** Returns false for a schedule that breaks a rule on purpose, which the core cannot reproduce. */
-export function isByTheCode(trace: Trace): boolean {
+export function followsAllRules(trace: Trace): boolean {
   const rules = record(trace[0]?.variable('rules'))
   return Object.values(rules).every((isKept) => isKept === true)
 }

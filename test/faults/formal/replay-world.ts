@@ -17,7 +17,7 @@ import {
   type NodeId,
   type PersistEffect,
 } from '../../../src/raft/index.js'
-import { entryOfCore, messageOfCore, nobody, type Observation } from './observation.js'
+import { entryOfCore, messageOfCore, noNode, type Observation } from './observation.js'
 
 interface Member {
   readonly id: NodeId
@@ -39,7 +39,7 @@ const voters: readonly NodeId[] = ['a', 'b', 'c']
 const ticks = { heartbeat: 1, electionMin: 2, electionMax: 1_000_002, timeout: 20 }
 const random = () => 0.00001
 
-export class ReplayWorld {
+export class ReplayCluster {
   private readonly members: ReadonlyMap<NodeId, Member>
   private readonly network = new Map<string, Message>()
   private proposals = 0
@@ -108,15 +108,15 @@ export class ReplayWorld {
         {
           role: facts.role,
           term: facts.term,
-          votedFor: facts.votedFor ?? nobody,
-          leader: facts.leader ?? nobody,
+          votedFor: facts.votedFor ?? noNode,
+          leader: facts.leader ?? noNode,
           log: log.map(entryOfCore),
           commitIndex: facts.commitIndex,
           durableIndex: facts.durableIndex,
           writes: writing.length,
           disk: {
             term: hardState.term,
-            votedFor: hardState.votedFor ?? nobody,
+            votedFor: hardState.votedFor ?? noNode,
             log: disk.map(entryOfCore),
           },
         },

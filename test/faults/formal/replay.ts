@@ -9,7 +9,7 @@ import {
   observationOfTrace,
   type Observation,
 } from './observation.js'
-import { ReplayWorld } from './replay-world.js'
+import { ReplayCluster } from './replay-world.js'
 
 /** Statistics of a replay, which show whether the walk got anywhere. */
 export interface Replayed {
@@ -32,18 +32,18 @@ export class Mismatch extends Error {
 
 /** Throws {@link Mismatch} at the first difference. */
 export function replay(trace: readonly TraceState[]): Replayed {
-  const world = new ReplayWorld()
+  const cluster = new ReplayCluster()
   let led = false
   let committed = 0
   trace.forEach((state, step) => {
     try {
-      act(world, state)
+      act(cluster, state)
     } catch (thrown) {
       const message = thrown instanceof Error ? thrown.message : String(thrown)
       throw new Mismatch(step, actionOf(state), message)
     }
     const expected = observationOfTrace(state)
-    const difference = differenceOf(expected, world.observe())
+    const difference = differenceOf(expected, cluster.observe())
     if (difference !== null) throw new Mismatch(step, actionOf(state), difference)
     for (const node of Object.values(expected.nodes)) {
       led ||= node.role === 'leader'
@@ -70,35 +70,35 @@ export function actionOf(state: TraceState): string {
   }
 }
 
-function act(world: ReplayWorld, state: TraceState): void {
+function act(cluster: ReplayCluster, state: TraceState): void {
   const { tag, value } = record(state.variable('latest'))
   switch (tag) {
     case 'Begin':
       return
     case 'TimeOut':
-      world.timeout(text(value))
+      cluster.timeout(text(value))
       return
     case 'Elapse':
-      world.elapse(text(value))
+      cluster.elapse(text(value))
       return
     case 'Beat':
-      world.heartbeat(text(value))
+      cluster.heartbeat(text(value))
       return
     case 'Submit': {
       const { node, command } = record(value)
-      world.submit(text(node), commandOfTrace(command))
+      cluster.submit(text(node), commandOfTrace(command))
       return
     }
     case 'Deliver': {
       const { message, again } = record(value)
-      world.deliver(messageOfTrace(message), again === true)
+      cluster.deliver(messageOfTrace(message), again === true)
       return
     }
     case 'Persist':
-      world.persist(text(value))
+      cluster.persist(text(value))
       return
     case 'Crash':
-      world.crash(text(value))
+      cluster.crash(text(value))
       return
     default:
       throw new Error('the replay does not know this action')

@@ -14,7 +14,7 @@ import {
   type PersistEffect,
 } from '../../../src/raft/index.js'
 import { cloneDeep } from './clone.js'
-import { nodeId, ticks, type Beginning } from './model.js'
+import { nodeId, ticks, type InitialState } from './model.js'
 
 interface Disk {
   hardState: HardState
@@ -50,7 +50,7 @@ export interface Outcome {
   readonly moments: readonly Moment[]
 }
 
-export function beginReplica(at: number, nodes: number, beginning: Beginning): Replica {
+export function initialReplica(at: number, nodes: number, beginning: InitialState): Replica {
   const start = beginning.nodes[at] ?? { log: [], term: 0, votedFor: null }
   const disk: Disk = {
     hardState: { term: term(start.term), votedFor: start.votedFor, commit: logIndex(0) },
@@ -71,7 +71,7 @@ export function act(before: Replica, stimulus: Stimulus, crash: boolean): Outcom
   const step = new Step(cloneDeep(before))
   if (stimulus.kind === 'restart') step.restart()
   else {
-    step.hear(eventOf(before, stimulus))
+    step.handle(eventOf(before, stimulus))
     if (crash) step.restart()
     else step.becomeDurable()
   }
@@ -107,7 +107,7 @@ class Step implements Outcome {
     this.replica = replica
   }
 
-  hear(event: Event): void {
+  handle(event: Event): void {
     const { raft, checker } = this.replica
     raft.step(event)
     checker.check(raft.facts())
@@ -139,7 +139,7 @@ class Step implements Outcome {
       if (effect.truncateAfter !== null) disk.entries.length = effect.truncateAfter
       disk.entries.push(...effect.entries)
       this.send(effect.thenSend)
-      this.hear({ kind: 'persisted', token: effect.token })
+      this.handle({ kind: 'persisted', token: effect.token })
     }
   }
 

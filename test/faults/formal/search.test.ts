@@ -1,19 +1,19 @@
 /** A search finds nothing on the real core, and what is planted it finds. */
 import t from 'tap'
 import type { Message } from '../../../src/raft/index.js'
-import { beginnings } from './beginnings.js'
+import { initialStates } from './beginnings.js'
 import type { Bounds } from './model.js'
-import { Names } from './names.js'
+import { Symmetry } from './names.js'
 import { search } from './search.js'
-import { SeenWorlds } from './seen-worlds.js'
+import { VisitedStates } from './seen-worlds.js'
 
-const [rest] = beginnings
+const [rest] = initialStates
 if (rest === undefined) throw new Error('there is no beginning')
 
 const bounds: Bounds = { nodes: 3, terms: 5, entries: 4, crashes: 1, messages: 3 }
 
 await t.test('nothing is found near any beginning', (t) => {
-  for (const beginning of beginnings) {
+  for (const beginning of initialStates) {
     const { fault, worlds } = search({ bounds, beginning, worldsMax: 2_000 })
     t.equal(fault, null, beginning.name)
     t.ok(worlds >= 2_000, 'as many worlds as were asked for')
@@ -53,7 +53,7 @@ await t.test('two leaders of one term are found, and the way to them', (t) => {
 })
 
 await t.test('namings are a group', (t) => {
-  const names = new Names(3)
+  const names = new Symmetry(3)
   t.equal(names.count, 6)
   for (let a = 0; a < names.count; a += 1) {
     t.equal(names.product(a, names.inverse(a)), 0)
@@ -66,7 +66,7 @@ await t.test('namings are a group', (t) => {
 })
 
 await t.test('a world is new once, however many there are', (t) => {
-  const seen = new SeenWorlds()
+  const seen = new VisitedStates()
   for (let at = 0; at < 100_000; at += 1) {
     if (!seen.add([at % 10, Math.floor(at / 10)])) t.fail(`${at} was not there yet`)
   }

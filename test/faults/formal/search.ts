@@ -3,9 +3,9 @@
  * the bounds. A fault is reported with the actions that lead to it.
  */
 import type { Message } from '../../../src/raft/index.js'
-import type { Action, Beginning, Bounds } from './model.js'
-import { SeenWorlds } from './seen-worlds.js'
-import { BrokenStep, Worlds, type Canonical, type Step, type World } from './world.js'
+import type { Action, InitialState, Bounds } from './model.js'
+import { VisitedStates } from './seen-worlds.js'
+import { BrokenStep, StateSpace, type Canonical, type Step, type ClusterState } from './world.js'
 
 export interface SearchResult {
   readonly beginning: string
@@ -23,7 +23,7 @@ export interface SearchResult {
 
 export interface SearchOptions {
   readonly bounds: Bounds
-  readonly beginning: Beginning
+  readonly beginning: InitialState
   readonly worldsMax: number
   /** Alters messages in the network, to inject a fault. */
   readonly distort?: (message: Message) => Message
@@ -36,30 +36,30 @@ export function search(options: SearchOptions): SearchResult {
 
 class Search {
   private readonly options: SearchOptions
-  private readonly worlds: Worlds
-  private readonly seen = new SeenWorlds()
-  private readonly before = new Ways()
+  private readonly worlds: StateSpace
+  private readonly seen = new VisitedStates()
+  private readonly before = new SearchTree()
   private steps = 0
   private depth = 0
 
   constructor(options: SearchOptions) {
     this.options = options
-    this.worlds = new Worlds(options.bounds, options.distort)
+    this.worlds = new StateSpace(options.bounds, options.distort)
   }
 
   run(): SearchResult {
     const { beginning, worldsMax, progress } = this.options
     const first = this.worlds.first(beginning)
     this.seen.add(first)
-    let layer: World[] = [first]
+    let layer: ClusterState[] = [first]
     /** States are numbered in order of discovery, so those of one layer are consecutive. */
     let number = 0
     while (layer.length > 0) {
-      const next: World[] = []
-      for (const world of layer) {
+      const next: ClusterState[] = []
+      for (const state of layer) {
         if (this.seen.count >= worldsMax) return this.result(false, null)
         try {
-          this.expand(world, number, next)
+          this.expand(state, number, next)
         } catch (thrown) {
           if (!(thrown instanceof BrokenStep)) throw thrown
           return this.result(false, this.fault(thrown, number))
@@ -73,13 +73,13 @@ class Search {
     return this.result(true, null)
   }
 
-  private expand(world: World, number: number, next: World[]): void {
+  private expand(state: ClusterState, number: number, next: ClusterState[]): void {
     let nth = 0
-    this.worlds.forEachNext(world, (found) => {
+    this.worlds.forEachNext(state, (found) => {
       this.steps += 1
-      if (this.seen.add(found.world)) {
+      if (this.seen.add(found.state)) {
         this.before.push(number, nth)
-        next.push(found.world)
+        next.push(found.state)
       }
       nth += 1
     })
@@ -89,25 +89,25 @@ class Search {
   private fault(broken: BrokenStep, number: number): SearchResult['fault'] {
     const { worlds } = this
     const actions: Action[] = []
-    let world = worlds.first(this.options.beginning)
+    let state = worlds.first(this.options.beginning)
     /** The permutation from the current state's node names to those of the initial state. */
-    let naming = 0
+    let permutation = 0
     for (const wanted of this.before.to(number)) {
-      const taken = this.next(world)[wanted]
+      const taken = this.next(state)[wanted]
       if (taken === undefined) throw new Error('the same way leads elsewhere')
-      actions.push(worlds.actionOf(taken.step, naming))
-      naming = worlds.names.product(naming, worlds.names.inverse(taken.found.naming))
-      world = taken.found.world
+      actions.push(worlds.actionOf(taken.step, permutation))
+      permutation = worlds.names.product(permutation, worlds.names.inverse(taken.found.permutation))
+      state = taken.found.state
     }
     return {
       message: broken.message,
-      actions: [...actions, worlds.actionOf(broken.step, naming)],
+      actions: [...actions, worlds.actionOf(broken.step, permutation)],
     }
   }
 
-  private next(world: World): readonly { readonly found: Canonical; readonly step: Step }[] {
+  private next(state: ClusterState): readonly { readonly found: Canonical; readonly step: Step }[] {
     const all: { readonly found: Canonical; readonly step: Step }[] = []
-    this.worlds.forEachNext(world, (found, step) => {
+    this.worlds.forEachNext(state, (found, step) => {
       all.push({ found, step })
     })
     return all
@@ -127,7 +127,7 @@ class Search {
 }
 
 /** Records each state's parent, and its position among the parent's successors. */
-class Ways {
+class SearchTree {
   private parents = new Int32Array(1 << 16)
   private places = new Int32Array(1 << 16)
   /** Starts at 1, because the initial state has no parent. */

@@ -2,18 +2,18 @@
  * The set of visited states, as 64-bit hashes in a growing table. That many strings would not fit into memory. The
  * chance of any collision among n states is about n^2 / 2^65.
  */
-import type { World } from './world.js'
+import type { ClusterState } from './world.js'
 
-export class SeenWorlds {
+export class VisitedStates {
   count = 0
   private slots = 1 << 16
   /** Two words per slot. An empty slot holds zeros. */
   private table = new Uint32Array(2 * this.slots)
 
   /** Returns false if the state was already in the set. */
-  add(world: World): boolean {
-    const low = hashOf(world, 0xcc9e2d51, 0x1b873593) || 1
-    const high = hashOf(world, 0x239b961b, 0xab0e9789)
+  add(state: ClusterState): boolean {
+    const low = hashOf(state, 0xcc9e2d51, 0x1b873593) || 1
+    const high = hashOf(state, 0x239b961b, 0xab0e9789)
     if (!this.put(low, high)) return false
     this.count += 1
     if (this.count * 2 > this.slots) this.grow()
@@ -46,16 +46,16 @@ export class SeenWorlds {
 }
 
 /** MurmurHash3 (32 bits, by A. Appleby) over integers, with the given pair of multipliers. */
-function hashOf(world: World, first: number, second: number): number {
+function hashOf(state: ClusterState, first: number, second: number): number {
   let hash = 0
-  for (const value of world) {
+  for (const value of state) {
     let mixed = Math.imul(value, first)
     mixed = (mixed << 15) | (mixed >>> 17)
     hash ^= Math.imul(mixed, second)
     hash = (hash << 13) | (hash >>> 19)
     hash = (Math.imul(hash, 5) + 0xe6546b64) | 0
   }
-  hash ^= world.length
+  hash ^= state.length
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return (hash ^ (hash >>> 16)) >>> 0

@@ -3,7 +3,7 @@
  * outcome is stored as numbers. The same node state occurs in many cluster states, so this cache makes the search fast.
  */
 import type { Entry, Message, NodeId } from '../../../src/raft/index.js'
-import { placeOf, type Names } from './names.js'
+import { nodeIndex, type Symmetry } from './names.js'
 import { Orbits } from './orbits.js'
 import { act, type Moment, type Outcome, type Replica, type Stimulus } from './replica.js'
 
@@ -36,7 +36,7 @@ export class Transitions {
   readonly messages: Orbits<Message>
   /** The number of steps that ran the real core. */
   coreSteps = 0
-  private readonly names: Names
+  private readonly names: Symmetry
   /** Alters sent messages to inject a fault. Normally the identity. */
   private readonly distort: (message: Message) => Message
   private readonly known = new Map<number, Map<number, Transition>>()
@@ -48,7 +48,7 @@ export class Transitions {
   private readonly logs: (readonly number[])[] = []
   private readonly termsOfEntries: number[] = []
 
-  constructor(names: Names, distort: (message: Message) => Message) {
+  constructor(names: Symmetry, distort: (message: Message) => Message) {
     this.names = names
     this.distort = distort
     this.replicas = new Orbits(names)
@@ -78,14 +78,14 @@ export class Transitions {
   receiver(message: number): number {
     const known = this.receivers[message]
     if (known !== undefined) return known
-    const place = placeOf(this.messageOf(message).to)
+    const place = nodeIndex(this.messageOf(message).to)
     this.receivers[message] = place
     return place
   }
 
   messageOf(message: number): Message {
-    const { value, naming } = this.messages.kept(message)
-    return this.renamedMessage(value, naming)
+    const { value, permutation } = this.messages.kept(message)
+    return this.renamedMessage(value, permutation)
   }
 
   /** Returns the numbers of a log's entries, from index 1. */
@@ -110,8 +110,8 @@ export class Transitions {
 
   /** Takes the step on the family's representative, and renames the outcome to match `replica`. */
   private asNamed(replica: number, stimulus: number, crash: boolean): Transition {
-    const { value, naming } = this.replicas.kept(replica)
-    const back = this.names.inverse(naming)
+    const { value, permutation } = this.replicas.kept(replica)
+    const back = this.names.inverse(permutation)
     const isDelivery = stimulus >= stimuli.length
     const kept = isDelivery
       ? stimuli.length + this.messages.renamed(stimulus - stimuli.length, back)
@@ -124,11 +124,11 @@ export class Transitions {
       transition = this.taken(value, kept, crash)
       ofFamily.set(code, transition)
     }
-    if (naming === 0 || transition.broken !== null) return transition
+    if (permutation === 0 || transition.broken !== null) return transition
     return {
       ...transition,
-      replica: this.replicas.renamed(transition.replica, naming),
-      sent: transition.sent.map((message) => this.messages.renamed(message, naming)),
+      replica: this.replicas.renamed(transition.replica, permutation),
+      sent: transition.sent.map((message) => this.messages.renamed(message, permutation)),
     }
   }
 
@@ -144,7 +144,7 @@ export class Transitions {
     return {
       replica: this.replicas.numberOf(outcome.replica),
       sent: outcome.sent.map((message) => this.messages.numberOf(this.distort(message))),
-      moments: outcome.moments.map((moment) => this.judged(moment)),
+      moments: outcome.moments.map((moment) => this.numbered(moment)),
       broken: null,
     }
   }
@@ -155,7 +155,7 @@ export class Transitions {
     return { kind: 'deliver', message: this.messageOf(stimulus - stimuli.length) }
   }
 
-  private judged({ applied, leads, log }: Moment): Transition['moments'][number] {
+  private numbered({ applied, leads, log }: Moment): Transition['moments'][number] {
     return {
       applied: applied.map((entry) => [entry.index, this.entryOf(entry)] as const),
       leads,
@@ -184,8 +184,8 @@ export class Transitions {
     return number
   }
 
-  private renamedMessage(message: Message, naming: number): Message {
-    const renamed = (id: NodeId) => this.names.renamed(id, naming)
+  private renamedMessage(message: Message, permutation: number): Message {
+    const renamed = (id: NodeId) => this.names.renamed(id, permutation)
     return { ...message, from: renamed(message.from), to: renamed(message.to) }
   }
 }

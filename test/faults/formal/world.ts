@@ -6,21 +6,21 @@
  * single step, since its individual ticks have no other effect.
  */
 import type { Message } from '../../../src/raft/index.js'
-import { SafetyViolation, nodeId, type Action, type Beginning, type Bounds } from './model.js'
-import { Names } from './names.js'
-import { beginReplica } from './replica.js'
+import { SafetyViolation, nodeId, type Action, type InitialState, type Bounds } from './model.js'
+import { Symmetry } from './names.js'
+import { initialReplica } from './replica.js'
 import { Transitions, type Transition } from './transitions.js'
 
 /**
  * In order: one number per node, the crash count, the leader of each term (1 for the first node, 0 for none), the
  * number of committed entries, those entries, and the messages in flight, ascending.
  */
-export type World = readonly number[]
+export type ClusterState = readonly number[]
 
 export interface Canonical {
-  readonly world: World
+  readonly state: ClusterState
   /** The permutation that was applied to the node names. */
-  readonly naming: number
+  readonly permutation: number
 }
 
 interface Parts {
@@ -31,41 +31,41 @@ interface Parts {
   readonly network: readonly number[]
 }
 
-const truthful = (message: Message): Message => message
+const unchanged = (message: Message): Message => message
 
-export class Worlds {
-  readonly names: Names
+export class StateSpace {
+  readonly names: Symmetry
   readonly transitions: Transitions
   private readonly bounds: Bounds
   private readonly matching = new Map<number, boolean>()
 
-  constructor(bounds: Bounds, distort: (message: Message) => Message = truthful) {
+  constructor(bounds: Bounds, distort: (message: Message) => Message = unchanged) {
     this.bounds = bounds
-    this.names = new Names(bounds.nodes)
+    this.names = new Symmetry(bounds.nodes)
     this.transitions = new Transitions(this.names, distort)
   }
 
-  first(beginning: Beginning): World {
+  first(beginning: InitialState): ClusterState {
     const places = Array.from({ length: this.bounds.nodes }, (_, at) => at)
     return this.canonical({
       replicas: places.map((at) =>
-        this.transitions.replicas.numberOf(beginReplica(at, this.bounds.nodes, beginning)),
+        this.transitions.replicas.numberOf(initialReplica(at, this.bounds.nodes, beginning)),
       ),
       crashes: 0,
       leaders: Array.from({ length: this.bounds.terms + 1 }, () => 0),
       committed: [],
       network: [],
-    }).world
+    }).state
   }
 
   /** Visits every successor of a state, always in the same order. Throws SafetyViolation at the first unsafe step. */
-  forEachNext(world: World, visit: (next: Canonical, step: Step) => void): void {
-    const parts = this.partsOf(world)
+  forEachNext(state: ClusterState, visit: (next: Canonical, step: Step) => void): void {
+    const parts = this.partsOf(state)
     for (const step of this.steps(parts)) {
       const { transition } = step
       if (transition.broken !== null) throw new BrokenStep(transition.broken, step)
       const replicas = parts.replicas.with(step.node, transition.replica)
-      const seen = this.judge(parts, step)
+      const seen = this.checkSafety(parts, step)
       const crashes = parts.crashes + Number(step.crash)
       for (const network of this.networks(step.network, transition.sent)) {
         visit(this.canonical({ ...seen, replicas, crashes, network }), step)
@@ -73,13 +73,13 @@ export class Worlds {
     }
   }
 
-  actionOf({ kind, node, message, crash }: Step, naming: number): Action {
+  actionOf({ kind, node, message, crash }: Step, permutation: number): Action {
     const { transitions, names } = this
     const renamed =
-      message === null ? null : transitions.messageOf(transitions.messages.renamed(message, naming))
+      message === null ? null : transitions.messageOf(transitions.messages.renamed(message, permutation))
     return {
       kind,
-      node: names.renamed(nodeId(node), naming),
+      node: names.renamed(nodeId(node), permutation),
       message: renamed === null ? null : JSON.stringify(renamed),
       crash,
     }
@@ -127,7 +127,7 @@ export class Worlds {
   }
 
   /** Checks safety, and returns the leaders and committed entries after the step. Throws SafetyViolation. */
-  private judge(parts: Parts, step: Step): Pick<Parts, 'leaders' | 'committed'> {
+  private checkSafety(parts: Parts, step: Step): Pick<Parts, 'leaders' | 'committed'> {
     let { leaders, committed } = parts
     for (const { applied, leads, log } of step.transition.moments) {
       for (const [index, entry] of applied) {
@@ -201,10 +201,10 @@ export class Worlds {
     const { transitions, names } = this
     const families = parts.replicas.map((replica) => transitions.replicas.familyOf(replica))
     let best: Canonical | null = null
-    for (const [number, naming] of names.namings.entries()) {
-      if (!isInOrder(families, naming)) continue
-      const world = this.renamed(parts, number)
-      if (best === null || isLess(world, best.world)) best = { world, naming: number }
+    for (const [number, permutation] of names.permutations.entries()) {
+      if (!isInOrder(families, permutation)) continue
+      const state = this.renamed(parts, number)
+      if (best === null || isLess(state, best.state)) best = { state, permutation: number }
     }
     if (best === null) throw new Error('nodes stand in some order')
     return best
@@ -212,32 +212,32 @@ export class Worlds {
 
   private renamed(parts: Parts, number: number): number[] {
     const { transitions, names } = this
-    const naming = names.namings[number] ?? []
-    const world: number[] = []
+    const permutation = names.permutations[number] ?? []
+    const state: number[] = []
     for (const [at, replica] of parts.replicas.entries()) {
-      world[naming[at] ?? 0] = transitions.replicas.renamed(replica, number)
+      state[permutation[at] ?? 0] = transitions.replicas.renamed(replica, number)
     }
-    world.push(parts.crashes)
+    state.push(parts.crashes)
     for (const leader of parts.leaders) {
-      world.push(leader === 0 ? 0 : (naming[leader - 1] ?? 0) + 1)
+      state.push(leader === 0 ? 0 : (permutation[leader - 1] ?? 0) + 1)
     }
-    world.push(parts.committed.length, ...parts.committed)
+    state.push(parts.committed.length, ...parts.committed)
     const network = parts.network.map((message) => transitions.messages.renamed(message, number))
-    world.push(...network.sort((a, b) => a - b))
-    return world
+    state.push(...network.sort((a, b) => a - b))
+    return state
   }
 
-  private partsOf(world: World): Parts {
+  private partsOf(state: ClusterState): Parts {
     const { nodes, terms } = this.bounds
     const leadersAt = nodes + 1
     const countAt = leadersAt + terms + 1
-    const networkAt = countAt + 1 + (world[countAt] ?? 0)
+    const networkAt = countAt + 1 + (state[countAt] ?? 0)
     return {
-      replicas: world.slice(0, nodes),
-      crashes: world[nodes] ?? 0,
-      leaders: world.slice(leadersAt, countAt),
-      committed: world.slice(countAt + 1, networkAt),
-      network: world.slice(networkAt),
+      replicas: state.slice(0, nodes),
+      crashes: state[nodes] ?? 0,
+      leaders: state.slice(leadersAt, countAt),
+      committed: state.slice(countAt + 1, networkAt),
+      network: state.slice(networkAt),
     }
   }
 }
@@ -280,10 +280,10 @@ function choices(all: readonly number[], size: number): readonly (readonly numbe
   return kept
 }
 
-function isInOrder(families: readonly number[], naming: readonly number[]): boolean {
+function isInOrder(families: readonly number[], permutation: readonly number[]): boolean {
   for (const [at, family] of families.entries()) {
     for (let other = at + 1; other < families.length; other += 1) {
-      const isBefore = (naming[at] ?? 0) < (naming[other] ?? 0)
+      const isBefore = (permutation[at] ?? 0) < (permutation[other] ?? 0)
       const otherFamily = families[other] ?? 0
       if (family !== otherFamily && family < otherFamily !== isBefore) return false
     }
@@ -291,7 +291,7 @@ function isInOrder(families: readonly number[], naming: readonly number[]): bool
   return true
 }
 
-function isLess(a: World, b: World): boolean {
+function isLess(a: ClusterState, b: ClusterState): boolean {
   for (const [at, value] of a.entries()) {
     const other = b[at] ?? 0
     if (value !== other) return value < other

@@ -1,8 +1,8 @@
 /** Runs the scenarios and the simulator against one mutant. */
 import type { Mutant } from './mutant.js'
-import type { Ran, Sandbox } from './sandbox.js'
+import type { RunOutput, Sandbox } from './sandbox.js'
 
-export interface Hunted {
+export interface MutantResult {
   readonly mutant: Mutant
   /** Why the mutant could not be tested, or null if it was. */
   readonly notHunted: string | null
@@ -31,14 +31,14 @@ const scenariosMsMax = 180_000
 const seedsSecondsMax = 45
 
 /** The part of a {@link Sandbox} that testing a mutant needs. */
-export type HuntingGround = Pick<Sandbox, 'plant' | 'heal' | 'run'>
+export type MutantSandbox = Pick<Sandbox, 'plant' | 'restore' | 'run'>
 
-export function isCaught(hunted: Hunted): boolean {
+export function isCaught(hunted: MutantResult): boolean {
   return hunted.scenarios.length > 0 || hunted.seed !== null
 }
 
 /** Returns the result for a mutant that could not be tested. It never counts as caught. */
-export function notHunted(mutant: Mutant, why: string): Hunted {
+export function notHunted(mutant: Mutant, why: string): MutantResult {
   return {
     mutant,
     notHunted: why,
@@ -50,10 +50,10 @@ export function notHunted(mutant: Mutant, why: string): Hunted {
 
 /** Never rejects, so that one untestable mutant does not stop the others. */
 export async function hunt(
-  sandbox: HuntingGround,
+  sandbox: MutantSandbox,
   mutant: Mutant,
   options: HuntOptions,
-): Promise<Hunted> {
+): Promise<MutantResult> {
   try {
     return await huntPlanted(sandbox, mutant, options)
   } catch (thrown) {
@@ -62,10 +62,10 @@ export async function hunt(
 }
 
 async function huntPlanted(
-  sandbox: HuntingGround,
+  sandbox: MutantSandbox,
   mutant: Mutant,
   options: HuntOptions,
-): Promise<Hunted> {
+): Promise<MutantResult> {
   sandbox.plant(mutant)
   try {
     const scenariosFromMs = performance.now()
@@ -88,7 +88,7 @@ async function huntPlanted(
       sentence: scenarios.sentence || seeds.sentence,
     }
   } finally {
-    sandbox.heal(mutant)
+    sandbox.restore(mutant)
   }
 }
 
@@ -100,7 +100,7 @@ function secondsSince(startedMs: number): number {
  * Runs the scenarios without a mutant, and returns the failure or null. If they fail here, catching a mutant proves
  * nothing.
  */
-export async function baseline(sandbox: HuntingGround): Promise<string | null> {
+export async function baseline(sandbox: MutantSandbox): Promise<string | null> {
   try {
     const ran = await sandbox.run('test/faults/scenarios/main.js', ['--json'], scenariosMsMax)
     const { numbers, sentence } = failedScenarios(ran)
@@ -125,7 +125,7 @@ interface ScenarioSum {
   readonly failed: number
 }
 
-function failedScenarios(ran: Ran): {
+function failedScenarios(ran: RunOutput): {
   readonly numbers: readonly number[]
   readonly sentence: string
 } {
@@ -149,7 +149,7 @@ interface SeedLine {
 }
 
 async function failedSeed(
-  sandbox: HuntingGround,
+  sandbox: MutantSandbox,
   mutant: Mutant,
   { seeds }: HuntOptions,
 ): Promise<{ readonly seed: number | null; readonly ran: number; readonly sentence: string }> {

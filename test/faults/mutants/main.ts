@@ -16,7 +16,7 @@
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { mutantsPage } from './report-page.js'
-import { baseline, hunt, isCaught, notHunted, type Hunted } from './hunt.js'
+import { baseline, hunt, isCaught, notHunted, type MutantResult } from './hunt.js'
 import { allMutants } from './index.js'
 import type { Mutant } from './mutant.js'
 import { readOptions, type MutantsOptions } from './options.js'
@@ -37,7 +37,7 @@ function commit(): string {
 async function work(
   sandbox: Sandbox,
   queue: Mutant[],
-  done: Hunted[],
+  done: MutantResult[],
   options: MutantsOptions,
 ): Promise<void> {
   for (let mutant = queue.shift(); mutant !== undefined; mutant = queue.shift()) {
@@ -48,9 +48,9 @@ async function work(
 }
 
 /** Returns the results in the order of `options.chosen`. */
-async function huntAll(options: MutantsOptions): Promise<readonly Hunted[]> {
+async function huntAll(options: MutantsOptions): Promise<readonly MutantResult[]> {
   const { chosen, jobs } = options
-  const done: Hunted[] = []
+  const done: MutantResult[] = []
   const sandboxes: Sandbox[] = []
   let whyNot = ''
   try {

@@ -2,15 +2,15 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { mutantsPage } from './report-page.js'
-import { baseline, hunt, isCaught, notHunted, type Hunted, type HuntingGround } from './hunt.js'
+import { baseline, hunt, isCaught, notHunted, type MutantResult, type MutantSandbox } from './hunt.js'
 import { allMutants } from './index.js'
 import { mutate } from './mutant.js'
 import { readOptions } from './options.js'
 import { jsonOf, summaryOf, textOf } from './report.js'
-import type { Ran } from './sandbox.js'
+import type { RunOutput } from './sandbox.js'
 
 const mutant = { name: 'x', breaks: '', source: '', file: 'a.ts', find: 'b', replace: 'c' }
-const held: Hunted = {
+const held: MutantResult = {
   mutant,
   notHunted: null,
   ...{ scenarios: [3], scenarioSeconds: 1.5, sentence: '' },
@@ -40,7 +40,7 @@ await t.test('a mutant that no longer fits is told', (t) => {
 })
 
 await t.test('the page says what was tried and how long it took, and what was cut short', (t) => {
-  const rowOf = (change: Partial<Hunted>): string | undefined =>
+  const rowOf = (change: Partial<MutantResult>): string | undefined =>
     mutantsPage([{ ...held, ...change }], { seeds: 20, commit: 'abc', date: 'today' })
       .split('\n')
       .find((line) => line.startsWith('| x '))
@@ -55,11 +55,11 @@ await t.test('the page says what was tried and how long it took, and what was cu
 })
 
 /** A sandbox whose programs end like this. */
-function groundOf(ran: Partial<Record<'scenarios' | 'seeds', Partial<Ran>>>): HuntingGround {
+function groundOf(ran: Partial<Record<'scenarios' | 'seeds', Partial<RunOutput>>>): MutantSandbox {
   const fine = { stdout: '', stderr: '', exitCode: 0, timedOut: false }
   return {
     plant: (mutant) => void mutate(mutant, 'abc'),
-    heal: () => undefined,
+    restore: () => undefined,
     run: (program) =>
       Promise.resolve({ ...fine, ...ran[program.includes('scenarios') ? 'scenarios' : 'seeds'] }),
   }
@@ -67,7 +67,7 @@ function groundOf(ran: Partial<Record<'scenarios' | 'seeds', Partial<Ran>>>): Hu
 
 await t.test('what cannot be hunted is recorded with why, and is not caught', async (t) => {
   const options = { seeds: 1, all: false }
-  const whyNot = async (ground: HuntingGround, changed = mutant): Promise<string | null> => {
+  const whyNot = async (ground: MutantSandbox, changed = mutant): Promise<string | null> => {
     const hunted = await hunt(ground, changed, options)
     t.not(isCaught(hunted), hunted.notHunted !== null)
     return hunted.notHunted

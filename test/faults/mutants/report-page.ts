@@ -1,14 +1,14 @@
 /** The page that `--report` writes: each mutant, what caught it, and how long that took. */
-import { isCaught, type Hunted } from './hunt.js'
+import { isCaught, type MutantResult } from './hunt.js'
 
-export interface HuntedBy {
+export interface ReportInfo {
   /** Simulator seeds per mutant. */
   readonly seeds: number
   readonly commit: string
   readonly date: string
 }
 
-export function mutantsPage(hunted: readonly Hunted[], by: HuntedBy): string {
+export function mutantsPage(hunted: readonly MutantResult[], by: ReportInfo): string {
   const caught = hunted.filter(isCaught).length
   const short = hunted.filter(({ cutShort }) => cutShort).length
   const seconds = hunted.reduce((sum, each) => sum + each.scenarioSeconds + each.seedSeconds, 0)
@@ -33,7 +33,7 @@ ${hunted.map(rowOf).join('\n')}
 `
 }
 
-function rowOf(each: Hunted): string {
+function rowOf(each: MutantResult): string {
   const { mutant, notHunted, scenarios, scenarioSeconds, seedSeconds } = each
   const cells = [
     mutant.ten === true ? `**${mutant.name}**` : mutant.name,
@@ -47,7 +47,7 @@ function rowOf(each: Hunted): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
 }
 
-function seedOf({ mutant, seed, seedsRan, cutShort }: Hunted): string {
+function seedOf({ mutant, seed, seedsRan, cutShort }: MutantResult): string {
   const level = mutant.level === undefined ? '' : ' (c)'
   if (seed !== null) return `${seed}${level}`
   if (seedsRan === 0 && !cutShort) return 'not tried'

@@ -1,8 +1,8 @@
 /** The output of `npm run mutants`: a short result per mutant, and a summary line. */
-import { isCaught, type Hunted } from './hunt.js'
+import { isCaught, type MutantResult } from './hunt.js'
 
 /** `seeds` is the number of seeds requested per mutant. */
-export function textOf(hunted: Hunted, seeds: number): string {
+export function textOf(hunted: MutantResult, seeds: number): string {
   const { mutant, notHunted, scenarios, scenarioSeconds, seed, seedsRan, seedSeconds } = hunted
   if (notHunted !== null) return `${mutant.name}: NOT HUNTED\n    ${notHunted}`
   const by = [
@@ -16,15 +16,15 @@ export function textOf(hunted: Hunted, seeds: number): string {
   ].join('\n')
 }
 
-export function jsonOf({ mutant, ...rest }: Hunted): string {
+export function jsonOf({ mutant, ...rest }: MutantResult): string {
   return JSON.stringify({ name: mutant.name, file: mutant.file, ...rest })
 }
 
 export function summaryOf(
-  hunted: readonly Hunted[],
+  hunted: readonly MutantResult[],
   { seeds, json }: { readonly seeds: number; readonly json: boolean },
 ): string {
-  const namesOf = (which: (each: Hunted) => boolean): readonly string[] =>
+  const namesOf = (which: (each: MutantResult) => boolean): readonly string[] =>
     hunted.filter(which).map(({ mutant }) => mutant.name)
   const notHunted = namesOf((each) => each.notHunted !== null)
   const survivors = namesOf((each) => each.notHunted === null && !isCaught(each))

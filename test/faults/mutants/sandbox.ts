@@ -29,7 +29,7 @@ const folders = [
 /** Test folders whose helpers the scenarios import. */
 const helpers = ['test/support', 'test/node', 'test/raft'] as const
 
-export interface Ran {
+export interface RunOutput {
   readonly stdout: string
   readonly stderr: string
   readonly exitCode: number | null
@@ -67,12 +67,12 @@ export class Sandbox {
     this.write(mutant.file, mutate(mutant, source))
   }
 
-  heal(mutant: Mutant): void {
+  restore(mutant: Mutant): void {
     this.write(mutant.file, readFileSync(join(this.root, mutant.file), 'utf8'))
   }
 
   /** Runs a program of the sandbox in a child process, and kills it after `timeoutMs`. */
-  run(program: string, args: readonly string[], timeoutMs: number): Promise<Ran> {
+  run(program: string, args: readonly string[], timeoutMs: number): Promise<RunOutput> {
     return new Promise((resolve, reject) => {
       const child = spawn(process.execPath, [join(this.folder, program), ...args], {
         cwd: this.folder,

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import t from 'tap'
 import { runCampaign } from './campaign.js'
-import { work, type Done, type Job } from './job.js'
+import { work, type JobResult, type Job } from './job.js'
 
 const isBuilt = existsSync(fileURLToPath(new URL('./worker.js', import.meta.url)))
 if (!isBuilt) {
@@ -16,8 +16,8 @@ const jobs: readonly Job[] = [
   { level: 'core', seed: 7, change, shrinks: false },
 ]
 
-async function inThreads(seedMsMax?: number): Promise<readonly Done[]> {
-  const ended: Done[] = []
+async function inThreads(seedMsMax?: number): Promise<readonly JobResult[]> {
+  const ended: JobResult[] = []
   await runCampaign({
     jobs: jobs.values(),
     threads: 1,
@@ -32,7 +32,7 @@ async function inThreads(seedMsMax?: number): Promise<readonly Done[]> {
 }
 
 await t.test('a seed is the same run in a thread and outside of one', async (t) => {
-  const outside: Done[] = []
+  const outside: JobResult[] = []
   for (const job of jobs) outside.push(await work(job))
   t.same(await inThreads(), outside)
   t.ok(outside.every(({ kind }) => kind === 'passed'))

@@ -1,6 +1,6 @@
 /** Runs many seeds on worker threads until a deadline, and collects the results. */
 import { Worker } from 'node:worker_threads'
-import type { Done, Job } from './job.js'
+import type { JobResult, Job } from './job.js'
 import { levels } from './level.js'
 
 export interface Campaign {
@@ -13,7 +13,7 @@ export interface Campaign {
   readonly failuresMax: number
   /** The real time allowed per seed, including shrinking. A seed that takes longer counts as hung. */
   readonly seedMsMax?: number
-  readonly done: (done: Done) => void
+  readonly done: (done: JobResult) => void
 }
 
 /** Far above what a seed and its shrinking need on a busy machine. */
@@ -28,7 +28,7 @@ export async function runCampaign(campaign: Campaign): Promise<void> {
     const taken = campaign.jobs.next()
     return taken.done === true ? null : taken.value
   }
-  const finish = (done: Done): void => {
+  const finish = (done: JobResult): void => {
     if (done.kind === 'failed') failures += 1
     campaign.done(done)
   }
@@ -42,7 +42,7 @@ export async function runCampaign(campaign: Campaign): Promise<void> {
           await worker.terminate()
           worker = startWorker()
         }
-        finish(done ?? stoodStill(job, seedMsMax))
+        finish(done ?? hungResult(job, seedMsMax))
       }
     } finally {
       await worker.terminate()
@@ -58,14 +58,14 @@ function startWorker(): Worker {
 }
 
 /** Resolves to null if the seed does not finish in time. */
-function workOn(worker: Worker, job: Job, msMax: number): Promise<Done | null> {
+function workOn(worker: Worker, job: Job, msMax: number): Promise<JobResult | null> {
   return new Promise((resolve, reject) => {
     const failed = (error: Error): void => {
       const { level, seed } = job
       settle()
       reject(new Error(`${level} seed ${seed}: the thread failed`, { cause: error }))
     }
-    const ended = (done: Done): void => {
+    const ended = (done: JobResult): void => {
       settle()
       resolve(done)
     }
@@ -84,7 +84,7 @@ function workOn(worker: Worker, job: Job, msMax: number): Promise<Done | null> {
   })
 }
 
-function stoodStill(job: Job, msMax: number): Done {
+function hungResult(job: Job, msMax: number): JobResult {
   const kind = 'a seed ends'
   const message = `seed ${job.seed}: ${kind}: this one has not within ${msMax / 1000} s of real time`
   const options = levels[job.level].options(job.seed, job.change)

@@ -19,7 +19,7 @@ interface Operation {
   readonly end: (outcome: 'done' | 'refused' | 'unknown') => void
 }
 
-const patienceMs = 3_000
+const timeoutMs = 3_000
 
 export class Clients {
   stopped = false
@@ -112,7 +112,7 @@ export class Clients {
     const begunAt = this.history.begin(key)
     const operation: Operation = { id, kind, key, value: id, node, begunAt, end }
     this.open.set(id, operation)
-    this.schedule.after(patienceMs, () => {
+    this.schedule.after(timeoutMs, () => {
       this.finish(operation, 'unknown')
     })
     const target = this.nodes.get(node)

@@ -30,7 +30,7 @@ export interface CountingNode {
 export function isServable(
   nodes: readonly CountingNode[],
   seen: Seen,
-  isWell: (id: string) => boolean,
+  isHealthy: (id: string) => boolean,
   wanted: readonly Configuration[] = [],
 ): boolean {
   const counting = [
@@ -45,7 +45,7 @@ export function isServable(
         ? [configuration]
         : [configuration, configurationOf(configuration.target)],
     )
-    .every((configuration) => isQuorum(configuration, isWell))
+    .every((configuration) => isQuorum(configuration, isHealthy))
 }
 
 /**
@@ -73,8 +73,8 @@ export function chooseFrozen(
   for (const { id } of chosen) {
     if (lost.has(id)) continue
     frozen.add(id)
-    const isWell = (other: string): boolean => !frozen.has(other) && !lost.has(other)
-    if (!isServable(nodes, seen, isWell, wanted)) frozen.delete(id)
+    const isHealthy = (other: string): boolean => !frozen.has(other) && !lost.has(other)
+    if (!isServable(nodes, seen, isHealthy, wanted)) frozen.delete(id)
   }
   return frozen
 }

@@ -45,7 +45,7 @@ export class Disk {
   private queue: { readonly effect: PersistEffect; readonly done: () => void }[] = []
   private writing = false
   /** Incremented at each crash, so that completions for the previous process are dropped. */
-  private life = 0
+  private generation = 0
   private staleHardState: HardState = this.hardState
 
   constructor(
@@ -67,9 +67,9 @@ export class Disk {
 
   /** Writes a snapshot concurrently with the log. `done` is called once it is synced and verified. */
   save(snapshot: SavedSnapshot, done: () => void): void {
-    const { life } = this
+    const { generation } = this
     this.schedule.after(this.latencyMs() * 3, () => {
-      if (life !== this.life) return
+      if (generation !== this.generation) return
       if (snapshot.meta.index > this.snapshot.meta.index) this.snapshot = snapshot
       done()
     })
@@ -118,7 +118,7 @@ export class Disk {
     this.queue = []
     this.writing = false
     this.writingSinceMs = null
-    this.life += 1
+    this.generation += 1
     if (this.options.mutant === 'disk forgets synced votes') {
       const term = this.staleHardState.term
       const last = this.entries.at(-1)
@@ -137,13 +137,13 @@ export class Disk {
     const first = this.queue[0]
     if (first === undefined) return
     this.writing = true
-    const { life } = this
+    const { generation } = this
     const { hardState, entries, install, purgeTo } = first.effect
     const work = hardState !== null || entries.length > 0 || install !== null || purgeTo !== null
     const startedAtMs = this.schedule.nowMs
     this.writingSinceMs = work ? startedAtMs : null
     this.schedule.after(work ? this.latencyMs() : 0, () => {
-      if (life !== this.life) return
+      if (generation !== this.generation) return
       this.writingSinceMs = null
       if (work) this.wrote(this.schedule.nowMs - startedAtMs)
       this.put(first.effect)

@@ -24,12 +24,12 @@ export interface Failure {
   readonly shrinkRuns: number
 }
 
-export type Done = { readonly job: Job } & (
+export type JobResult = { readonly job: Job } & (
   | { readonly kind: 'passed'; readonly report: RunReport }
   | { readonly kind: 'failed'; readonly failure: Failure }
 )
 
-export async function work(job: Job): Promise<Done> {
+export async function work(job: Job): Promise<JobResult> {
   const level = levels[job.level]
   const { seed, change } = job
   try {

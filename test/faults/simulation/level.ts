@@ -30,14 +30,14 @@ export interface RunReport {
   readonly more: Readonly<Record<string, number>>
 }
 
-export type TellHistory = (history: readonly Operation[]) => void
+export type HistoryListener = (history: readonly Operation[]) => void
 
 export interface Level {
   readonly name: LevelName
   /** Returns all options of the seed, overridden by `change`. */
   options(seed: number, change: Options): Options
-  /** Rejects with an oracle's violation. At the end, `tellHistory` is called with the clients' history. */
-  run(seed: number, change: Options, tellHistory?: TellHistory): Promise<RunReport>
+  /** Rejects with an oracle's violation. At the end, `onHistory` is called with the clients' history. */
+  run(seed: number, change: Options, onHistory?: HistoryListener): Promise<RunReport>
 }
 
 const core: Level = {
@@ -70,8 +70,8 @@ const cluster: Level = {
   options: (seed, change) => ({
     ...clusterOptionsFromSeed(seed, change),
   }),
-  run: async (seed, change, tellHistory) => {
-    const report = await simulateCluster(seed, change, tellHistory)
+  run: async (seed, change, onHistory) => {
+    const report = await simulateCluster(seed, change, onHistory)
     const { digest, events, virtualMs, committed, faults, sites, terms, starts } = report
     const { activated, expired, writesAcknowledged, readsAnswered, batchesWatched, memberships } =
       report

@@ -10,7 +10,7 @@ import { runCampaign } from './campaign.js'
 import type { Job } from './job.js'
 import { levels, type LevelName, type Options } from './level.js'
 import { replay } from './one-seed.js'
-import { failureText, Totals, type Spent } from './summary.js'
+import { failureText, Totals, type Elapsed } from './summary.js'
 
 const usage = `npm run simulate -- [options]
   --level core|cluster|both  what is simulated (default both)
@@ -96,12 +96,12 @@ function readArguments(): Arguments | null {
   }
 }
 
-interface Campaigned {
+interface CampaignResult {
   readonly passed: boolean
   readonly totals: Totals
 }
 
-async function campaign(level: LevelName, args: Arguments): Promise<Campaigned> {
+async function campaign(level: LevelName, args: Arguments): Promise<CampaignResult> {
   const totals = new Totals()
   const spent = stopwatch()
   const share = args.minutes / args.levels.length
@@ -137,7 +137,7 @@ async function campaign(level: LevelName, args: Arguments): Promise<Campaigned> 
 }
 
 /** Also measures processor time, because real time says little on a busy machine. */
-function stopwatch(): () => Spent {
+function stopwatch(): () => Elapsed {
   const startedAtMs = performance.now()
   const before = process.cpuUsage()
   return () => {

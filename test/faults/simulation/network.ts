@@ -85,7 +85,7 @@ export class Network {
     this.cut.add(`${from}>${to}`)
   }
 
-  mendLink(from: NodeId, to: NodeId): void {
+  restoreLink(from: NodeId, to: NodeId): void {
     this.cut.delete(`${from}>${to}`)
   }
 

@@ -34,14 +34,14 @@ function withFullApplyWindow() {
     { index: logIndex(1), term: term(1), kind: 'command', payload: bytes('old') } as const,
   ]
   const hardState = { term: term(1), votedFor: 'a', commit: logIndex(0) }
-  const world = observed({ entries, hardState })
-  const { raft } = world
+  const context = observed({ entries, hardState })
+  const { raft } = context
   raft.step({ kind: 'tick', ticks: electionTicksMax })
   drain(raft)
   raft.step({ kind: 'propose', id: 1, payload: bytes('new') })
   const token = raft.takeOutput()?.persist?.token ?? 0
   raft.step({ kind: 'persisted', token })
-  return world
+  return context
 }
 
 await t.test('a commit is seen in a drain that has no output', async (t) => {

@@ -35,7 +35,7 @@ export const electionTicksMin = 100
 export const electionTicksMax = 200
 export const refusalTicksMax = 4
 
-export interface World {
+export interface SimContext {
   readonly options: SimulationOptions
   readonly schedule: Schedule
   readonly network: Network
@@ -55,7 +55,7 @@ export interface NodeListener {
   readonly died: (node: SimNode) => void
 }
 
-interface Life {
+interface Instance {
   readonly raft: Raft
   readonly checker: InvariantChecker
   readonly registers: Registers
@@ -73,25 +73,25 @@ export class SimNode {
   steps = 0
   /** The event loop is blocked until this time. */
   stalledUntilMs = 0
-  private readonly world: World
+  private readonly context: SimContext
   private readonly random: SeededRandom
   private readonly listener: NodeListener
   private readonly clockRate: number
   private readonly limits: RaftOptions['limits']
-  private life: Life | null = null
+  private instance: Instance | null = null
   /** The applied index at the last crash. The state store is not synced, so a restart may find any index up to it. */
   private appliedBefore = 0
 
-  constructor(id: NodeId, world: World, random: SeededRandom, listener: NodeListener) {
+  constructor(id: NodeId, context: SimContext, random: SeededRandom, listener: NodeListener) {
     this.id = id
-    this.world = world
+    this.context = context
     this.random = random
     this.listener = listener
-    this.disk = new Disk(world.options, world.schedule, random.fork(), world.voters)
-    const { keptEntries } = world.options
-    const drift = world.options.clockDrift
+    this.disk = new Disk(context.options, context.schedule, random.fork(), context.voters)
+    const { keptEntries } = context.options
+    const drift = context.options.clockDrift
     this.clockRate = random.between(1 - drift, 1 + drift)
-    this.limits = world.options.tightLimits
+    this.limits = context.options.tightLimits
       ? {
           appendBytesMax: 120,
           inflightMessagesMax: 3,
@@ -115,36 +115,36 @@ export class SimNode {
   }
 
   get alive(): boolean {
-    return this.life !== null
+    return this.instance !== null
   }
 
   get facts(): RaftFacts | null {
-    return this.life?.facts ?? null
+    return this.instance?.facts ?? null
   }
 
   /** The node's current configuration, read from its disk if it is down. */
   get configuration(): Configuration {
-    return this.life?.raft.status().configuration ?? this.disk.configuration
+    return this.instance?.raft.status().configuration ?? this.disk.configuration
   }
 
   /** The node's configurations in memory and on disk, and those requested in its inbox. */
   get configurations(): readonly Configuration[] {
-    const asked = (this.life?.inbox ?? []).flatMap((event) =>
+    const asked = (this.instance?.inbox ?? []).flatMap((event) =>
       event.kind === 'changeMembership' ? [configurationOf(event.voters)] : [],
     )
     return [this.configuration, this.disk.configuration, ...asked]
   }
 
   get status(): RaftStatus | null {
-    return this.life?.raft.status() ?? null
+    return this.instance?.raft.status() ?? null
   }
 
   get registers(): Registers | null {
-    return this.life?.registers ?? null
+    return this.instance?.registers ?? null
   }
 
   start(): void {
-    const { options, schedule } = this.world
+    const { options, schedule } = this.context
     this.disk.finishInstall()
     const { hardState, anchor, entries, snapshot } = this.disk
     const saved = snapshot.meta.index
@@ -172,109 +172,109 @@ export class SimNode {
       random: () => random.next(),
       trace: false,
     })
-    const life: Life = {
+    const instance: Instance = {
       raft,
       checker: new InvariantChecker(),
       registers,
-      snapshots: new Snapshots(this, this.world, replayed),
+      snapshots: new Snapshots(this, this.context, replayed),
       log: new LogView(anchor, entries),
       inbox: [],
       drainPlanned: false,
       facts: raft.facts(),
     }
-    life.checker.check(life.facts)
-    this.life = life
+    instance.checker.check(instance.facts)
+    this.instance = instance
     this.stalledUntilMs = 0
-    this.world.digest.add(schedule.nowMs, 'start', this.id, applied)
-    this.planTick(life, options.clockDrift > 0 ? this.clockRate : 1)
-    this.planDrain(life)
+    this.context.digest.add(schedule.nowMs, 'start', this.id, applied)
+    this.planTick(instance, options.clockDrift > 0 ? this.clockRate : 1)
+    this.planDrain(instance)
   }
 
   crash(): void {
-    if (this.life === null) return
-    this.world.digest.add(this.world.schedule.nowMs, 'crash', this.id)
-    this.appliedBefore = this.life.registers.applied
-    this.life.snapshots.end()
-    this.life = null
+    if (this.instance === null) return
+    this.context.digest.add(this.context.schedule.nowMs, 'crash', this.id)
+    this.appliedBefore = this.instance.registers.applied
+    this.instance.snapshots.end()
+    this.instance = null
     this.disk.crash()
     this.listener.died(this)
   }
 
   /** Queues an event for the next drain. */
   post(event: Event): void {
-    const { life } = this
-    if (life === null) return
-    life.inbox.push(event)
-    this.planDrain(life)
+    const { instance } = this
+    if (instance === null) return
+    instance.inbox.push(event)
+    this.planDrain(instance)
   }
 
-  private planTick(life: Life, rate: number): void {
-    this.world.schedule.after(tickMs / rate, () => {
-      if (life !== this.life) return
+  private planTick(instance: Instance, rate: number): void {
+    this.context.schedule.after(tickMs / rate, () => {
+      if (instance !== this.instance) return
       // A blocked loop catches up on missed ticks, up to one heartbeat interval.
-      const ticks = life.inbox.filter((event) => event.kind === 'tick').length
+      const ticks = instance.inbox.filter((event) => event.kind === 'tick').length
       if (ticks < heartbeatTicks) this.post({ kind: 'tick', ticks: 1 })
-      this.planTick(life, rate)
+      this.planTick(instance, rate)
     })
   }
 
-  private planDrain(life: Life): void {
-    if (life.drainPlanned) return
-    life.drainPlanned = true
-    const blockedMs = Math.max(0, this.stalledUntilMs - this.world.schedule.nowMs)
-    this.world.schedule.after(blockedMs + this.random.between(0, 0.2), () => {
-      if (life !== this.life) return
-      life.drainPlanned = false
-      this.drain(life)
+  private planDrain(instance: Instance): void {
+    if (instance.drainPlanned) return
+    instance.drainPlanned = true
+    const blockedMs = Math.max(0, this.stalledUntilMs - this.context.schedule.nowMs)
+    this.context.schedule.after(blockedMs + this.random.between(0, 0.2), () => {
+      if (instance !== this.instance) return
+      instance.drainPlanned = false
+      this.drain(instance)
     })
   }
 
-  private drain(life: Life): void {
-    const { digest, schedule, oracles } = this.world
-    const before = life.facts
-    const events = life.inbox
-    life.inbox = []
+  private drain(instance: Instance): void {
+    const { digest, schedule, oracles } = this.context
+    const before = instance.facts
+    const events = instance.inbox
+    instance.inbox = []
     for (const event of events) {
       digest.add(schedule.nowMs, this.id, event.kind)
-      life.raft.step(event)
+      instance.raft.step(event)
       this.steps += 1
-      life.facts = life.raft.facts()
-      life.checker.check(life.facts)
+      instance.facts = instance.raft.facts()
+      instance.checker.check(instance.facts)
     }
-    const output = life.raft.takeOutput()
+    const output = instance.raft.takeOutput()
     if (output === null) {
-      oracles.observe(this.id, before, life.facts, life.log)
+      oracles.observe(this.id, before, instance.facts, instance.log)
       return
     }
-    life.facts = life.raft.facts()
-    life.checker.check(life.facts)
+    instance.facts = instance.raft.facts()
+    instance.checker.check(instance.facts)
     digest.add(output.send.length, output.apply.length, output.persist?.token ?? 0)
-    if (output.persist !== null) this.followLog(life, output.persist)
-    oracles.observe(this.id, before, life.facts, life.log)
+    if (output.persist !== null) this.followLog(instance, output.persist)
+    oracles.observe(this.id, before, instance.facts, instance.log)
     this.send(output.send)
-    if (output.persist !== null) this.persist(life, output.persist)
+    if (output.persist !== null) this.persist(instance, output.persist)
     this.listener.output(this, output)
-    if (output.restore !== null) life.snapshots.restore(output.restore, life.registers)
+    if (output.restore !== null) instance.snapshots.restore(output.restore, instance.registers)
     if (output.fetchSnapshot !== null) {
-      life.snapshots.fetch(output.fetchSnapshot.from, output.fetchSnapshot.snapshot)
+      instance.snapshots.fetch(output.fetchSnapshot.from, output.fetchSnapshot.snapshot)
     }
-    this.apply(life, output.apply)
+    this.apply(instance, output.apply)
   }
 
-  private followLog(life: Life, effect: PersistEffect): void {
-    life.log.follow(effect, (entry, termBefore) => {
-      this.world.oracles.appended(this.id, entry, termBefore)
+  private followLog(instance: Instance, effect: PersistEffect): void {
+    instance.log.follow(effect, (entry, termBefore) => {
+      this.context.oracles.appended(this.id, entry, termBefore)
     })
   }
 
-  private persist(life: Life, effect: PersistEffect): void {
-    const early = this.world.options.mutant === 'replies leave before the disk'
+  private persist(instance: Instance, effect: PersistEffect): void {
+    const early = this.context.options.mutant === 'replies leave before the disk'
     if (early) {
       this.send(effect.thenSend)
       this.post({ kind: 'persisted', token: effect.token })
     }
     this.disk.write(effect, () => {
-      if (life !== this.life || early) return
+      if (instance !== this.instance || early) return
       this.send(effect.thenSend)
       this.post({ kind: 'persisted', token: effect.token })
     })
@@ -282,20 +282,20 @@ export class SimNode {
 
   private send(messages: readonly Message[]): void {
     for (const message of messages) {
-      this.world.oracles.sent(message)
-      this.world.network.send(message)
+      this.context.oracles.sent(message)
+      this.context.network.send(message)
     }
   }
 
-  private apply(life: Life, entries: readonly Entry[]): void {
+  private apply(instance: Instance, entries: readonly Entry[]): void {
     const last = entries.at(-1)
     if (last === undefined) return
     for (const entry of entries) {
-      this.world.oracles.applied(this.id, entry)
-      life.registers.apply(entry)
+      this.context.oracles.applied(this.id, entry)
+      instance.registers.apply(entry)
       this.listener.applied(this, entry)
     }
     this.post({ kind: 'applied', index: last.index })
-    life.snapshots.applied(entries, life.registers)
+    instance.snapshots.applied(entries, instance.registers)
   }
 }

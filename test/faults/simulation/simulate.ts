@@ -15,7 +15,7 @@ import { Oracles } from './oracles.js'
 import { SeededRandom } from '../../support/random.js'
 import { registerReader } from './register.js'
 import { Schedule } from './schedule.js'
-import { SimNode, electionTicksMax, tickMs, type World } from './sim-node.js'
+import { SimNode, electionTicksMax, tickMs, type SimContext } from './sim-node.js'
 
 export interface Report {
   readonly seed: number
@@ -72,7 +72,7 @@ class Simulation {
     const disks = new Map<NodeId, Disk>()
     this.oracles = new Oracles(disks, registerReader(this.history))
     this.clients = new Clients(options, this.schedule, this.random.fork(), this.history, this.nodes)
-    const world: World = {
+    const context: SimContext = {
       options,
       schedule: this.schedule,
       network: this.network,
@@ -89,7 +89,7 @@ class Simulation {
       (_, place) => `n${voters.length + place + 1}`,
     )
     for (const id of [...voters, ...spares]) {
-      const node = new SimNode(id, world, this.random.fork(), {
+      const node = new SimNode(id, context, this.random.fork(), {
         output: (from, output) => {
           this.clients.output(from, output)
         },

@@ -24,7 +24,7 @@ export interface SnapshotOwner {
   post(event: Event): void
 }
 
-export interface SnapshotWorld {
+export interface SnapshotContext {
   readonly options: SimulationOptions
   readonly schedule: Schedule
   readonly network: Network
@@ -38,7 +38,7 @@ export interface SnapshotWorld {
 export class Snapshots {
   private readonly node: SnapshotOwner
   private readonly disk: Disk
-  private readonly world: SnapshotWorld
+  private readonly context: SnapshotContext
   private readonly everyEntries: number
   /** The configuration at the applied index, which the next snapshot carries. */
   private committed: ConfigurationInForce
@@ -46,11 +46,11 @@ export class Snapshots {
   /** True once the process that owns this object has crashed. */
   private isOver = false
 
-  constructor(node: SnapshotOwner, world: SnapshotWorld, entriesApplied: readonly Entry[]) {
+  constructor(node: SnapshotOwner, context: SnapshotContext, entriesApplied: readonly Entry[]) {
     this.node = node
     this.disk = node.disk
-    this.world = world
-    this.everyEntries = world.options.snapshotEveryEntries
+    this.context = context
+    this.everyEntries = context.options.snapshotEveryEntries
     const { configuration, configurationIndex } = node.disk.snapshot.meta
     this.committed = { configuration, index: configurationIndex }
     for (const entry of entriesApplied) this.follow(entry)
@@ -87,7 +87,7 @@ export class Snapshots {
     }
     registers.restore(snapshot.values, meta.index)
     const expected = new Registers()
-    const prefix = this.world.oracles.committed.slice(0, meta.index)
+    const prefix = this.context.oracles.committed.slice(0, meta.index)
     for (const { entry } of prefix) expected.apply(entry)
     if (prefix.length < meta.index || registers.text() !== expected.text()) {
       throw new OracleViolation('a snapshot is the state of a committed prefix', {
@@ -96,20 +96,20 @@ export class Snapshots {
       })
     }
     this.committed = { configuration: meta.configuration, index: meta.configurationIndex }
-    this.world.restored()
+    this.context.restored()
     this.node.post({ kind: 'applied', index: meta.index })
   }
 
   /** Fetches the peer's latest snapshot, which may be newer than the one requested. */
   fetch(from: NodeId, wanted: SnapshotMeta): void {
-    const { network, schedule } = this.world
+    const { network, schedule } = this.context
     schedule.after(network.fetchMs(), () => {
-      const peer = this.world.node(from)
+      const peer = this.context.node(from)
       const isLost = network.loses() || network.isCut(from, this.node.id)
       if (this.isOver || isLost || peer?.alive !== true) return
       const { snapshot } = peer.disk
       if (snapshot.meta.index < wanted.index) return
-      this.world.digest.add(schedule.nowMs, 'fetched', this.node.id, snapshot.meta.index)
+      this.context.digest.add(schedule.nowMs, 'fetched', this.node.id, snapshot.meta.index)
       this.disk.save(snapshot, () => {
         if (this.isOver) return
         this.node.post({ kind: 'snapshotFetched', snapshot: this.disk.snapshot.meta })

@@ -2,7 +2,7 @@
 import type { Failure, Job } from './job.js'
 import type { LevelName, Options, RunReport } from './level.js'
 
-export interface Spent {
+export interface Elapsed {
   readonly realMs: number
   /** Processor time of all threads. */
   readonly coreMs: number
@@ -48,7 +48,7 @@ export class Totals {
     return [...this.sites].filter(([, count]) => count === 0).map(([site]) => site)
   }
 
-  json({ realMs, coreMs }: Spent): Readonly<Record<string, unknown>> {
+  json({ realMs, coreMs }: Elapsed): Readonly<Record<string, unknown>> {
     return {
       seeds: this.seeds,
       failures: this.failures,
@@ -65,7 +65,7 @@ export class Totals {
     }
   }
 
-  line(level: LevelName | 'both', { realMs, coreMs }: Spent): string {
+  line(level: LevelName | 'both', { realMs, coreMs }: Elapsed): string {
     const faults = [...this.faults].map(([name, count]) => `${name} ${count}`).join(', ')
     const hits = [...this.sites.values()].filter((count) => count > 0).length
     return [

@@ -2,12 +2,12 @@
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 
-export interface Ended {
+export interface ChildResult {
   /** Null if the process was killed by a signal. */
   readonly code: number | null
   readonly stdout: readonly string[]
   /** The last lines of stderr. */
-  readonly said: readonly string[]
+  readonly stderrTail: readonly string[]
   readonly seconds: number
   readonly timedOut: boolean
 }
@@ -19,16 +19,16 @@ export interface ChildOptions {
   readonly limitSeconds: number
   readonly signal: AbortSignal
   /** Called periodically with the elapsed time and the last line of stderr. */
-  readonly progress: (seconds: number, said: string) => void
+  readonly progress: (seconds: number, stderrTail: string) => void
 }
 
 const progressEveryMs = 10_000
-const saidMax = 30
+const stderrLinesMax = 30
 /** The time between SIGTERM and SIGKILL, in which a program cleans up its own processes and folders. */
 const graceMs = 90_000
 
 /** Resolves when the program has ended, whether by itself, at its time limit, or because `signal` was aborted. */
-export async function runChild(options: ChildOptions): Promise<Ended> {
+export async function runChild(options: ChildOptions): Promise<ChildResult> {
   const startedMs = performance.now()
   const program = fileURLToPath(new URL(`../../../${options.program}`, import.meta.url))
   // The child gets its own process group, so that Ctrl-C reaches only this process, which then stops it in order.
@@ -37,7 +37,7 @@ export async function runChild(options: ChildOptions): Promise<Ended> {
     detached: true,
   })
   const stdout = new Lines(Infinity)
-  const stderr = new Lines(saidMax)
+  const stderr = new Lines(stderrLinesMax)
   child.stdout.setEncoding('utf8').on('data', (part: string) => {
     stdout.add(part)
   })
@@ -65,7 +65,7 @@ export async function runChild(options: ChildOptions): Promise<Ended> {
       child.once('error', reject)
       child.once('close', resolve)
     })
-    return { code, stdout: stdout.all, said: stderr.all, seconds: seconds(), timedOut }
+    return { code, stdout: stdout.all, stderrTail: stderr.all, seconds: seconds(), timedOut }
   } finally {
     clearInterval(shown)
     clearTimeout(limit)

@@ -13,7 +13,7 @@ import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import os from 'node:os'
 import { parseArgs } from 'node:util'
-import { runChild, type Ended } from './child.js'
+import { runChild, type ChildResult } from './child.js'
 import { soakPage, type PartResult, type SoakResult } from './report.js'
 import { noFigures, type Figures } from './figures.js'
 import { goalsOf } from './goals.js'
@@ -58,13 +58,13 @@ const figures = noFigures()
 const startedAt = commit()
 
 /** Reads all lines and returns the summary of the last. Throws on an unreadable line, which fails the part. */
-function read(part: Part, ended: Ended): string {
+function read(part: Part, ended: ChildResult): string {
   let facts = ''
   for (const line of ended.stdout) facts = part.read(line, figures)
   return facts
 }
 
-function resultOf(part: Part, ended: Ended): PartResult {
+function resultOf(part: Part, ended: ChildResult): PartResult {
   let facts: string
   let readable = true
   try {
@@ -89,15 +89,15 @@ async function runPart(part: Part): Promise<PartResult> {
   console.log(`${name} (at most ${limitSeconds} s) ...`)
   const ended = await runChild({
     ...{ program, parameters, limitSeconds, signal: interrupted.signal },
-    progress: (seconds, said) => {
-      console.error(`  ${name} ${seconds} s  ${said.slice(0, 140)}`)
+    progress: (seconds, stderrTail) => {
+      console.error(`  ${name} ${seconds} s  ${stderrTail.slice(0, 140)}`)
     },
   })
   const result = resultOf(part, ended)
   console.log(`  ${result.status} in ${result.seconds} s: ${result.facts}`)
   if (result.status === 'failed') {
     console.log(`  again: node dist/${result.command}`)
-    for (const line of ended.said) console.log(`    ${line}`)
+    for (const line of ended.stderrTail) console.log(`    ${line}`)
   }
   return result
 }

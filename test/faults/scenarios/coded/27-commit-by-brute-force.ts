@@ -1,7 +1,7 @@
 /** Checks, for random follower progress, that the commit index equals the one found by trying every majority. */
 import assert from 'node:assert/strict'
 import { logIndex, term, type Message } from '../../../../src/raft/index.js'
-import { World, entryOf, freshHardState } from '../world/world.js'
+import { ScenarioCluster, entryOf, freshHardState } from '../world/world.js'
 import type { CodedScenario } from './scenario.js'
 
 const runs = 100
@@ -20,34 +20,34 @@ function oneRun(seed: number): void {
   const others = Array.from({ length: 1 + draw(6) }, (_, position) => String(position + 2))
   const oldEntries = draw(4)
   const newEntries = draw(6)
-  const world = new World(null)
-  world.found('voters', ['1'])
-  world.found('played', others)
+  const cluster = new ScenarioCluster(null)
+  cluster.addNodes('voters', ['1'])
+  cluster.addNodes('played', others)
   const old = Array.from({ length: oldEntries }, (_, position) =>
     entryOf({ index: logIndex(position + 1), term: term(1) }),
   )
-  world.lay('1', { ...freshHardState, term: term(1) }, old)
-  const hear = (message: Message): void => world.step('1', { kind: 'receive', message })
-  world.tick([world.replica('1')], 200)
+  cluster.presetDisk('1', { ...freshHardState, term: term(1) }, old)
+  const handle = (message: Message): void => cluster.step('1', { kind: 'receive', message })
+  cluster.tick([cluster.replica('1')], 200)
   for (const kind of ['preVoteReply', 'voteReply'] as const) {
-    for (const from of others) hear({ kind, from, to: '1', term: term(2), granted: true })
+    for (const from of others) handle({ kind, from, to: '1', term: term(2), granted: true })
   }
   for (let made = 0; made < newEntries; made += 1) {
-    world.step('1', { kind: 'propose', id: made, payload: new Uint8Array(1) })
+    cluster.step('1', { kind: 'propose', id: made, payload: new Uint8Array(1) })
   }
-  const { core } = world.replica('1')
+  const { core } = cluster.replica('1')
   const last = core.status().lastIndex
   const matches = new Map(others.map((id) => [id, 0]))
   for (let step = 0; step < 4 * others.length; step += 1) {
     const from = others[draw(others.length)] ?? ''
     const matchIndex = logIndex(draw(last + 1))
     matches.set(from, Math.max(matches.get(from) ?? 0, matchIndex))
-    hear({
+    handle({
       kind: 'appendReply',
       from,
       to: '1',
       term: term(2),
-      session: world.wire.sessionOf('1', from),
+      session: cluster.wire.sessionOf('1', from),
       result: { kind: 'matched', matchIndex },
     })
     const expected = committedBySubsets([last, ...matches.values()], oldEntries + 1)

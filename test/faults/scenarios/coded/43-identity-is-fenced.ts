@@ -15,7 +15,7 @@ const rules: IdentityRules = {
 }
 
 /** Returns the peer's id if its hello and certificate are accepted, and the error code otherwise. */
-function judged(
+function identify(
   nodeId: string,
   changes: { incarnation?: string; clusterId?: string } = {},
 ): string {
@@ -48,11 +48,11 @@ export const identityIsFenced: CodedScenario = {
   proves: 'neither joins, so neither can vote a second time or acknowledge what it does not hold',
   run: () =>
     new Promise((resolve) => {
-      assert.equal(judged('node-2'), 'node-2')
-      assert.equal(judged('node-2', { incarnation: '33'.repeat(16) }), 'PEER_REFUSED incarnation')
-      assert.equal(judged('node-2', { clusterId: 'c2'.repeat(32) }), 'PEER_REFUSED clusterId')
-      assert.equal(judged('node-9'), 'NODE_REMOVED')
-      assert.equal(judged('node-3'), 'PEER_REFUSED nodeId')
+      assert.equal(identify('node-2'), 'node-2')
+      assert.equal(identify('node-2', { incarnation: '33'.repeat(16) }), 'PEER_REFUSED incarnation')
+      assert.equal(identify('node-2', { clusterId: 'c2'.repeat(32) }), 'PEER_REFUSED clusterId')
+      assert.equal(identify('node-9'), 'NODE_REMOVED')
+      assert.equal(identify('node-3'), 'PEER_REFUSED nodeId')
       resolve()
     }),
 }

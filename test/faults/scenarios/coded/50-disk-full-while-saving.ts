@@ -16,14 +16,14 @@ import type { CodedScenario } from './scenario.js'
 
 const clusterId = 'c1'.repeat(32)
 
-interface Told {
+interface SaveResults {
   readonly saved: SnapshotMeta[]
   readonly failed: unknown[]
 }
 
 /** Applies one entry and waits until the snapshot maker is idle. */
-async function save(full: boolean): Promise<Told> {
-  const told: Told = { saved: [], failed: [] }
+async function save(full: boolean): Promise<SaveResults> {
+  const results: SaveResults = { saved: [], failed: [] }
   const snapshots = await new MemorySnapshotDisk(clusterId).open()
   const { logStore } = new MemoryLogDisk(clusterId).open()
   const payload = new Uint8Array([1])
@@ -51,10 +51,10 @@ async function save(full: boolean): Promise<Told> {
     auditLog,
     snapshotStore: full ? withSave(snapshots, noRoom) : snapshots,
     turns,
-    saved: (snapshot) => told.saved.push(snapshot),
+    saved: (snapshot) => results.saved.push(snapshot),
     olderRemoved: () => Promise.resolve(),
     fed: () => [],
-    failed: (thrown) => told.failed.push(thrown),
+    failed: (thrown) => results.failed.push(thrown),
     snapshotEntries: 1,
     snapshotBytes: 1 << 20,
   })
@@ -63,7 +63,7 @@ async function save(full: boolean): Promise<Told> {
   while (maker.isRunning) await new Promise((resolve) => setImmediate(resolve))
   await maker.stop()
   assert.equal(snapshots.latest() === null, full, 'what is in the snapshot store')
-  return told
+  return results
 }
 
 function withSave(store: SnapshotStore, save: SnapshotStore['save']): SnapshotStore {

@@ -52,7 +52,7 @@ async function applyUntilCrash(file: string, allowed: number): Promise<boolean> 
   }
 }
 
-async function found(file: string): Promise<readonly [applied: number, counter: number]> {
+async function readBack(file: string): Promise<readonly [applied: number, counter: number]> {
   const store = await openLevelStateStore(file)
   try {
     let counter = 0
@@ -76,7 +76,7 @@ export const appliedIndexWithItsData: CodedScenario = {
       for (let allowed = 0; !whole; allowed += 1) {
         const file = join(folder, String(allowed))
         whole = await applyUntilCrash(file, allowed)
-        const [applied, counter] = await found(file)
+        const [applied, counter] = await readBack(file)
         assert.equal(applied, counter, `after ${allowed} operations`)
       }
     } finally {

@@ -69,17 +69,17 @@ class Loop {
   }
 
   /** Pushes the events and lets the loop process everything that follows from them. */
-  async hear(...events: readonly Event[]): Promise<void> {
+  async handle(...events: readonly Event[]): Promise<void> {
     for (const event of events) this.drive.push(event)
     for (let turn = 0; turn < 8; turn += 1) await new Promise((next) => setImmediate(next))
   }
 
   async lead(): Promise<void> {
-    await this.hear({ kind: 'tick', ticks: electionTicksMax })
+    await this.handle({ kind: 'tick', ticks: electionTicksMax })
     for (const kind of ['preVoteReply', 'voteReply'] as const) {
       const [from = ''] = others
       const message = { kind, from, to: '1', term: term(1), granted: true } as const
-      await this.hear({ kind: 'receive', message })
+      await this.handle({ kind: 'receive', message })
     }
     await this.matched('2', 1)
     assert.equal(this.core.status().commitIndex, 1, 'the no-op is committed')
@@ -91,7 +91,7 @@ class Loop {
     assert.ok(asked?.kind === 'append')
     const result = { kind: 'matched', matchIndex: logIndex(index) } as const
     const head = { kind: 'appendReply', from, to: '1', term: term(1) } as const
-    await this.hear({ kind: 'receive', message: { ...head, session: asked.session, result } })
+    await this.handle({ kind: 'receive', message: { ...head, session: asked.session, result } })
   }
 }
 
@@ -107,10 +107,10 @@ export const failedWriteEndsTheLoop: CodedScenario = {
     const loop = new Loop()
     await loop.lead()
     loop.refusesNextWrite = true
-    await loop.hear(propose(1))
+    await loop.handle(propose(1))
     assert.equal(loop.failures.length, 1, 'the node is told once that it cannot go on')
     const before = { writes: loop.writes, sent: loop.sent.length }
-    await loop.hear(propose(2), { kind: 'tick', ticks: heartbeatTicks })
+    await loop.handle(propose(2), { kind: 'tick', ticks: heartbeatTicks })
     await loop.matched('2', 2)
     const { commitIndex, lastIndex } = loop.core.status()
     assert.deepEqual({ commitIndex, lastIndex }, { commitIndex: 1, lastIndex: 2 })

@@ -14,9 +14,9 @@ const identity = { clusterId: 'c1'.repeat(32), nodeId: 'node-1', incarnation: '1
 const reserveBytes = 4096
 const length = 6
 
-type Harm = 'none' | 'rotten' | 'missing' | 'cut'
+type Damage = 'none' | 'rotten' | 'missing' | 'cut'
 
-async function founded(directory: string): Promise<void> {
+async function createLog(directory: string): Promise<void> {
   await initialiseDataDirectory({ directory, ...identity, reserveBytes })
   const { logStore, stateStore, snapshots } = await openStores({
     directory,
@@ -37,16 +37,16 @@ async function founded(directory: string): Promise<void> {
 }
 
 /** Damages the log by writing directly to LevelDB. */
-async function hurt(directory: string, harm: Harm): Promise<void> {
+async function corrupt(directory: string, damage: Damage): Promise<void> {
   const db = await systemDisk.openLevel(join(directory, 'raft'), { createIfMissing: false })
   const rotten = async (index: number): Promise<void> => {
     const value = Buffer.from(await db.get(entryKey(index)))
     value[value.length - 1] = (value.at(-1) ?? 0) ^ 1
     await db.put(entryKey(index), value)
   }
-  if (harm === 'rotten') await rotten(3)
-  if (harm === 'missing') await db.del(entryKey(3))
-  if (harm === 'cut') await db.del(entryKey(length))
+  if (damage === 'rotten') await rotten(3)
+  if (damage === 'missing') await db.del(entryKey(3))
+  if (damage === 'cut') await db.del(entryKey(length))
   await db.close()
 }
 
@@ -73,18 +73,18 @@ export const damagedLogIsNotCut: CodedScenario = {
   run: async () => {
     const folder = await mkdtemp(join(tmpdir(), 'countersign-scenario-'))
     try {
-      const expected: readonly [Harm, string][] = [
+      const expected: readonly [Damage, string][] = [
         ['none', `${length} entries`],
         ['rotten', 'STORE_DAMAGED 3 to 3'],
         ['missing', 'STORE_DAMAGED 3 to 3'],
         ['cut', `STORE_DAMAGED ${length} to ${length}`],
       ]
-      for (const [harm, outcome] of expected) {
-        const directory = join(folder, harm)
-        await founded(directory)
-        await hurt(directory, harm)
-        assert.equal(await opened(directory), outcome, harm)
-        assert.equal(await opened(directory), outcome, `${harm}, once more`)
+      for (const [damage, outcome] of expected) {
+        const directory = join(folder, damage)
+        await createLog(directory)
+        await corrupt(directory, damage)
+        assert.equal(await opened(directory), outcome, damage)
+        assert.equal(await opened(directory), outcome, `${damage}, once more`)
       }
     } finally {
       await rm(folder, { recursive: true, force: true })

@@ -5,7 +5,7 @@ import { logIndex, term } from '../../../../src/raft/index.js'
 import { command, submissionsOf } from '../../../node/engine/proposals.js'
 import type { CodedScenario } from './scenario.js'
 
-async function told(command: Promise<unknown>): Promise<string> {
+async function outcomeOf(command: Promise<unknown>): Promise<string> {
   try {
     await command
     return 'committed'
@@ -23,7 +23,7 @@ export const unknownIsTold: CodedScenario = {
     'the caller of the first is told that nobody can say, never that nothing was written; the other one that it was refused',
   run: async () => {
     const { submissions, proposals } = submissionsOf(10)
-    const [appended, refused] = [1, 2].map(() => told(submissions.propose(command)))
+    const [appended, refused] = [1, 2].map(() => outcomeOf(submissions.propose(command)))
     const [first = 0, second = 0] = proposals.map(({ id }) => id)
     submissions.outcome({ id: first, kind: 'appended', index: logIndex(2), term: term(1) })
     submissions.leadershipLost()

@@ -56,11 +56,11 @@ export const foundedOnce: CodedScenario = {
     const folder = await mkdtemp(join(tmpdir(), 'countersign-scenario-'))
     try {
       const directory = join(folder, 'data')
-      const found = (): Promise<void> =>
+      const create = (): Promise<void> =>
         initialiseDataDirectory({ directory, ...identity, reserveBytes })
-      await found()
+      await create()
       await vote(directory)
-      assert.equal(await codeOf(found()), 'ALREADY_INITIALISED')
+      assert.equal(await codeOf(create()), 'ALREADY_INITIALISED')
       assert.equal(await voteIn(directory), 'node-2 in 7')
       const unmounted = join(folder, 'unmounted')
       await mkdir(unmounted)

@@ -1,10 +1,10 @@
 /** Scenario commands for nodes, disks and clients. Those for messages and time are in traffic.ts. */
 import { logIndex, type HardState } from '../../../../src/raft/index.js'
-import { bytes, entryOf, freshHardState, type World } from '../world/world.js'
+import { bytes, entryOf, freshHardState, type ScenarioCluster } from '../world/world.js'
 import { factOf } from './facts.js'
 import type { Words } from './words.js'
 
-export type Action = (world: World) => void
+export type Action = (cluster: ScenarioCluster) => void
 export type Command = (words: Words) => Action
 
 const limitNames = [
@@ -18,11 +18,11 @@ const limitNames = [
   'pinnedBytesMax',
 ] as const
 
-const founds =
+const addsNodes =
   (role: 'voters' | 'learners' | 'joining' | 'played'): Command =>
   (words) => {
     const nodes = words.nodes()
-    return (world) => world.found(role, nodes)
+    return (cluster) => cluster.addNodes(role, nodes)
   }
 
 const limits: Command = (words) => {
@@ -30,8 +30,8 @@ const limits: Command = (words) => {
   while (!words.isAtEnd) {
     values.push([words.oneOf('a limit', limitNames), words.number('its value')])
   }
-  return (world) => {
-    for (const [name, value] of values) world.limits[name] = value
+  return (cluster) => {
+    for (const [name, value] of values) cluster.limits[name] = value
   }
 }
 
@@ -56,8 +56,8 @@ const disk: Command = (words) => {
         break
     }
   }
-  return (world) => {
-    for (const id of nodes) world.lay(id, state, entries)
+  return (cluster) => {
+    for (const id of nodes) cluster.presetDisk(id, state, entries)
   }
 }
 
@@ -65,32 +65,32 @@ const persist: Command = (words) => {
   const id = words.node()
   switch (words.oneOf('what the disk does', ['hold', 'release', 'complete', 'report', 'fail'])) {
     case 'hold':
-      return (world) => {
-        world.replica(id).disk.held = true
+      return (cluster) => {
+        cluster.replica(id).disk.held = true
       }
     case 'release':
-      return (world) => world.replica(id).releaseDisk()
+      return (cluster) => cluster.replica(id).releaseDisk()
     case 'complete': {
       const count = words.numberOr(1)
       const order = Array.from({ length: count }, (_, position) => position + 1)
-      return (world) => world.replica(id).write(count, order)
+      return (cluster) => cluster.replica(id).write(count, order)
     }
     case 'report': {
       const order: number[] = []
       while (!words.isAtEnd) order.push(words.number('the number of a write'))
-      return (world) => world.replica(id).write(Math.max(...order), order)
+      return (cluster) => cluster.replica(id).write(Math.max(...order), order)
     }
     case 'fail':
-      return (world) => world.failWrite(id)
+      return (cluster) => cluster.failWrite(id)
   }
 }
 
 const apply: Command = (words) => {
   const id = words.node()
   const holds = words.oneOf('hold or release', ['hold', 'release']) === 'hold'
-  return (world) => {
-    if (holds) world.replica(id).applyHeld = true
-    else world.replica(id).releaseApply()
+  return (cluster) => {
+    if (holds) cluster.replica(id).applyHeld = true
+    else cluster.replica(id).releaseApply()
   }
 }
 
@@ -98,22 +98,22 @@ const apply: Command = (words) => {
 const crash: Command = (words) => {
   const nodes = words.nodes()
   const synced = words.takes('keeping') ? words.number('a number of writes') : 0
-  return (world) => {
-    for (const id of nodes) world.crash(id, synced)
+  return (cluster) => {
+    for (const id of nodes) cluster.crash(id, synced)
   }
 }
 
 const restart: Command = (words) => {
   const nodes = words.nodes()
-  return (world) => {
-    for (const id of nodes) world.restart(id)
+  return (cluster) => {
+    for (const id of nodes) cluster.restart(id)
   }
 }
 
 const pause: Command = (words) => {
   const nodes = words.nodes()
-  return (world) => {
-    for (const id of nodes) world.replica(id).paused = true
+  return (cluster) => {
+    for (const id of nodes) cluster.replica(id).paused = true
   }
 }
 
@@ -121,9 +121,9 @@ const pause: Command = (words) => {
 const resume: Command = (words) => {
   const id = words.node()
   const ticks = words.takes('ticks') ? words.number('ticks') : 0
-  return (world) => {
-    world.replica(id).paused = false
-    if (ticks > 0) world.step(id, { kind: 'tick', ticks })
+  return (cluster) => {
+    cluster.replica(id).paused = false
+    if (ticks > 0) cluster.step(id, { kind: 'tick', ticks })
   }
 }
 
@@ -132,9 +132,9 @@ const propose: Command = (words) => {
   const node = words.node()
   const name = words.word('a name for the proposal')
   const size = words.takes('bytes') ? words.number('a size') : name.length
-  return (world) => {
-    const id = world.request(name, node)
-    world.step(node, { kind: 'propose', id, payload: bytes(name.padEnd(size, '.')) })
+  return (cluster) => {
+    const id = cluster.request(name, node)
+    cluster.step(node, { kind: 'propose', id, payload: bytes(name.padEnd(size, '.')) })
   }
 }
 
@@ -143,10 +143,10 @@ const load: Command = (words) => {
   const node = words.node()
   const count = words.number('a number of proposals')
   const size = words.takes('bytes') ? words.number('a size') : 1
-  return (world) => {
+  return (cluster) => {
     for (let made = 1; made <= count; made += 1) {
-      const id = world.request(`load ${world.requests.size}`, node)
-      world.step(node, { kind: 'propose', id, payload: bytes('x'.repeat(size)) })
+      const id = cluster.request(`load ${cluster.requests.size}`, node)
+      cluster.step(node, { kind: 'propose', id, payload: bytes('x'.repeat(size)) })
     }
   }
 }
@@ -154,13 +154,13 @@ const load: Command = (words) => {
 const read: Command = (words) => {
   const node = words.node()
   const name = words.word('a name for the read')
-  return (world) => world.step(node, { kind: 'read', id: world.request(name, node) })
+  return (cluster) => cluster.step(node, { kind: 'read', id: cluster.request(name, node) })
 }
 
 const transfer: Command = (words) => {
   const node = words.node()
   const to = words.takes('to') ? words.node() : null
-  return (world) => world.step(node, { kind: 'transferLeadership', to })
+  return (cluster) => cluster.step(node, { kind: 'transferLeadership', to })
 }
 
 /** `membership 1 c1 voters 1 2 3 learners 4 based on 5` */
@@ -171,9 +171,9 @@ const membership: Command = (words) => {
   const voters = words.nodesOrNone()
   const learners = words.takes('learners') ? words.nodesOrNone() : []
   const basedOn = words.takes('based') ? (words.expect('on'), words.index()) : null
-  return (world) => {
-    const id = world.request(name, node)
-    world.step(node, { kind: 'changeMembership', id, basedOn, voters, learners })
+  return (cluster) => {
+    const id = cluster.request(name, node)
+    cluster.step(node, { kind: 'changeMembership', id, basedOn, voters, learners })
   }
 }
 
@@ -181,8 +181,8 @@ const snapshot: Command = (words) => {
   const nodes = words.nodes()
   words.expect('at')
   const index = words.index()
-  return (world) => {
-    for (const id of nodes) world.replica(id).saveSnapshot(index)
+  return (cluster) => {
+    for (const id of nodes) cluster.replica(id).saveSnapshot(index)
   }
 }
 
@@ -190,30 +190,30 @@ const fetch: Command = (words) => {
   const id = words.node()
   switch (words.oneOf('what becomes of the fetch', ['hold', 'complete', 'fail'])) {
     case 'hold':
-      return (world) => {
-        world.replica(id).fetchHeld = true
+      return (cluster) => {
+        cluster.replica(id).fetchHeld = true
       }
     case 'complete':
-      return (world) => world.replica(id).completeFetch()
+      return (cluster) => cluster.replica(id).completeFetch()
     case 'fail':
-      return (world) => world.replica(id).failFetch()
+      return (cluster) => cluster.replica(id).failFetch()
   }
 }
 
 const distrust: Command = (words) => {
   const nodes = words.nodes()
-  return (world) => {
-    for (const id of nodes) world.step(id, { kind: 'distrustLeader' })
+  return (cluster) => {
+    for (const id of nodes) cluster.step(id, { kind: 'distrustLeader' })
   }
 }
 
 /** `yields 2`: node 2 is unhealthy and lets the others campaign first. */
 const yields: Command = (words) => {
   const nodes = words.nodes()
-  return (world) => {
+  return (cluster) => {
     for (const id of nodes) {
-      const { timing } = world.replica(id).core.status()
-      world.step(id, { kind: 'retime', timing: { ...timing, yields: true } })
+      const { timing } = cluster.replica(id).core.status()
+      cluster.step(id, { kind: 'retime', timing: { ...timing, yields: true } })
     }
   }
 }
@@ -225,10 +225,10 @@ const timing: Command = (words) => {
   const restTicks = words.number('ticks')
   words.expect('doubt')
   const doubtTicks = words.number('ticks')
-  return (world) => {
+  return (cluster) => {
     for (const id of nodes) {
-      const { timing: before } = world.replica(id).core.status()
-      world.step(id, { kind: 'retime', timing: { ...before, restTicks, doubtTicks } })
+      const { timing: before } = cluster.replica(id).core.status()
+      cluster.step(id, { kind: 'retime', timing: { ...before, restTicks, doubtTicks } })
     }
   }
 }
@@ -241,17 +241,17 @@ const tells =
   (kind: 'leaderWanted' | 'votersPresent'): Command =>
   (words) => {
     const nodes = words.nodes()
-    return (world) => {
-      for (const id of nodes) world.step(id, { kind })
+    return (cluster) => {
+      for (const id of nodes) cluster.step(id, { kind })
     }
   }
 
-const start: Command = () => (world) => world.start()
+const start: Command = () => (cluster) => cluster.start()
 
 const expect: Command = (words) => {
   const fact = factOf(words)
-  return (world) => {
-    const { holds, found } = fact(world)
+  return (cluster) => {
+    const { holds, found } = fact(cluster)
     if (!holds) throw new Error(`it is not so: ${found}`)
   }
 }
@@ -260,8 +260,8 @@ const expect: Command = (words) => {
 export const fails: Command = (words) => {
   const id = words.node()
   const sentence = words.quoted()
-  return (world) => {
-    const replica = world.replica(id)
+  return (cluster) => {
+    const replica = cluster.replica(id)
     const { failure } = replica
     if (failure === null) throw new Error(`node ${id} has not stopped itself`)
     replica.failure = null
@@ -273,21 +273,21 @@ export const fails: Command = (words) => {
 const write: Command = (words) => {
   const node = words.node()
   const count = words.numberOr(1)
-  return (world) => {
+  return (cluster) => {
     for (let made = 1; made <= count; made += 1) {
-      const next = logIndex(world.replica(node).core.status().lastIndex + 1)
-      const id = world.request(`write ${world.requests.size}`, node)
-      world.step(node, { kind: 'propose', id, payload: bytes(`w${next}`) })
+      const next = logIndex(cluster.replica(node).core.status().lastIndex + 1)
+      const id = cluster.request(`write ${cluster.requests.size}`, node)
+      cluster.step(node, { kind: 'propose', id, payload: bytes(`w${next}`) })
     }
-    world.deliver()
+    cluster.deliver()
   }
 }
 
 export const commands: ReadonlyMap<string, Command> = new Map([
-  ['nodes', founds('voters')],
-  ['learners', founds('learners')],
-  ['joining', founds('joining')],
-  ['played', founds('played')],
+  ['nodes', addsNodes('voters')],
+  ['learners', addsNodes('learners')],
+  ['joining', addsNodes('joining')],
+  ['played', addsNodes('played')],
   ['limits', limits],
   ['disk', disk],
   ['start', start],

@@ -1,4 +1,4 @@
-import type { World } from '../world/world.js'
+import type { ScenarioCluster } from '../world/world.js'
 
 export interface Finding {
   readonly holds: boolean
@@ -6,4 +6,4 @@ export interface Finding {
   readonly found: string
 }
 
-export type Fact = (world: World) => Finding
+export type Fact = (cluster: ScenarioCluster) => Finding

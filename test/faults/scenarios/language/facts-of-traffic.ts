@@ -1,7 +1,7 @@
 /** Facts about messages in flight and about the outcomes of client requests. */
 import { logIndex, type Message } from '../../../../src/raft/index.js'
 import { passes } from '../world/wire.js'
-import type { World } from '../world/world.js'
+import type { ScenarioCluster } from '../world/world.js'
 import type { Fact } from './fact.js'
 import { filterOf } from './message-kinds.js'
 import { compares, type Words } from './words.js'
@@ -11,8 +11,8 @@ function sent(words: Words): Fact {
   const filter = filterOf(words)
   const comparison = words.comparison()
   const wanted = words.number('a number of messages')
-  return (world) => {
-    const number = world.wire.sent.filter((message) => passes(filter, message)).length
+  return (cluster) => {
+    const number = cluster.wire.sent.filter((message) => passes(filter, message)).length
     return { holds: compares(number, comparison, wanted), found: `${number} were sent` }
   }
 }
@@ -25,8 +25,8 @@ function said(words: Words): Fact {
   const filter = filterOf(words)
   const wanted: [part: string, text: string][] = []
   while (!words.isAtEnd) wanted.push([words.word('a part'), wordsUntilPart(words)])
-  return (world) => {
-    const message = world.wire.sent.findLast((candidate) => passes(filter, candidate))
+  return (cluster) => {
+    const message = cluster.wire.sent.findLast((candidate) => passes(filter, candidate))
     if (message === undefined) return { holds: false, found: 'no such message was sent' }
     const parts = partsOf(message)
     return {
@@ -86,9 +86,9 @@ function waiting(words: Words): Fact {
   const filter = filterOf(words)
   const comparison = words.comparison()
   const wanted = words.number('a number of messages')
-  return (world) => {
-    world.start()
-    const number = world.wire.waiting.filter((message) => passes(filter, message)).length
+  return (cluster) => {
+    cluster.start()
+    const number = cluster.wire.waiting.filter((message) => passes(filter, message)).length
     return { holds: compares(number, comparison, wanted), found: `${number} wait` }
   }
 }
@@ -98,9 +98,9 @@ function read(words: Words): Fact {
   const name = words.word('a read')
   const wanted = words.oneOf('an outcome', ['waiting', 'failed', 'ready'])
   const index = words.isAtEnd ? null : words.number('an index')
-  return (world) => {
-    const { node, id } = requestOf(world, name)
-    const outcome = world.replica(node).reads.get(id)
+  return (cluster) => {
+    const { node, id } = requestOf(cluster, name)
+    const outcome = cluster.replica(node).reads.get(id)
     const at = outcome?.kind === 'ready' ? outcome.index : null
     return {
       holds: (outcome?.kind ?? 'waiting') === wanted && (index === null || at === index),
@@ -118,13 +118,13 @@ function proposal(words: Words): Fact {
   const wanted = words.word('an outcome')
   const code = wanted === 'refused' ? words.word('a code') : null
   const position = wanted === 'appended' && !words.isAtEnd ? words.position() : null
-  return (world) => {
-    const { node, id } = requestOf(world, name)
-    const outcome = world.replica(node).proposals.get(id)
+  return (cluster) => {
+    const { node, id } = requestOf(cluster, name)
+    const outcome = cluster.replica(node).proposals.get(id)
     if (outcome === undefined) return { holds: wanted === 'none', found: 'no answer yet' }
     const found = JSON.stringify(outcome)
     if (outcome.kind === 'refused') return { holds: outcome.code === code, found }
-    const committed = world.oracles.committedAt(outcome.index)
+    const committed = cluster.oracles.committedAt(outcome.index)
     const fate =
       committed === null ? 'unknown' : committed.term === outcome.term ? 'committed' : 'lost'
     const isThere =
@@ -142,9 +142,9 @@ function change(words: Words): Fact {
   const wanted = words.oneOf('an outcome', ['none', 'appended', 'refused'])
   const code = wanted === 'refused' ? words.word('a code') : null
   const index = words.isAtEnd ? null : logIndex(words.number('an index'))
-  return (world) => {
-    const { node, id } = requestOf(world, name)
-    const outcome = world.replica(node).changes.get(id)
+  return (cluster) => {
+    const { node, id } = requestOf(cluster, name)
+    const outcome = cluster.replica(node).changes.get(id)
     if (outcome === undefined) return { holds: wanted === 'none', found: 'no answer yet' }
     const at = outcome.kind === 'appended' ? outcome.index : outcome.pendingIndex
     const isCode = code === null || (outcome.kind === 'refused' && outcome.code === code)
@@ -155,8 +155,8 @@ function change(words: Words): Fact {
   }
 }
 
-function requestOf(world: World, name: string) {
-  const request = world.requests.get(name)
+function requestOf(cluster: ScenarioCluster, name: string) {
+  const request = cluster.requests.get(name)
   if (request === undefined) throw new Error(`nobody asked ${name}`)
   return request
 }

@@ -57,10 +57,10 @@ function numberFact(name: string, words: Words): Fact {
 const leader: FactReader = (words) => {
   const wanted = words.takes('none') ? [] : words.takes('any') ? null : words.nodes()
   const by = words.takes('of') ? words.nodes() : []
-  return (world) => {
-    const leaders = world.running.filter(({ core }) => core.status().role === 'leader')
+  return (cluster) => {
+    const leaders = cluster.running.filter(({ core }) => core.status().role === 'leader')
     const ids = leaders.map(({ id }) => id)
-    const known = by.map((id) => world.replica(id).core.status().leader)
+    const known = by.map((id) => cluster.replica(id).core.status().leader)
     const isRight = wanted === null ? ids.length === 1 : ids.join() === wanted.join()
     return {
       holds: isRight && known.every((id) => ids.includes(id ?? '')),
@@ -101,8 +101,8 @@ const log = (logOf: (replica: Replica) => Replica['log']): FactReader => {
     const nodes = words.nodes()
     const how = words.oneOf('=, tail, same or empty', ['=', 'tail', 'same', 'empty'])
     const wanted = words.positions().map((position) => `${position.index}/${position.term}`)
-    return (world) => {
-      const logs = nodes.map((id) => textOf(world.replica(id)))
+    return (cluster) => {
+      const logs = nodes.map((id) => textOf(cluster.replica(id)))
       const expected = how === 'same' ? (logs[0] ?? []) : wanted
       const holds = logs.every((entries) => {
         const part = how === 'tail' ? entries.slice(-expected.length) : entries
@@ -126,8 +126,8 @@ const state: FactReader = (words) => {
     words.expect('=')
     while (!words.isAtEnd) wanted.push(words.word('a command'))
   }
-  return (world) => {
-    const states = nodes.map((id) => world.replica(id).commands.map((text) => text.trimEnd()))
+  return (cluster) => {
+    const states = nodes.map((id) => cluster.replica(id).commands.map((text) => text.trimEnd()))
     const expected = same ? (states[0] ?? []) : wanted
     return {
       holds: states.every((commands) => commands.join() === expected.join()),
@@ -171,8 +171,8 @@ const peer: FactReader = (words) => {
   words.expect('of')
   const leaderId = words.node()
   if (words.takes('absent')) {
-    return (world) => {
-      const known = world
+    return (cluster) => {
+      const known = cluster
         .replica(leaderId)
         .core.status()
         .peers.map((entry) => entry.id)
@@ -183,8 +183,8 @@ const peer: FactReader = (words) => {
   const wanted = words.oneOf('a state', ['probe', 'replicate', 'snapshot', 'any'])
   const match = words.takes('match') ? words.number('an index') : null
   const next = words.takes('next') ? words.number('an index') : null
-  return (world) => {
-    const known = world
+  return (cluster) => {
+    const known = cluster
       .replica(leaderId)
       .core.status()
       .peers.find((entry) => entry.id === id)
@@ -241,8 +241,8 @@ const readers: ReadonlyMap<string, FactReader> = new Map([
 export function factOf(words: Words): Fact {
   if (words.takes('not')) {
     const fact = factOf(words)
-    return (world) => {
-      const { holds, found } = fact(world)
+    return (cluster) => {
+      const { holds, found } = fact(cluster)
       return { holds: !holds, found }
     }
   }
@@ -252,9 +252,9 @@ export function factOf(words: Words): Fact {
   return reader(words)
 }
 
-function ofEach(nodes: readonly NodeId[], judge: (replica: Replica) => Finding): Fact {
-  return (world) => {
-    const found = nodes.map((id) => ({ id, ...judge(world.replica(id)) }))
+function ofEach(nodes: readonly NodeId[], check: (replica: Replica) => Finding): Fact {
+  return (cluster) => {
+    const found = nodes.map((id) => ({ id, ...check(cluster.replica(id)) }))
     return {
       holds: found.every(({ holds }) => holds),
       found: found.map((one) => `node ${one.id}: ${one.found}`).join('; '),

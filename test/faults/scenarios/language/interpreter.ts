@@ -1,5 +1,5 @@
 /** Runs a scenario against real cores. A failure reports the statement and the state of the cluster. */
-import { World } from '../world/world.js'
+import { ScenarioCluster } from '../world/world.js'
 import type { ScenarioText, Statement } from './scenario-file.js'
 
 export class ScenarioFailure extends Error {
@@ -8,48 +8,48 @@ export class ScenarioFailure extends Error {
 
 /** Throws {@link ScenarioFailure} with file, line, statement and the state of every node. */
 export function runScenario(scenario: ScenarioText): void {
-  if (scenario.seeds.length === 0) runAll(new World(null), scenario.statements)
-  for (const seed of scenario.seeds) runAll(new World(seed), scenario.statements)
+  if (scenario.seeds.length === 0) runAll(new ScenarioCluster(null), scenario.statements)
+  for (const seed of scenario.seeds) runAll(new ScenarioCluster(seed), scenario.statements)
 }
 
-function runAll(world: World, statements: readonly Statement[]): void {
+function runAll(cluster: ScenarioCluster, statements: readonly Statement[]): void {
   for (const statement of statements) {
     const { body } = statement
     if (typeof body !== 'function') {
-      for (let time = 1; time <= body.times; time += 1) runAll(world, body.statements)
+      for (let time = 1; time <= body.times; time += 1) runAll(cluster, body.statements)
       continue
     }
     try {
-      body(world)
+      body(cluster)
       // A node that stops itself fails the scenario, unless this line or the next expects it.
       const following = statements[statements.indexOf(statement) + 1]
-      if (following?.expectsFailure !== true) mustRun(world)
+      if (following?.expectsFailure !== true) assertNoneStopped(cluster)
     } catch (thrown) {
-      throw failureAt(world, statement, thrown)
+      throw failureAt(cluster, statement, thrown)
     }
   }
 }
 
-function mustRun(world: World): void {
-  if (!world.runs) return
-  const stopped = world.all.find(({ failure }) => failure !== null)
+function assertNoneStopped(cluster: ScenarioCluster): void {
+  if (!cluster.runs) return
+  const stopped = cluster.all.find(({ failure }) => failure !== null)
   if (stopped !== undefined) {
     throw new Error(`node ${stopped.id} has stopped itself: ${stopped.failure ?? ''}`)
   }
 }
 
-function failureAt(world: World, statement: Statement, thrown: unknown): ScenarioFailure {
-  const { file, line } = statement.place
+function failureAt(cluster: ScenarioCluster, statement: Statement, thrown: unknown): ScenarioFailure {
+  const { file, line } = statement.location
   const sentence = thrown instanceof Error ? thrown.message : String(thrown)
   return new ScenarioFailure(
-    [`${file}:${line}: ${statement.text}`, `  ${sentence}`, ...standing(world)].join('\n'),
+    [`${file}:${line}: ${statement.text}`, `  ${sentence}`, ...nodeStates(cluster)].join('\n'),
     { cause: thrown },
   )
 }
 
-function standing(world: World): string[] {
-  if (!world.runs) return []
-  return world.all.map((replica) => {
+function nodeStates(cluster: ScenarioCluster): string[] {
+  if (!cluster.runs) return []
+  return cluster.all.map((replica) => {
     if (!replica.alive) return `  node ${replica.id}: dead`
     const { role, term, votedFor, leader, commitIndex, appliedIndex } = replica.core.status()
     const tail = replica.log.entries.slice(-5).map(({ index, term }) => `${index}/${term}`)

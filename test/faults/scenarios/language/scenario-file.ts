@@ -10,7 +10,7 @@
  */
 import { commands, fails, type Action } from './commands.js'
 import { traffic } from './traffic.js'
-import { ParseError, Words, type Place } from './words.js'
+import { ParseError, Words, type SourceLocation } from './words.js'
 
 export interface ScenarioHead {
   readonly number: number
@@ -21,7 +21,7 @@ export interface ScenarioHead {
 }
 
 export interface Statement {
-  readonly place: Place
+  readonly location: SourceLocation
   readonly text: string
   /** True for `expect fails`. Before any other statement, a node that has stopped itself is a failure. */
   readonly expectsFailure: boolean
@@ -39,7 +39,7 @@ const repeatsMax = 100_000
 
 export function parseScenario(file: string, text: string): ScenarioText {
   const lines = text.split('\n').map((line, position) => ({
-    place: { file, line: position + 1 },
+    location: { file, line: position + 1 },
     text: line.replace(/(^|\s)#.*$/, '').trim(),
   }))
   const written = lines.filter((line) => line.text !== '')
@@ -60,7 +60,7 @@ export function parseScenario(file: string, text: string): ScenarioText {
 }
 
 interface Line {
-  readonly place: Place
+  readonly location: SourceLocation
   readonly text: string
 }
 
@@ -68,7 +68,7 @@ function headLine(file: string, lines: Line[], form: RegExp, shown: string): Reg
   const line = lines.shift()
   const match = form.exec(line?.text ?? '')
   if (match === null) {
-    throw new ParseError(line?.place ?? { file, line: 1 }, `expected the line "${shown}"`)
+    throw new ParseError(line?.location ?? { file, line: 1 }, `expected the line "${shown}"`)
   }
   return match
 }
@@ -83,10 +83,10 @@ function seedsOf(lines: Line[]): number[] {
 }
 
 /** Parses statements up to the `end` that closes `opened`, or to the end of the file if `opened` is null. */
-function block(lines: Line[], opened: Place | null): Statement[] {
+function block(lines: Line[], opened: SourceLocation | null): Statement[] {
   const statements: Statement[] = []
   for (let line = lines.shift(); line !== undefined; line = lines.shift()) {
-    const words = new Words(line.place, line.text)
+    const words = new Words(line.location, line.text)
     if (words.takes('end')) {
       words.end()
       if (opened === null) words.fail('nothing is open here')
@@ -96,7 +96,7 @@ function block(lines: Line[], opened: Place | null): Statement[] {
     statements.push({
       ...line,
       expectsFailure: line.text.startsWith('expect fails '),
-      body: times === null ? actionOf(words) : { times, statements: block(lines, line.place) },
+      body: times === null ? actionOf(words) : { times, statements: block(lines, line.location) },
     })
   }
   if (opened !== null) throw new ParseError(opened, 'this repeat has no end')

@@ -12,7 +12,7 @@ import { messageKinds } from './message-kinds.js'
 import type { Position, Words } from './words.js'
 
 /** All message fields that a line can set. Each kind of message uses only some. */
-interface Said {
+interface MessageFields {
   term: number
   last: Position
   prev: Position
@@ -31,20 +31,20 @@ interface Said {
 
 const nowhere: Position = { index: logIndex(0), term: term(0) }
 
-export function spokenMessage(words: Words): (wire: Wire) => Message {
+export function scriptedMessage(words: Words): (wire: Wire) => Message {
   const { from, to } = words.direction()
   const kind = words.oneOf('a kind of message', messageKinds)
-  const said = partsOf(words)
+  const fields = partsOf(words)
   return (wire) => {
     // Both requests and replies carry the leader's session.
     const answers = kind === 'appendReply' || kind === 'heartbeatReply'
-    const session = said.session ?? (answers ? wire.sessionOf(to, from) : wire.sessionOf(from, to))
-    return messageOf({ kind, from, to, term: term(said.term) }, said, session)
+    const session = fields.session ?? (answers ? wire.sessionOf(to, from) : wire.sessionOf(from, to))
+    return messageOf({ kind, from, to, term: term(fields.term) }, fields, session)
   }
 }
 
-function partsOf(words: Words): Said {
-  const said: Said = {
+function partsOf(words: Words): MessageFields {
+  const fields: MessageFields = {
     term: 0,
     last: nowhere,
     prev: nowhere,
@@ -61,27 +61,27 @@ function partsOf(words: Words): Said {
     voters: [],
   }
   const parts: Readonly<Record<string, () => void>> = {
-    term: () => (said.term = words.term()),
-    last: () => (said.last = words.position()),
-    prev: () => (said.prev = words.position()),
-    hint: () => (said.hint = words.position()),
-    entries: () => (said.entries = words.positions()),
-    commit: () => (said.commit = words.index()),
-    token: () => (said.token = words.number('a token')),
-    session: () => (said.session = words.number('a session')),
-    granted: () => (said.granted = true),
-    refused: () => (said.granted = false),
-    transfer: () => (said.transfer = true),
-    matched: () => (said.matched = words.index()),
-    rejected: () => (said.rejected = words.index()),
-    at: () => (said.at = words.position()),
-    voters: () => (said.voters = words.nodes()),
+    term: () => (fields.term = words.term()),
+    last: () => (fields.last = words.position()),
+    prev: () => (fields.prev = words.position()),
+    hint: () => (fields.hint = words.position()),
+    entries: () => (fields.entries = words.positions()),
+    commit: () => (fields.commit = words.index()),
+    token: () => (fields.token = words.number('a token')),
+    session: () => (fields.session = words.number('a session')),
+    granted: () => (fields.granted = true),
+    refused: () => (fields.granted = false),
+    transfer: () => (fields.transfer = true),
+    matched: () => (fields.matched = words.index()),
+    rejected: () => (fields.rejected = words.index()),
+    at: () => (fields.at = words.position()),
+    voters: () => (fields.voters = words.nodes()),
   }
   while (!words.isAtEnd) {
     const name = words.oneOf('a part of the message', Object.keys(parts))
     parts[name]?.()
   }
-  return said
+  return fields
 }
 
 function messageOf(
@@ -91,35 +91,35 @@ function messageOf(
     readonly to: NodeId
     readonly term: Message['term']
   },
-  said: Said,
+  fields: MessageFields,
   session: number,
 ): Message {
   const { kind, ...addressed } = head
-  const lastOf = { lastIndex: said.last.index, lastTerm: said.last.term }
+  const lastOf = { lastIndex: fields.last.index, lastTerm: fields.last.term }
   switch (kind) {
     case 'preVote':
       return { ...addressed, kind, ...lastOf }
     case 'vote':
-      return { ...addressed, kind, ...lastOf, transfer: said.transfer }
+      return { ...addressed, kind, ...lastOf, transfer: fields.transfer }
     case 'preVoteReply':
     case 'voteReply':
-      return { ...addressed, kind, granted: said.granted }
+      return { ...addressed, kind, granted: fields.granted }
     case 'append':
       return {
         ...addressed,
         kind,
         session,
-        prevIndex: said.prev.index,
-        prevTerm: said.prev.term,
-        entries: said.entries.map(entryOf),
-        commit: logIndex(said.commit),
+        prevIndex: fields.prev.index,
+        prevTerm: fields.prev.term,
+        entries: fields.entries.map(entryOf),
+        commit: logIndex(fields.commit),
       }
     case 'appendReply':
-      return { ...addressed, kind, session, result: resultOf(said) }
+      return { ...addressed, kind, session, result: resultOf(fields) }
     case 'heartbeat':
-      return { ...addressed, kind, session, commit: logIndex(said.commit), readToken: said.token }
+      return { ...addressed, kind, session, commit: logIndex(fields.commit), readToken: fields.token }
     case 'heartbeatReply':
-      return { ...addressed, kind, session, readToken: said.token }
+      return { ...addressed, kind, session, readToken: fields.token }
     case 'timeoutNow':
       return { ...addressed, kind }
     case 'snapshotOffer':
@@ -128,20 +128,20 @@ function messageOf(
         kind,
         session,
         snapshot: {
-          ...said.at,
-          configuration: configurationOf(said.voters),
+          ...fields.at,
+          configuration: configurationOf(fields.voters),
           configurationIndex: logIndex(0),
         },
       }
   }
 }
 
-function resultOf(said: Said): Extract<Message, { kind: 'appendReply' }>['result'] {
-  if (said.matched !== null) return { kind: 'matched', matchIndex: logIndex(said.matched) }
+function resultOf(fields: MessageFields): Extract<Message, { kind: 'appendReply' }>['result'] {
+  if (fields.matched !== null) return { kind: 'matched', matchIndex: logIndex(fields.matched) }
   return {
     kind: 'rejected',
-    rejectedIndex: logIndex(said.rejected),
-    hintIndex: said.hint.index,
-    hintTerm: said.hint.term,
+    rejectedIndex: logIndex(fields.rejected),
+    hintIndex: fields.hint.index,
+    hintTerm: fields.hint.term,
   }
 }

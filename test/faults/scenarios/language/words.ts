@@ -7,7 +7,7 @@ import {
   type Term,
 } from '../../../../src/raft/index.js'
 
-export interface Place {
+export interface SourceLocation {
   readonly file: string
   readonly line: number
 }
@@ -15,8 +15,8 @@ export interface Place {
 export class ParseError extends Error {
   override readonly name = 'ParseError'
 
-  constructor(place: Place, sentence: string) {
-    super(`${place.file}:${place.line}: ${sentence}`)
+  constructor(location: SourceLocation, sentence: string) {
+    super(`${location.file}:${location.line}: ${sentence}`)
   }
 }
 
@@ -36,13 +36,13 @@ export type Comparison = '=' | '<' | '<=' | '>' | '>='
 const comparisons: readonly string[] = ['=', '<', '<=', '>', '>='] satisfies Comparison[]
 
 export class Words {
-  readonly place: Place
+  readonly location: SourceLocation
   readonly text: string
   private readonly words: readonly string[]
   private next = 0
 
-  constructor(place: Place, text: string) {
-    this.place = place
+  constructor(location: SourceLocation, text: string) {
+    this.location = location
     this.text = text.trim()
     this.words = [...this.text.matchAll(/"[^"]*"|\S+/g)].map(([word]) => word)
   }
@@ -52,7 +52,7 @@ export class Words {
   }
 
   fail(sentence: string): never {
-    throw new ParseError(this.place, `${sentence} in "${this.text}"`)
+    throw new ParseError(this.location, `${sentence} in "${this.text}"`)
   }
 
   peek(): string | null {

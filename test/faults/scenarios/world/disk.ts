@@ -29,8 +29,8 @@ export class Disk {
   /** A snapshot fetched from a peer but not installed yet. A crash loses it. */
   staged: StoredSnapshot | null = null
 
-  constructor(founding: SnapshotMeta) {
-    this.latest = { meta: founding, commands: [] }
+  constructor(firstSnapshot: SnapshotMeta) {
+    this.latest = { meta: firstSnapshot, commands: [] }
   }
 
   get snapshot(): StoredSnapshot {

@@ -84,7 +84,7 @@ export class Oracles {
   }
 
   /** Records an entry that is already committed when the scenario starts. */
-  founded(entry: Entry): void {
+  initiallyCommitted(entry: Entry): void {
     this.committed.set(entry.index, { entry, inTerm: entry.term })
     this.committedMax = logIndex(Math.max(this.committedMax, entry.index))
   }

@@ -23,7 +23,7 @@ import { applyTo, machineFrom, machineOf, type StateMachine } from './state-mach
 import { StoredLog } from './stored-log.js'
 
 /** A node's interface to the rest of the cluster. */
-export interface Surroundings {
+export interface ReplicaContext {
   readonly oracles: Oracles
   readonly post: (messages: readonly Message[]) => void
   /** Returns the contents of a peer's snapshot, or null if the peer is down or does not have it. */
@@ -36,7 +36,7 @@ export type ReplicaOptions = Omit<
   'id' | 'snapshot' | 'anchor' | 'hardState' | 'entries' | 'applied' | 'trace'
 >
 
-interface Life {
+interface Instance {
   readonly raft: Raft
   readonly checker: InvariantChecker
   readonly log: StoredLog
@@ -59,29 +59,29 @@ export class Replica {
   fetching: Output['fetchSnapshot'] = null
   private waitingApply: { readonly restore: SnapshotMeta | null; readonly entries: Entry[] }[] = []
   private readonly options: ReplicaOptions
-  private readonly around: Surroundings
+  private readonly context: ReplicaContext
   private machine: StateMachine
-  private life: Life | null = null
+  private instance: Instance | null = null
 
-  constructor(id: NodeId, options: ReplicaOptions, disk: Disk, around: Surroundings) {
+  constructor(id: NodeId, options: ReplicaOptions, disk: Disk, context: ReplicaContext) {
     this.id = id
     this.options = options
     this.disk = disk
-    this.around = around
+    this.context = context
     this.machine = machineOf(disk)
   }
 
   get alive(): boolean {
-    return this.life !== null
+    return this.instance !== null
   }
 
   /** Throws when the node is not alive. */
   get core(): Raft {
-    return this.living().raft
+    return this.liveInstance().raft
   }
 
   get log(): StoredLog {
-    return this.living().log
+    return this.liveInstance().log
   }
 
   get commands(): readonly string[] {
@@ -106,13 +106,13 @@ export class Replica {
       const facts = raft.facts()
       const checker = new InvariantChecker()
       checker.check(facts)
-      this.life = { raft, checker, log: new StoredLog(log.anchor, log.entries), facts }
+      this.instance = { raft, checker, log: new StoredLog(log.anchor, log.entries), facts }
     })
-    if (this.life !== null) this.drain()
+    if (this.instance !== null) this.drain()
   }
 
   crash(synced: number): void {
-    this.living()
+    this.liveInstance()
     this.disk.crash(synced)
     this.stop()
   }
@@ -124,7 +124,7 @@ export class Replica {
   }
 
   private stop(): void {
-    this.life = null
+    this.instance = null
     this.fetching = null
     this.fetchHeld = false
     this.applyHeld = false
@@ -133,8 +133,8 @@ export class Replica {
   }
 
   step(event: Event): void {
-    if (this.life === null) return
-    if (event.kind === 'read') this.readSince.set(event.id, this.around.oracles.commitMax)
+    if (this.instance === null) return
+    if (event.kind === 'read') this.readSince.set(event.id, this.context.oracles.commitMax)
     this.stepCore(event)
     this.drain()
   }
@@ -146,8 +146,8 @@ export class Replica {
       const effect = effects[position - 1] ?? null
       if (effect === null) throw new Error(`no write ${position} was under way`)
       this.stepCore({ kind: 'persisted', token: effect.token })
-      if (this.life === null) return
-      this.around.post(effect.thenSend)
+      if (this.instance === null) return
+      this.context.post(effect.thenSend)
     }
     this.drain()
   }
@@ -169,7 +169,7 @@ export class Replica {
     const { fetching } = this
     if (fetching === null) throw new Error(`node ${this.id} fetches no snapshot`)
     this.fetching = null
-    const commands = this.around.snapshotOf(fetching.from, fetching.snapshot.index)
+    const commands = this.context.snapshotOf(fetching.from, fetching.snapshot.index)
     if (commands === null) return
     this.disk.staged = { meta: fetching.snapshot, commands }
     this.step({ kind: 'snapshotFetched', snapshot: fetching.snapshot })
@@ -194,9 +194,9 @@ export class Replica {
     this.step({ kind: 'snapshotSaved', snapshot: meta })
   }
 
-  private living(): Life {
-    if (this.life === null) throw new Error(`node ${this.id} is not alive`)
-    return this.life
+  private liveInstance(): Instance {
+    if (this.instance === null) throw new Error(`node ${this.id} is not alive`)
+    return this.instance
   }
 
   /** An invariant violation in the core stops this node. The scenario must expect that. */
@@ -213,32 +213,32 @@ export class Replica {
 
   private stepCore(event: Event): void {
     this.guarded(() => {
-      const { raft, checker } = this.living()
+      const { raft, checker } = this.liveInstance()
       raft.step(event)
       checker.check(raft.facts())
     })
   }
 
   private drain(): void {
-    while (this.life !== null) {
-      const output = this.takeOutput(this.life)
+    while (this.instance !== null) {
+      const output = this.takeOutput(this.instance)
       if (output === null) return
-      this.carryOut(this.life, output)
+      this.carryOut(this.instance, output)
     }
   }
 
-  private takeOutput(life: Life): Output | null {
+  private takeOutput(instance: Instance): Output | null {
     let output: Output | null = null
     this.guarded(() => {
-      output = life.raft.takeOutput()
+      output = instance.raft.takeOutput()
     })
     return output
   }
 
-  private carryOut(life: Life, output: Output): void {
-    if (output.persist !== null) this.remember(life, output)
-    this.observe(life)
-    this.around.post(output.send)
+  private carryOut(instance: Instance, output: Output): void {
+    if (output.persist !== null) this.remember(instance, output)
+    this.observe(instance)
+    this.context.post(output.send)
     for (const outcome of output.proposals) this.proposals.set(outcome.id, outcome)
     for (const outcome of output.memberships) this.changes.set(outcome.id, outcome)
     for (const outcome of output.reads) this.answer(outcome)
@@ -252,24 +252,24 @@ export class Replica {
     if (this.fetching !== null && !this.fetchHeld) this.completeFetch()
   }
 
-  private remember(life: Life, { persist }: Output): void {
+  private remember(instance: Instance, { persist }: Output): void {
     if (persist === null) return
-    life.log.follow(persist)
+    instance.log.follow(persist)
     for (const entry of persist.entries) {
-      this.around.oracles.appended(this.id, entry, life.log.termAt(entry.index - 1) ?? 0)
+      this.context.oracles.appended(this.id, entry, instance.log.termAt(entry.index - 1) ?? 0)
     }
     this.disk.queue.push(persist)
   }
 
-  private observe(life: Life): void {
-    const before = life.facts
-    life.facts = life.raft.facts()
-    this.around.oracles.observe({
+  private observe(instance: Instance): void {
+    const before = instance.facts
+    instance.facts = instance.raft.facts()
+    this.context.oracles.observe({
       id: this.id,
       before,
-      after: life.facts,
-      log: life.log,
-      configuration: life.raft.status().configuration,
+      after: instance.facts,
+      log: instance.log,
+      configuration: instance.raft.status().configuration,
     })
   }
 
@@ -277,11 +277,11 @@ export class Replica {
     this.reads.set(outcome.id, outcome)
     if (outcome.kind !== 'ready') return
     const since = this.readSince.get(outcome.id) ?? logIndex(0)
-    this.around.oracles.answered(this.id, String(outcome.id), outcome.index, since)
+    this.context.oracles.answered(this.id, String(outcome.id), outcome.index, since)
   }
 
   private writeAll(): void {
-    while (this.life !== null && this.disk.queue.length > 0) this.write(1, [1])
+    while (this.instance !== null && this.disk.queue.length > 0) this.write(1, [1])
   }
 
   private apply(restore: SnapshotMeta | null, entries: readonly Entry[]): void {
@@ -295,7 +295,7 @@ export class Replica {
       this.stepCore({ kind: 'applied', index: restore.index })
     }
     for (const entry of entries) {
-      this.around.oracles.applied(this.id, entry)
+      this.context.oracles.applied(this.id, entry)
       applyTo(restore === null ? machine : this.machine, entry)
     }
     const last = entries.at(-1)

@@ -35,7 +35,7 @@ export function entryOf({ index, term: entryTerm }: Position): Entry {
   return { index, term: entryTerm, kind: 'command', payload }
 }
 
-export class World {
+export class ScenarioCluster {
   readonly wire = new Wire()
   readonly oracles: Oracles
   /** Maps the scenario's request names (`p1`, `r2`, `c3`) to the node and request id. */
@@ -51,10 +51,10 @@ export class World {
     pinnedBytesMax: 64 << 20,
   }
   readonly played = new Set<NodeId>()
-  private readonly founders: NodeId[] = []
+  private readonly initialVoters: NodeId[] = []
   private readonly learners: NodeId[] = []
   private readonly joining: NodeId[] = []
-  private readonly laid = new Map<NodeId, { hardState: HardState; entries: Entry[] }>()
+  private readonly preset = new Map<NodeId, { hardState: HardState; entries: Entry[] }>()
   private readonly replicas = new Map<NodeId, Replica>()
   private readonly seed: number | null
   private lastRequest = 0
@@ -69,29 +69,29 @@ export class World {
 
   // ---- before the start ---------------------------------------------------------------------
 
-  found(role: 'voters' | 'learners' | 'joining' | 'played', nodes: readonly NodeId[]): void {
-    this.mustNotRun()
+  addNodes(role: 'voters' | 'learners' | 'joining' | 'played', nodes: readonly NodeId[]): void {
+    this.assertNotStarted()
     if (role === 'learners') this.learners.push(...nodes)
     else if (role === 'joining') this.joining.push(...nodes)
-    else this.founders.push(...nodes)
+    else this.initialVoters.push(...nodes)
     if (role === 'played') for (const id of nodes) this.played.add(id)
   }
 
-  lay(id: NodeId, hardState: HardState, entries: readonly Entry[]): void {
-    this.mustNotRun()
-    this.laid.set(id, { hardState, entries: [...entries] })
+  presetDisk(id: NodeId, hardState: HardState, entries: readonly Entry[]): void {
+    this.assertNotStarted()
+    this.preset.set(id, { hardState, entries: [...entries] })
   }
 
   /** The first command that needs a running cluster starts it. */
   start(): void {
     if (this.replicas.size > 0) return
-    if (this.founders.length === 0) throw new Error('no nodes: begin with "nodes 1..3"')
-    const founding = initialSnapshot(this.founders, this.learners)
-    for (const id of [...this.founders, ...this.learners, ...this.joining]) {
+    if (this.initialVoters.length === 0) throw new Error('no nodes: begin with "nodes 1..3"')
+    const firstSnapshot = initialSnapshot(this.initialVoters, this.learners)
+    for (const id of [...this.initialVoters, ...this.learners, ...this.joining]) {
       if (this.played.has(id)) continue
-      const disk = new Disk(founding)
-      const laid = this.laid.get(id)
-      if (laid !== undefined) this.fill(id, disk, laid)
+      const disk = new Disk(firstSnapshot)
+      const preset = this.preset.get(id)
+      if (preset !== undefined) this.fill(id, disk, preset)
       this.replicas.set(id, new Replica(id, this.optionsOf(id), disk, this.surroundings()))
     }
     for (const replica of this.replicas.values()) replica.start()
@@ -204,20 +204,20 @@ export class World {
     this.wire.lose({ link: { from: null, to: id }, kind: null })
   }
 
-  private mustNotRun(): void {
+  private assertNotStarted(): void {
     if (this.replicas.size > 0) throw new Error('the cluster runs already')
   }
 
   private fill(
     id: NodeId,
     disk: Disk,
-    laid: { readonly hardState: HardState; readonly entries: readonly Entry[] },
+    preset: { readonly hardState: HardState; readonly entries: readonly Entry[] },
   ): void {
-    disk.hardState = laid.hardState
-    disk.log = new StoredLog(undefined, laid.entries)
-    for (const entry of laid.entries) {
+    disk.hardState = preset.hardState
+    disk.log = new StoredLog(undefined, preset.entries)
+    for (const entry of preset.entries) {
       this.oracles.appended(id, entry, disk.log.termAt(entry.index - 1) ?? 0)
-      if (entry.index <= laid.hardState.commit) this.oracles.founded(entry)
+      if (entry.index <= preset.hardState.commit) this.oracles.initiallyCommitted(entry)
     }
   }
 

@@ -22,7 +22,7 @@ export class AuditOracle {
   private index = 0
   private readonly cosigned = new Map<NodeId, { readonly size: number; readonly root: string }>()
 
-  founded(leaves: () => readonly Leaf[]): void {
+  addGenesisLeaves(leaves: () => readonly Leaf[]): void {
     if (this.index === 0 && this.trees.length === 1) this.grow(leaves())
   }
 

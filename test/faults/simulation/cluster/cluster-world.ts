@@ -9,10 +9,10 @@ import type { Links } from './links.js'
 import type { LogTimeOracle } from './log-time-oracle.js'
 import type { AuditOracle } from './audit-oracle.js'
 import type { ClusterOptions } from './options.js'
-import type { Founded } from './people.js'
+import type { InitialCluster } from './people.js'
 import type { RarePaths } from './rare-paths.js'
 
-export interface ClusterWorld {
+export interface ClusterContext {
   readonly options: ClusterOptions
   readonly schedule: Schedule
   readonly links: Links
@@ -21,7 +21,7 @@ export interface ClusterWorld {
   readonly ledger: Ledger
   readonly logTime: LogTimeOracle
   readonly audit: AuditOracle
-  readonly founded: Founded
+  readonly founded: InitialCluster
   readonly verify: Verify
   readonly log: Logger
   readonly rare: RarePaths

@@ -52,8 +52,8 @@ export class DamageAtlas {
     const lost = new Set([...this.lost(), ...down.map(({ id }) => id)])
     const server = this.random.pick(this.servers)
     if (lost.has(server.id)) return null
-    const isWell = (id: string): boolean => id !== server.id && !lost.has(id)
-    return isServable(this.servers, this.oracles, isWell, this.wanted()) ? server : null
+    const isHealthy = (id: string): boolean => id !== server.id && !lost.has(id)
+    return isServable(this.servers, this.oracles, isHealthy, this.wanted()) ? server : null
   }
 
   replaceDisk(): void {

@@ -13,7 +13,7 @@ import type {
 import { reassembleLog, type ReassembledLog } from '../../../../src/storage/repair.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimDisk } from './sim-disk.js'
-import { examined, rots, rotten, storedLogOf, type Rot, type StoredLog } from './stored-log.js'
+import { examined, corruptions, corrupted, storedLogOf, type Corruption, type StoredLog } from './stored-log.js'
 
 const snapshotFile = /(\d{16})\.snapshot$/
 
@@ -36,24 +36,24 @@ export class DiskDamage {
   }
 
   /** Call only while the node is down. Returns the kind of corruption, or null if there was nothing to corrupt. */
-  strike(): Rot | 'a snapshot rots' | null {
+  strike(): Corruption | 'a snapshot rots' | null {
     const { disk, random, identity } = this
     if (this.stored !== null) return null
     this.wasStruck = true
     const sound = storedLogOf(disk.log, identity, disk.snapshots.latest())
-    if (random.chance(0.25) && this.spoilSnapshot()) {
+    if (random.chance(0.25) && this.corruptSnapshot()) {
       this.stored = sound
       return 'a snapshot rots'
     }
-    const rot = random.pick(rots)
-    this.stored = rotten(sound, rot, random)
+    const rot = random.pick(corruptions)
+    this.stored = corrupted(sound, rot, random)
     return this.stored === null ? null : rot
   }
 
   /** Checks the disk as a start does, given the intact snapshots. Returns null if nothing is damaged. */
   examine(snapshots: SnapshotStore): DamageReport | null {
     if (this.stored === null) return null
-    const report = examined(this.stored, snapshots, this.spoiltSnapshots(snapshots))
+    const report = examined(this.stored, snapshots, this.corruptSnapshots(snapshots))
     if (report === null) this.stored = null
     return report
   }
@@ -92,7 +92,7 @@ export class DiskDamage {
     const { remains, snapshots } = report
     const { anchor, end } = log
     const isNews = end.term > remains.term
-    for (const file of this.spoiltSnapshots(snapshots)) {
+    for (const file of this.corruptSnapshots(snapshots)) {
       this.disk.snapshots.files.contents.delete(file)
     }
     this.disk.replaceLog(log, {
@@ -103,14 +103,14 @@ export class DiskDamage {
     this.stored = null
   }
 
-  private spoiltSnapshots(snapshots: SnapshotStore): readonly string[] {
+  private corruptSnapshots(snapshots: SnapshotStore): readonly string[] {
     return [...this.disk.snapshots.files.contents.keys()].filter((file) => {
       const name = snapshotFile.exec(file)
       return name !== null && snapshots.info(Number(name[1])) === null
     })
   }
 
-  private spoilSnapshot(): boolean {
+  private corruptSnapshot(): boolean {
     const { contents } = this.disk.snapshots.files
     const files = [...contents.keys()].filter((file) => snapshotFile.test(file))
     if (files.length === 0) return false

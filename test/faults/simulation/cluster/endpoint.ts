@@ -27,7 +27,7 @@ export interface LinkObserver {
   /** Called for every cosignature that a node sends. */
   readonly cosigned: (by: NodeId, signed: SignedRoot) => void
   /** Called when a stream is established. */
-  readonly stands: (caller: PeerHello, called: PeerHello) => void
+  readonly established: (caller: PeerHello, called: PeerHello) => void
 }
 
 export interface Endpoint {

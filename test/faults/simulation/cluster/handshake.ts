@@ -15,16 +15,16 @@ export interface Refusal {
 
 /** Returns the refusal, or null if both ends accept. The accepting side checks first. */
 export function handshake(caller: Party, called: Party): Refusal | null {
-  const incoming = judge(called, caller.hello, null)
+  const incoming = checkPeer(called, caller.hello, null)
   if (incoming !== null) return { by: 'called', error: incoming }
-  const outgoing = judge(caller, called.hello, called.hello.nodeId)
+  const outgoing = checkPeer(caller, called.hello, called.hello.nodeId)
   return outgoing === null ? null : { by: 'caller', error: outgoing }
 }
 
 /** `dialled` is the node that the checking side called, or null for an incoming connection. */
-function judge(judging: Party, hello: PeerHello, dialled: string | null): CountersignError | null {
-  const { members, removed, anyone } = judging.known()
-  const { clusterId } = judging.hello
+function checkPeer(checker: Party, hello: PeerHello, dialled: string | null): CountersignError | null {
+  const { members, removed, anyone } = checker.known()
+  const { clusterId } = checker.hello
   const expected = members.find(({ id }) => id === dialled) ?? null
   const identified = identifyPeer({ clusterId, peers: members, removed, anyone }, expected, {
     hello,

@@ -23,7 +23,7 @@ export const activateNothing = 'a dishonest member and agent activate nothing'
 /** The prefix that the simulated watchers follow. */
 export const watchedPrefix = '/prod/'
 
-interface Said {
+interface LoggedMessage {
   readonly index: number
   readonly word: string
   readonly person: string
@@ -54,15 +54,15 @@ export class Ledger implements EntryReader {
   readonly watched: SeenActivation[] = []
   private readonly verify: Verify
   private readonly texts = new WeakMap<Uint8Array, string>()
-  private readonly saidOf = new Map<string, Said[]>()
+  private readonly loggedByChange = new Map<string, LoggedMessage[]>()
   /** The first occurrence of each validly signed message, by digest. */
-  private readonly first = new Map<string, Said>()
+  private readonly first = new Map<string, LoggedMessage>()
   /** The log time from each index on, in log order. */
   private readonly times = [{ index: 0, ms: epochMs }]
   /** Messages for which every attempt was reported as not written. */
   private readonly refused = new Set<string>()
   /** Messages with an attempt that was committed or has an unknown outcome. */
-  private readonly mayStand = new Set<string>()
+  private readonly mayBeLogged = new Set<string>()
   private readonly digests = new Map<number, string>()
   private readonly eventsAt = new Map<number, readonly MachineEvent[]>()
 
@@ -97,7 +97,7 @@ export class Ledger implements EntryReader {
     const digest = messageDigest(type, body)
     if (this.first.has(digest)) return
     const word = /\.([a-z]+)\.v\d+\+json$/.exec(type)?.[1] ?? ''
-    const said = {
+    const logged = {
       index: entry.index,
       word,
       person,
@@ -105,11 +105,11 @@ export class Ledger implements EntryReader {
       notAfter,
       isEmergency: kind === 'emergency',
     }
-    this.first.set(digest, said)
+    this.first.set(digest, logged)
     this.checkRefused(digest)
-    const list = this.saidOf.get(changeId) ?? []
-    this.saidOf.set(changeId, list)
-    list.push(said)
+    const list = this.loggedByChange.get(changeId) ?? []
+    this.loggedByChange.set(changeId, list)
+    list.push(logged)
   }
 
   /** Called after each entry on each node. Checks that all nodes have the same digest and events at an index. */
@@ -138,9 +138,9 @@ export class Ledger implements EntryReader {
   }
 
   /** Records the outcome that the client got for an attempt. */
-  told(digest: string, outcome: SubmitOutcome): void {
-    if (outcome !== 'refused') this.mayStand.add(digest)
-    if (this.mayStand.has(digest)) return
+  recordOutcome(digest: string, outcome: SubmitOutcome): void {
+    if (outcome !== 'refused') this.mayBeLogged.add(digest)
+    if (this.mayBeLogged.has(digest)) return
     this.refused.add(digest)
     this.checkRefused(digest)
   }
@@ -161,7 +161,7 @@ export class Ledger implements EntryReader {
 
   /** The number of messages that reached the log too late to count. */
   get expired(): number {
-    return [...this.first.values()].filter((said) => !this.isInTime(said)).length
+    return [...this.first.values()].filter((logged) => !this.isInTime(logged)).length
   }
 
   /** Returns the message's index in the committed log, if it is there. */
@@ -201,17 +201,17 @@ export class Ledger implements EntryReader {
   }
 
   /** Uses the log time at the message's index, since later time does not affect an accepted message. */
-  private isInTime({ index, notAfter }: Said): boolean {
+  private isInTime({ index, notAfter }: LoggedMessage): boolean {
     const at = this.times.findLast((time) => time.index < index)
     return at !== undefined && notAfter >= at.ms
   }
 
   private activated(activation: Activation, written: readonly WrittenPath[]): void {
     const { index, changeId, contentDigest } = activation
-    const said = (this.saidOf.get(changeId) ?? []).filter(
+    const logged = (this.loggedByChange.get(changeId) ?? []).filter(
       (each) => each.index <= index && this.isInTime(each),
     )
-    const proposal = said.find(
+    const proposal = logged.find(
       (each) => each.word === 'propose' && each.contentDigest === contentDigest,
     )
     const author = proposal?.person
@@ -219,11 +219,11 @@ export class Ledger implements EntryReader {
       throw new OracleViolation(activateNothing, { changeId, index, author })
     }
     if (activation.mode === 'rollback') {
-      this.rolledBack(activation, written, said)
+      this.rolledBack(activation, written, logged)
       return
     }
-    const last = new Map<string, Said>()
-    for (const each of said) {
+    const last = new Map<string, LoggedMessage>()
+    for (const each of logged) {
       // Many messages of the dishonest member are refused, so any of her approvals may be the one in effect.
       const isHers = each.person === member && each.word === 'approve'
       const isHonest = approvers.some((id) => id === each.person) && each.word !== 'propose'
@@ -253,7 +253,7 @@ export class Ledger implements EntryReader {
   private rolledBack(
     { changeId, index }: Activation,
     written: readonly WrittenPath[],
-    said: readonly Said[],
+    logged: readonly LoggedMessage[],
   ): void {
     const created = this.activations.find((each) => each.changeId === changeId)?.written ?? []
     const isInverse = written.every(
@@ -261,7 +261,7 @@ export class Ledger implements EntryReader {
         content.kind === 'deleted' &&
         created.some((each) => each.path === path && each.previousModRevision === 0),
     )
-    const isDue = said.some(
+    const isDue = logged.some(
       (each) => each.isEmergency || (each.word === 'rollback' && each.person === member),
     )
     if (!isInverse || !isDue)

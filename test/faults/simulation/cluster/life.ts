@@ -15,7 +15,7 @@ import { holdingWithDamage, soundEntry, type SnapshotStore } from '../../../../s
 import { LogView } from '../log-view.js'
 import { OracleViolation } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'
-import type { ClusterWorld } from './cluster-world.js'
+import type { ClusterContext } from './cluster-world.js'
 import type { DiskDamage } from './disk-damage.js'
 import type { MachineClock } from './machine-clock.js'
 import { observeMachine } from './observed-machine.js'
@@ -30,8 +30,8 @@ import type { SimDisk } from './sim-disk.js'
 
 const refusalTicksMax = 4
 
-export interface LifeParts {
-  readonly world: ClusterWorld
+export interface NodeParts {
+  readonly context: ClusterContext
   /** The name used by the oracles. It differs from the node id for an impostor. */
   readonly name: string
   readonly hello: PeerHello
@@ -52,11 +52,11 @@ export interface Running {
 }
 
 /** Resolves when the node is serving. Rejects if it cannot start. */
-export async function startLife(parts: LifeParts): Promise<Running> {
-  const { world, process, disk, hello, random } = parts
-  const { options, founded } = world
+export async function startNode(parts: NodeParts): Promise<Running> {
+  const { context, process, disk, hello, random } = parts
+  const { options, founded } = context
   const { genesis, clusterId } = founded
-  const { chance } = world.rare
+  const { chance } = context.rare
   const pauseAt: PauseAt = (path) => (chance(path) ? pause(parts, 300) : Promise.resolve())
   await repair(parts)
   const snapshotStore = rareSnapshotStore(await disk.openSnapshots(process), chance, pauseAt)
@@ -71,15 +71,15 @@ export async function startLife(parts: LifeParts): Promise<Running> {
   const peers = linksOf(parts)
   observeMachine(machine, {
     name: parts.name,
-    ledger: world.ledger,
-    logTime: world.logTime,
-    audit: world.audit,
+    ledger: context.ledger,
+    logTime: context.logTime,
+    audit: context.audit,
     build: hello.featureLevelMax,
     nodeId: hello.nodeId,
     members: () => membersOf(raft.status().configuration),
     links: () => peers.links(),
-    asksNobody: options.mutant === 'a level is raised whoever knows it',
-    misjudges: options.mutant === 'one node judges signatures differently',
+    ignoresMemberLevels: options.mutant === 'a level is raised whoever knows it',
+    rejectsValidSignatures: options.mutant === 'one node judges signatures differently',
   })
   const clock = guardedClock(parts)
   const rng = random.fork()
@@ -96,7 +96,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
       trace: false,
     },
     parts.name,
-    world.oracles,
+    context.oracles,
     new LogView(atRest.anchor, atRest.entries),
   )
   const node = new ClusterNode({
@@ -123,7 +123,7 @@ export async function startLife(parts: LifeParts): Promise<Running> {
       else process.defer(callback)
     },
     turns: new Turns(process.defer, () => process.monotonicMs()),
-    log: world.log,
+    log: context.log,
     nodeKey: realSigner(`${hello.nodeId} node`),
     auditKeys: {
       log: realSigner(`${hello.nodeId} log`),
@@ -146,17 +146,17 @@ export async function startLife(parts: LifeParts): Promise<Running> {
 }
 
 /** Like a real node, it only serves its intact data to peers until the disk is repaired. */
-async function repair(parts: LifeParts): Promise<void> {
-  const { world, process, disk, damage, hello, known, name } = parts
+async function repair(parts: NodeParts): Promise<void> {
+  const { context, process, disk, damage, hello, known, name } = parts
   const snapshots: SnapshotStore = await disk.openSnapshots(process)
   const report = damage.examine(snapshots)
   if (report === null) return
-  world.count('repair begun')
-  if (world.options.mutant === 'a damaged log is cut where the damage begins') {
+  context.count('repair begun')
+  if (context.options.mutant === 'a damaged log is cut where the damage begins') {
     damage.cutOff(report)
     return
   }
-  const held = world.oracles.committed.map(({ entry }) => entry).filter((each) => disk.holds(each))
+  const held = context.oracles.committed.map(({ entry }) => entry).filter((each) => disk.holds(each))
   const mode = new RepairMode({
     report,
     storage: {
@@ -169,11 +169,11 @@ async function repair(parts: LifeParts): Promise<void> {
     },
     nodeId: hello.nodeId,
     members: known,
-    founding: genesisSnapshotOf(world.founded.genesis),
-    machine: createMachine(world.founded.genesis, world.founded.clusterId),
+    founding: genesisSnapshotOf(context.founded.genesis),
+    machine: createMachine(context.founded.genesis, context.founded.clusterId),
     peers: silent(linksOf(parts), parts),
     clock: process,
-    log: world.log,
+    log: context.log,
     relied: async (on) => {
       const signedTrees = await disk.openSignedTrees(process)
       await signedTrees.rely(on).finally(() => signedTrees.close())
@@ -187,13 +187,13 @@ async function repair(parts: LifeParts): Promise<void> {
       lost: lost.map(({ index, term }) => ({ index, term })),
     })
   }
-  world.count('repair ended')
+  context.count('repair ended')
 }
 
 /** Wraps `peers` so that any Raft message, stamp or cosignature from a node under repair is a violation. */
-function silent(peers: Peers, { world, name }: LifeParts): Peers {
+function silent(peers: Peers, { context, name }: NodeParts): Peers {
   const says = (what: string): void => {
-    world.violated(new OracleViolation('a damaged node is silent', { name, what }))
+    context.violated(new OracleViolation('a damaged node is silent', { name, what }))
   }
   return {
     ...peers,
@@ -209,22 +209,22 @@ function silent(peers: Peers, { world, name }: LifeParts): Peers {
   }
 }
 
-function linksOf({ world, process, hello, known }: LifeParts): Peers {
-  return world.links.peers(process, hello, known)
+function linksOf({ context, process, hello, known }: NodeParts): Peers {
+  return context.links.peers(process, hello, known)
 }
 
-function pause({ process, random }: LifeParts, msMax: number): Promise<void> {
+function pause({ process, random }: NodeParts, msMax: number): Promise<void> {
   return new Promise((resolve) => {
     process.later(random.between(0, msMax), resolve)
   })
 }
 
 /** Sets up the clock as node/engine/jump-guarded-clock.ts does. */
-function guardedClock({ world, process, clock: machine }: LifeParts): JumpGuardedClock {
-  const { mutant, clockPatienceMs } = world.options
+function guardedClock({ context, process, clock: machine }: NodeParts): JumpGuardedClock {
+  const { mutant, clockPatienceMs } = context.options
   const patienceMs = mutant === 'every wall clock is believed' ? 0 : clockPatienceMs
   const clock = new JumpGuardedClock(
-    { ...lateClock(process, world.rare.chance), uptimeMs: () => machine.uptimeMs() },
+    { ...lateClock(process, context.rare.chance), uptimeMs: () => machine.uptimeMs() },
     { known: machine.recall(), patienceMs },
   )
   const sample = (): void => {

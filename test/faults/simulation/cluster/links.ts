@@ -197,7 +197,7 @@ export class Links {
         this.refused(dialling, to, refusal)
         return
       }
-      this.observer.stands(dialling.hello, called.hello)
+      this.observer.established(dialling.hello, called.hello)
       if (!knows(called, from)) {
         const { nodeId: id, incarnation, peerAddress: address } = dialling.hello
         called.process.enter(() => {

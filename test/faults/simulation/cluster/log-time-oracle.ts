@@ -10,7 +10,7 @@ import { OracleViolation } from '../oracles.js'
 /** The part of a server that this oracle needs. */
 export interface TimedMachine {
   readonly id: NodeId
-  readonly clock: { greatestBelievableMs(): number }
+  readonly clock: { latestAcceptableMs(): number }
 }
 
 /** The log time of one node, before and after an entry or a snapshot. */
@@ -35,11 +35,11 @@ export class LogTimeOracle {
   applied(times: LogTimes, voters: readonly NodeId[]): void {
     neverBack(times)
     if (times.afterMs <= times.beforeMs) return
-    const believable = this.machines()
+    const acceptable = this.machines()
       .filter(({ id }) => voters.includes(id))
-      .map(({ clock }) => clock.greatestBelievableMs())
+      .map(({ clock }) => clock.latestAcceptableMs())
       .sort((one, other) => other - one)
-    const greatestMs = believable[majorityOf(voters.length) - 1] ?? Number.MAX_SAFE_INTEGER
+    const greatestMs = acceptable[majorityOf(voters.length) - 1] ?? Number.MAX_SAFE_INTEGER
     if (times.afterMs <= greatestMs) return
     throw new OracleViolation('log time is never ahead of what a majority may believe', {
       ...times,

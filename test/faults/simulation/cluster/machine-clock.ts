@@ -75,7 +75,7 @@ export class MachineClock {
    * Returns the latest time that a node on this machine may accept: the skew it had to accept after a boot, plus a
    * small jump, plus the time for which the clock has been ahead.
    */
-  greatestBelievableMs(): number {
+  latestAcceptableMs(): number {
     const aheadMs = this.aheadMs()
     if (aheadMs >= this.patienceMs) return Number.MAX_SAFE_INTEGER
     const skewMs = Math.max(this.honestSkewMs, this.acceptedSkewMs)

@@ -27,21 +27,21 @@ export interface Observed {
   readonly members: () => readonly NodeId[]
   readonly links: () => readonly PeerLink[]
   /** For a mutant: the leader ignores the feature levels of the members. */
-  readonly asksNobody: boolean
+  readonly ignoresMemberLevels: boolean
   /** For a mutant: the node rejects some valid signatures. */
-  readonly misjudges: boolean
+  readonly rejectsValidSignatures: boolean
 }
 
 /** The ledger sees each entry before any watcher does. */
 export function observeMachine(machine: Machine, observed: Observed): void {
   const { name, ledger, logTime, audit, build } = observed
-  audit.founded(() => machine.genesisLeaves())
+  audit.addGenesisLeaves(() => machine.genesisLeaves())
   const heard = (index: number, applied: Applied): Applied => {
     const { featureLevel } = machine.status()
     if (featureLevel > build) throw tooOld(featureLevel, build)
     ledger.applied(name, index, applied.digest, applied.events)
     audit.applied(index, applied)
-    if (!observed.misjudges) checkNotForged(name, index, applied)
+    if (!observed.rejectsValidSignatures) checkNotForged(name, index, applied)
     return applied
   }
   const apply = machine.apply.bind(machine)
@@ -69,7 +69,7 @@ export function observeMachine(machine: Machine, observed: Observed): void {
     const told = builds.map((one) =>
       one.id === observed.nodeId ? { ...one, featureLevelMax: build } : one,
     )
-    const found = check(command, verify, observed.asksNobody ? [] : told)
+    const found = check(command, verify, observed.ignoresMemberLevels ? [] : told)
     if (found.kind === 'append') holdBack(machine, command, observed)
     return found
   }

@@ -8,8 +8,8 @@ import { configurationOf, type Configuration } from '../../../../src/raft/index.
 import { majorityOf } from '../../../../src/raft/majority.js'
 import type { Json } from '../../../../src/signing/index.js'
 import type { SeededRandom } from '../../../support/random.js'
-import { foundingNode } from './people.js'
-import type { PersonAtWork } from './people-at-work.js'
+import { genesisNode } from './people.js'
+import type { SimClient } from './people-at-work.js'
 import type { Requests } from './requests.js'
 
 const nodesPrefix = '/sys/nodes/'
@@ -24,7 +24,7 @@ interface Listed {
 export class Operator {
   /** The number of changes that were activated. */
   changes = 0
-  private readonly person: PersonAtWork
+  private readonly person: SimClient
   private readonly requests: Requests
   private readonly random: SeededRandom
   private readonly everyMs: number
@@ -37,7 +37,7 @@ export class Operator {
   private over = false
 
   constructor(
-    person: PersonAtWork,
+    person: SimClient,
     requests: Requests,
     random: SeededRandom,
     plan: {
@@ -159,6 +159,6 @@ export class Operator {
 
   private newNode(): GenesisNode {
     this.lastNumber += 1
-    return foundingNode(`n${this.lastNumber}`)
+    return genesisNode(`n${this.lastNumber}`)
   }
 }

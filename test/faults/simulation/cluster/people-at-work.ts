@@ -30,7 +30,7 @@ const shortLifeMsMax = 120_000
 /** The longest that a client holds a message back, since the run itself is short. */
 const heldBackMsMax = 4_000
 
-export interface Workplace {
+export interface ClientContext {
   readonly options: ClusterOptions
   readonly schedule: Schedule
   readonly requests: Requests
@@ -39,26 +39,26 @@ export interface Workplace {
   readonly clusterId: string
 }
 
-export class PersonAtWork {
+export class SimClient {
   isOver = false
   private readonly name: string
-  private readonly place: Workplace
+  private readonly context: ClientContext
   private readonly random: SeededRandom
   /** Draws message lifetimes. It is a separate stream, so that it does not shift the other draws. */
   private readonly lives: SeededRandom
   private readonly shortLifeChance: number
   private changes = 0
 
-  constructor(name: string, place: Workplace, random: SeededRandom, shortLifeChance = 0) {
+  constructor(name: string, context: ClientContext, random: SeededRandom, shortLifeChance = 0) {
     this.name = name
-    this.place = place
+    this.context = context
     this.random = random
-    this.lives = new SeededRandom(place.options.seed ^ (0x11fe + Number(name)))
+    this.lives = new SeededRandom(context.options.seed ^ (0x11fe + Number(name)))
     this.shortLifeChance = shortLifeChance
   }
 
   async work(): Promise<void> {
-    const { options, requests } = this.place
+    const { options, requests } = this.context
     while (!this.isOver) {
       await requests.sleep(1 + this.random.between(0, 2 * options.thinkMs))
       if (this.random.chance(0.4)) await this.read(this.path())
@@ -68,7 +68,7 @@ export class PersonAtWork {
 
   /** Resolves to true if this client learned that the change was activated. */
   async change(path: string): Promise<boolean> {
-    const { history, schedule } = this.place
+    const { history, schedule } = this.context
     const [author, first, second] = this.random.chance(0.5)
       ? (['alice', 'bob', 'carol'] as const)
       : (['carol', 'alice', 'bob'] as const)
@@ -118,11 +118,11 @@ export class PersonAtWork {
   }
 
   async read(path: string): Promise<void> {
-    const { requests, history, schedule } = this.place
+    const { requests, history, schedule } = this.context
     const startMs = schedule.nowMs
     const begunAt = history.begin(path)
     const consistency =
-      this.place.options.mutant === 'reads are answered from the local state'
+      this.context.options.mutant === 'reads are answered from the local state'
         ? 'local'
         : 'linearizable'
     const answer = await requests.call((node) => node.read(consistency, (reads) => reads.get(path)))
@@ -139,7 +139,7 @@ export class PersonAtWork {
 
   private heard(write: OpenWrite, result: CommandResult | null): boolean {
     if (result?.kind !== 'accepted' || result.activatedAt === undefined) return false
-    this.place.history.activated(write, result.activatedAt, this.place.schedule.nowMs)
+    this.context.history.activated(write, result.activatedAt, this.context.schedule.nowMs)
     return true
   }
 
@@ -164,7 +164,7 @@ export class PersonAtWork {
   }
 
   private async submit(changeId: string, message: SignedMessage): Promise<CommandResult | null> {
-    const { options, requests, history, schedule } = this.place
+    const { options, requests, history, schedule } = this.context
     const heldBackMs = this.heldBackMs(message)
     if (heldBackMs > 0) await requests.sleep(heldBackMs)
     if (this.random.chance(options.forgedChance)) {
@@ -209,10 +209,10 @@ export class PersonAtWork {
   }
 
   private async view(changeId: string, asker: PersonId): Promise<ChangeView | null> {
-    const { history, schedule } = this.place
+    const { history, schedule } = this.context
     for (let attempt = 0; attempt < 8; attempt += 1) {
       const startMs = schedule.nowMs
-      const answer = await this.place.requests.call((node) =>
+      const answer = await this.context.requests.call((node) =>
         node.read('linearizable', (reads) => reads.change(changeId, asker)),
       )
       if (answer?.value !== undefined) {
@@ -224,13 +224,13 @@ export class PersonAtWork {
       if (answer !== null) {
         throw new OracleViolation('an accepted change is there for every later read', { changeId })
       }
-      await this.place.requests.sleep(this.random.between(20, 400))
+      await this.context.requests.sleep(this.random.between(20, 400))
     }
     return null
   }
 
   private async revisionOf(path: string): Promise<number | null> {
-    const answer = await this.place.requests.call((node) =>
+    const answer = await this.context.requests.call((node) =>
       node.read('local', (reads) => reads.get(path)?.modRevision ?? 0),
     )
     return answer?.value ?? null
@@ -242,7 +242,7 @@ export class PersonAtWork {
     readonly keyId: string
     readonly notAfter: number
   } {
-    const { clusterId, schedule } = this.place
+    const { clusterId, schedule } = this.context
     // The lifetime varies, so that signing the same content again gives a different message.
     const longMs = 20 * dayMs + this.random.int(0, 1e6)
     const notAfter = Math.floor(epochMs + schedule.nowMs + (this.shortLifeMs() ?? longMs))
@@ -258,19 +258,19 @@ export class PersonAtWork {
   /** Delays a short-lived message by a random time, which may exceed its lifetime. */
   private heldBackMs({ envelope }: SignedMessage): number {
     const { notAfter } = JSON.parse(Buffer.from(envelope.body).toString()) as { notAfter: number }
-    const lifeMs = notAfter - epochMs - this.place.schedule.nowMs
+    const lifeMs = notAfter - epochMs - this.context.schedule.nowMs
     if (lifeMs > shortLifeMsMax) return 0
     return this.lives.between(0, Math.min(3 * lifeMs, heldBackMsMax))
   }
 
   private signer(person: PersonId) {
-    const signer = this.place.people.signers.get(person)
+    const signer = this.context.people.signers.get(person)
     if (signer === undefined) throw new Error(`${person} has no key`)
     return signer
   }
 
   private path(): string {
-    return `/prod/k${this.random.int(1, this.place.options.keys)}`
+    return `/prod/k${this.random.int(1, this.context.options.keys)}`
   }
 
   /** Values are unique within the run, so a read identifies the write that it saw. */

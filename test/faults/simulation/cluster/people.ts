@@ -92,22 +92,22 @@ function tagOf(publicKey: Uint8Array, message: Uint8Array): Uint8Array {
   return Buffer.concat([digest, digest])
 }
 
-export interface Founded {
+export interface InitialCluster {
   readonly genesis: Genesis
   readonly clusterId: string
 }
 
-const founded = new Map<string, Founded>()
+const founded = new Map<string, InitialCluster>()
 
 /**
  * Returns the genesis of a cluster with voters n1 to n<count> at this feature level. With a `sponsor`, it includes the
  * dishonest member and that sponsor's dishonest agent.
  */
-export function found(count: number, featureLevel: number, sponsor: string | null): Founded {
+export function initialCluster(count: number, featureLevel: number, sponsor: string | null): InitialCluster {
   const name = JSON.stringify([count, featureLevel, sponsor])
   const known = founded.get(name)
   if (known !== undefined) return known
-  const nodes = Array.from({ length: count }, (_, at) => foundingNode(`n${at + 1}`))
+  const nodes = Array.from({ length: count }, (_, at) => genesisNode(`n${at + 1}`))
   const people = [...examplePeople, ...(sponsor === null ? [] : dishonestPeople)]
   const keys = people.map(({ id, uses }) => ({
     keyId: realSigner(id).keyId,
@@ -127,7 +127,7 @@ export function found(count: number, featureLevel: number, sponsor: string | nul
 }
 
 /** Returns a node's record, as the genesis or /sys/nodes holds it. */
-export function foundingNode(id: string): GenesisNode {
+export function genesisNode(id: string): GenesisNode {
   return {
     id,
     owner: 'simulation',

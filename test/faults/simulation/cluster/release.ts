@@ -5,7 +5,7 @@
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
-import type { PersonAtWork } from './people-at-work.js'
+import type { SimClient } from './people-at-work.js'
 import type { Requests } from './requests.js'
 
 const levelPath = '/sys/cluster/featureLevel'
@@ -13,11 +13,11 @@ const levelPath = '/sys/cluster/featureLevel'
 export class Release {
   isOver = false
   isLive = false
-  private readonly person: PersonAtWork
+  private readonly person: SimClient
   private readonly requests: Requests
   private readonly random: SeededRandom
 
-  constructor(person: PersonAtWork, requests: Requests, random: SeededRandom) {
+  constructor(person: SimClient, requests: Requests, random: SeededRandom) {
     this.person = person
     this.requests = requests
     this.random = random

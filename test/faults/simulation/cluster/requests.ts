@@ -15,12 +15,12 @@ import type { Schedule } from '../schedule.js'
 import type { Ledger } from './ledger.js'
 import type { Server } from './server.js'
 
-const patienceMs = 3_000
+const timeoutMs = 3_000
 /** A client gives up after this many tries, without knowing whether the message took effect. */
 const triesMax = 12
 
 /** Retryable error codes. Each means that the request had no effect, or an unknown one. */
-const passing: ReadonlySet<string> = new Set([
+const retryable: ReadonlySet<string> = new Set([
   'NOT_LEADER',
   'BUSY',
   'NO_QUORUM',
@@ -65,12 +65,12 @@ export class Requests {
       const result = await this.call(
         (node) => node.submit({ kind: 'submit', envelope, detached }),
         (outcome) => {
-          this.ledger.told(digest, outcome)
+          this.ledger.recordOutcome(digest, outcome)
         },
       )
       if (result !== null) {
         // Index 0 means that the message was refused before it reached the log.
-        this.ledger.told(digest, result.index === 0 ? 'refused' : 'committed')
+        this.ledger.recordOutcome(digest, result.index === 0 ? 'refused' : 'committed')
         if (result.kind === 'accepted') this.ledger.acknowledged(digest, result.index)
         return result
       }
@@ -94,11 +94,11 @@ export class Requests {
       return null
     }
     try {
-      return await this.withPatience(process, request(node))
+      return await this.withTimeout(process, request(node))
     } catch (thrown) {
       if (!(thrown instanceof CountersignError)) throw thrown
       this.codes.set(thrown.code, (this.codes.get(thrown.code) ?? 0) + 1)
-      if (!passing.has(thrown.code)) {
+      if (!retryable.has(thrown.code)) {
         throw new OracleViolation('a request fails only with a code that says to ask again', {
           code: thrown.code,
           message: thrown.message,
@@ -123,7 +123,7 @@ export class Requests {
     return this.random.pick(isOnList ? ready : this.servers)
   }
 
-  private withPatience<T>(
+  private withTimeout<T>(
     process: { onDeath(call: () => void): void },
     answer: Promise<T>,
   ): Promise<T> {
@@ -134,7 +134,7 @@ export class Requests {
         this.hint = null
         reject(new CountersignError('UNREACHABLE', 'No answer.'))
       }
-      this.schedule.after(patienceMs, giveUp)
+      this.schedule.after(timeoutMs, giveUp)
       process.onDeath(giveUp)
       answer.then(resolve, reject).finally(() => {
         isOpen = false

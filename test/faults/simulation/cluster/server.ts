@@ -7,15 +7,15 @@ import { genesisSnapshotOf } from '../../../../src/node/recovery/recover-node.js
 import { decodeConfiguration, type Configuration, type NodeId } from '../../../../src/raft/index.js'
 import type { Verify } from '../../../../src/signing/index.js'
 import type { SeededRandom } from '../../../support/random.js'
-import type { ClusterWorld } from './cluster-world.js'
+import type { ClusterContext } from './cluster-world.js'
 import { DiskDamage } from './disk-damage.js'
-import { startLife, type Running } from './life.js'
+import { startNode, type Running } from './life.js'
 import { MachineClock } from './machine-clock.js'
 import { incarnationOf } from './people.js'
 import { SimProcess } from './process.js'
 import { DiskFailure, SimDisk } from './sim-disk.js'
 
-export interface Machinery {
+export interface ServerOptions {
   readonly id: NodeId
   /** The members that the node is configured with. */
   readonly known: readonly PeerMember[]
@@ -25,7 +25,7 @@ export interface Machinery {
   readonly build: number
 }
 
-interface Life {
+interface Instance {
   readonly process: SimProcess
   /** Null while the node is starting. */
   running: Running | null
@@ -44,68 +44,68 @@ export class Server {
   isFrozen = false
   starts = 0
   readonly clock: MachineClock
-  private readonly world: ClusterWorld
+  private readonly context: ClusterContext
   private readonly random: SeededRandom
   private readonly verify: Verify
   private readonly known: readonly PeerMember[]
   private readonly incarnation: string
   private build: number
-  private life: Life | null = null
+  private instance: Instance | null = null
 
-  constructor(machinery: Machinery, world: ClusterWorld, random: SeededRandom) {
-    const { id, diskNumber } = machinery
+  constructor(serverOptions: ServerOptions, context: ClusterContext, random: SeededRandom) {
+    const { id, diskNumber } = serverOptions
     this.id = id
-    this.known = machinery.known
-    this.build = machinery.build
+    this.known = serverOptions.known
+    this.build = serverOptions.build
     this.isImpostor = diskNumber === 2
     this.incarnation = incarnationOf(id, diskNumber)
-    this.world = world
+    this.context = context
     this.random = random
-    const { options } = world
+    const { options } = context
     this.disk = new SimDisk(
       options,
       random.fork(),
-      world.founded.clusterId,
+      context.founded.clusterId,
       options.mutant === 'log writes are confirmed before they are durable'
         ? 'confirms early'
         : 'honest',
     )
-    const { clusterId } = world.founded
+    const { clusterId } = context.founded
     const identity = { clusterId, nodeId: id, incarnation: this.incarnation }
     this.damage = new DiskDamage(this.disk, identity, random.fork())
     this.verify =
       options.mutant === 'one node judges signatures differently' && id === 'n1'
         ? (publicKey, message, signature) =>
-            (signature.at(0) ?? 0) % 16 !== 0 && world.verify(publicKey, message, signature)
-        : world.verify
+            (signature.at(0) ?? 0) % 16 !== 0 && context.verify(publicKey, message, signature)
+        : context.verify
     const rate = random.between(1 - options.clockDrift, 1 + options.clockDrift)
     const skewMs = random.between(-options.clockSkewMs, options.clockSkewMs)
-    this.clock = new MachineClock(world.schedule, rate, skewMs, options.clockPatienceMs)
+    this.clock = new MachineClock(context.schedule, rate, skewMs, options.clockPatienceMs)
   }
 
   get isAlive(): boolean {
-    return this.life !== null
+    return this.instance !== null
   }
 
   /** The node, or null if it is down or still starting. */
   get node(): ClusterNode | null {
-    return this.life?.running?.node ?? null
+    return this.instance?.running?.node ?? null
   }
 
   get process(): SimProcess | null {
-    return this.life?.process ?? null
+    return this.instance?.process ?? null
   }
 
   get isLeader(): boolean {
-    return this.life?.running?.raft.status().role === 'leader'
+    return this.instance?.running?.raft.status().role === 'leader'
   }
 
   get appliedIndex(): number | null {
-    return this.life?.running?.machine.status().appliedIndex ?? null
+    return this.instance?.running?.machine.status().appliedIndex ?? null
   }
 
   get leader(): NodeId | null {
-    return this.life?.running?.raft.status().leader ?? null
+    return this.instance?.running?.raft.status().leader ?? null
   }
 
   /** The configuration that the node would use after a restart, and the one in memory. */
@@ -115,37 +115,37 @@ export class Server {
     const onDisk =
       (entry === undefined ? null : decodeConfiguration(entry.payload)) ??
       this.disk.snapshots.latest()?.configuration ??
-      genesisSnapshotOf(this.world.founded.genesis).configuration
-    const inMemory = this.life?.running?.raft.status().configuration
+      genesisSnapshotOf(this.context.founded.genesis).configuration
+    const inMemory = this.instance?.running?.raft.status().configuration
     return inMemory === undefined ? [onDisk] : [onDisk, inMemory]
   }
 
   start(): void {
-    if (this.life !== null || this.isFrozen) return
+    if (this.instance !== null || this.isFrozen) return
     if (this.disk.isFull) {
       this.startLater(supervisorMs)
       return
     }
-    const process = new SimProcess(this.world.schedule, this.clock)
-    const life: Life = { process, running: null }
-    this.life = life
+    const process = new SimProcess(this.context.schedule, this.clock)
+    const instance: Instance = { process, running: null }
+    this.instance = instance
     this.starts += 1
-    this.world.digest.add(this.world.schedule.nowMs, 'start', this.id)
+    this.context.digest.add(this.context.schedule.nowMs, 'start', this.id)
     const failed = (thrown: unknown): void => {
-      this.ended(life, thrown)
+      this.ended(instance, thrown)
     }
-    const { world, disk, damage, known, verify, random, clock } = this
+    const { context, disk, damage, known, verify, random, clock } = this
     const name = this.isImpostor ? `${this.id} on a new disk` : this.id
     const hello = this.hello()
-    startLife({
-      ...{ world, name, hello, known, process, clock, disk, damage, verify, random, failed },
+    startNode({
+      ...{ context, name, hello, known, process, clock, disk, damage, verify, random, failed },
     }).then((running) => {
-      life.running = running
+      instance.running = running
     }, failed)
   }
 
   startLater(ms: number): void {
-    this.world.schedule.after(ms, () => {
+    this.context.schedule.after(ms, () => {
       this.start()
     })
   }
@@ -159,7 +159,7 @@ export class Server {
   rot(): void {
     this.crash()
     const how = this.damage.strike()
-    if (how !== null) this.world.count(how)
+    if (how !== null) this.context.count(how)
   }
 
   /** Restarts the node with the current build on the same disk. */
@@ -181,14 +181,14 @@ export class Server {
 
   stall(ms: number): void {
     const { process } = this
-    if (process !== null) process.stalledUntilMs = this.world.schedule.nowMs + ms
+    if (process !== null) process.stalledUntilMs = this.context.schedule.nowMs + ms
   }
 
   private end(how: string): boolean {
-    if (this.life === null) return false
-    this.world.digest.add(this.world.schedule.nowMs, how, this.id)
-    const { process } = this.life
-    this.life = null
+    if (this.instance === null) return false
+    this.context.digest.add(this.context.schedule.nowMs, how, this.id)
+    const { process } = this.instance
+    this.instance = null
     process.die()
     return true
   }
@@ -197,23 +197,23 @@ export class Server {
    * Handles a fatal error of the node. It is expected after a disk failure or from an old build, and is a violation
    * otherwise.
    */
-  private ended(life: Life, thrown: unknown): void {
-    if (this.life !== life) return
+  private ended(instance: Instance, thrown: unknown): void {
+    if (this.instance !== instance) return
     const code = thrown instanceof CountersignError ? thrown.code : null
     if (thrown instanceof DiskFailure) {
       this.crash()
       this.startLater(supervisorMs)
     } else if (code === 'VERSION_UNKNOWN' && this.isOld) {
-      this.world.count('old build halted')
+      this.context.count('old build halted')
       this.upgrade()
     } else {
-      this.world.violated(thrown)
+      this.context.violated(thrown)
     }
   }
 
   private hello(): PeerHello {
     return {
-      clusterId: this.world.founded.clusterId,
+      clusterId: this.context.founded.clusterId,
       nodeId: this.id,
       incarnation: this.incarnation,
       protocolMin: 1,

@@ -16,18 +16,18 @@ import { alarmedLog } from './alarm-oracle.js'
 import { AuditOracle } from './audit-oracle.js'
 import { ClusterFaults } from './cluster-faults.js'
 import { ClusterHistory } from './cluster-history.js'
-import type { ClusterWorld } from './cluster-world.js'
+import type { ClusterContext } from './cluster-world.js'
 import { DamageAtlas } from './damage-atlas.js'
 import { Defenders, removable } from './dishonest/defenders.js'
 import { member } from './dishonest/founding.js'
-import { Gang } from './dishonest/gang.js'
+import { Attackers } from './dishonest/gang.js'
 import { Ledger } from './ledger.js'
 import { Links } from './links.js'
 import { LogTimeOracle } from './log-time-oracle.js'
 import { clusterOptionsFromSeed, type ClusterOptions } from './options.js'
 import { Operator } from './operator.js'
-import { found, incarnationOf, makePeople } from './people.js'
-import { PersonAtWork, type Workplace } from './people-at-work.js'
+import { initialCluster, incarnationOf, makePeople } from './people.js'
+import { SimClient, type ClientContext } from './people-at-work.js'
 import { RarePaths } from './rare-paths.js'
 import { Release } from './release.js'
 import { Requests } from './requests.js'
@@ -70,7 +70,7 @@ const removalMsMax = 600_000
 export async function simulateCluster(
   seed: number,
   change: Partial<ClusterOptions> = {},
-  tellHistory: (history: readonly Operation[]) => void = () => undefined,
+  onHistory: (history: readonly Operation[]) => void = () => undefined,
 ): Promise<ClusterReport> {
   const options = clusterOptionsFromSeed(seed, change)
   const simulation = new ClusterSimulation(options)
@@ -82,7 +82,7 @@ export async function simulateCluster(
       cause: thrown,
     })
   } finally {
-    tellHistory(simulation.operations())
+    onHistory(simulation.operations())
   }
 }
 
@@ -106,9 +106,9 @@ class ClusterSimulation {
   private readonly atlas: DamageAtlas
   private readonly faults: ClusterFaults
   private readonly requests: Requests
-  private readonly persons: readonly PersonAtWork[]
+  private readonly persons: readonly SimClient[]
   private readonly watchers: readonly Watcher[]
-  private readonly dishonest: { readonly gang: Gang; readonly defenders: Defenders } | null
+  private readonly dishonest: { readonly attackers: Attackers; readonly defenders: Defenders } | null
   private violation: { readonly thrown: unknown } | null = null
   private events = 0
 
@@ -127,7 +127,7 @@ class ClusterSimulation {
       cosigned: (by, signed) => {
         this.audit.signed(by, signed)
       },
-      stands: (one, other) => {
+      established: (one, other) => {
         if (this.isStranger(one, other) || this.isStranger(other, one)) {
           throw new OracleViolation('a replaced disk is let in nowhere', { ends: [one, other] })
         }
@@ -143,8 +143,8 @@ class ClusterSimulation {
     // The dishonest users have a separate stream, so that they do not shift the seed's other draws.
     const plot = new SeededRandom(options.seed ^ 0xbad)
     const sponsor = options.dishonest ? plot.pick([member, 'alice']) : null
-    const founded = found(options.nodes, isUpgraded ? 1 : options.featureLevel, sponsor)
-    const world: ClusterWorld = {
+    const founded = initialCluster(options.nodes, isUpgraded ? 1 : options.featureLevel, sponsor)
+    const context: ClusterContext = {
       options,
       schedule: this.schedule,
       links: this.links,
@@ -157,7 +157,7 @@ class ClusterSimulation {
       verify: options.mutant === 'a verifier that accepts everything' ? () => true : people.verify,
       log: alarmedLog(
         () => this.servers.some(({ damage }) => damage.wasStruck),
-        (thrown) => world.violated(thrown),
+        (thrown) => context.violated(thrown),
       ),
       rare: this.rare,
       count: (what) => this.counts.set(what, (this.counts.get(what) ?? 0) + 1),
@@ -168,18 +168,18 @@ class ClusterSimulation {
     const { genesis } = founded
     this.servers = genesis.nodes.map(
       ({ id }) =>
-        new Server({ id, known: genesis.nodes, diskNumber: 1, build }, world, random.fork()),
+        new Server({ id, known: genesis.nodes, diskNumber: 1, build }, context, random.fork()),
     )
     for (const server of this.servers) disks.set(server.id, server.disk)
     this.atlas = new DamageAtlas(this.servers, this.oracles, random.fork(), {
       replace: ({ id }) => {
-        const machinery = {
+        const serverOptions = {
           id,
           known: genesis.nodes,
           diskNumber: 2,
           build: featureLevelMax,
         } as const
-        const impostor = new Server(machinery, world, random.fork())
+        const impostor = new Server(serverOptions, context, random.fork())
         this.servers.push(impostor)
         impostor.startLater(random.between(1, 1_000))
       },
@@ -194,7 +194,7 @@ class ClusterSimulation {
       this.atlas,
     )
     this.requests = new Requests(this.schedule, random.fork(), this.servers, this.ledger)
-    const place: Workplace = {
+    const clientContext: ClientContext = {
       options,
       schedule: this.schedule,
       requests: this.requests,
@@ -204,35 +204,35 @@ class ClusterSimulation {
     }
     this.persons = Array.from(
       { length: options.clients },
-      (_, at) => new PersonAtWork(String(at + 1), place, random.fork(), options.shortLifeChance),
+      (_, at) => new SimClient(String(at + 1), clientContext, random.fork(), options.shortLifeChance),
     )
     this.operator =
       options.membershipEveryMs === 0
         ? null
-        : new Operator(new PersonAtWork('0', place, random.fork()), this.requests, random.fork(), {
+        : new Operator(new SimClient('0', clientContext, random.fork()), this.requests, random.fork(), {
             everyMs: options.membershipEveryMs,
             pairChance: options.pairChance,
             founders: options.nodes,
             lost: () => this.atlas.lost(),
             admit: (id, known) => {
-              const machinery = { id, known, diskNumber: 1, build: featureLevelMax } as const
-              const server = new Server(machinery, world, random.fork())
+              const serverOptions = { id, known, diskNumber: 1, build: featureLevelMax } as const
+              const server = new Server(serverOptions, context, random.fork())
               disks.set(id, server.disk)
               this.servers.push(server)
               server.start()
             },
           })
     this.release = isUpgraded
-      ? new Release(new PersonAtWork('0', place, random.fork()), this.requests, random.fork())
+      ? new Release(new SimClient('0', clientContext, random.fork()), this.requests, random.fork())
       : null
-    this.dishonest = options.dishonest ? this.plotted(place, plot) : null
+    this.dishonest = options.dishonest ? this.dishonestSides(clientContext, plot) : null
     const { ledger, schedule, servers } = this
     this.watchers = Array.from(
       { length: options.watchers },
       (_, at) =>
         new Watcher(
           `w${at + 1}`,
-          { schedule, servers, ledger, mutant: options.mutant, violated: world.violated },
+          { schedule, servers, ledger, mutant: options.mutant, violated: context.violated },
           random.fork(),
         ),
     )
@@ -244,7 +244,7 @@ class ClusterSimulation {
     for (const person of this.persons) this.attend(person.work())
     if (this.operator !== null) this.attend(this.operator.work())
     if (this.release !== null) this.attend(this.release.work())
-    const sides = this.dishonest === null ? [] : [this.dishonest.gang, this.dishonest.defenders]
+    const sides = this.dishonest === null ? [] : [this.dishonest.attackers, this.dishonest.defenders]
     for (const side of sides) this.attend(side.work())
     for (const watcher of this.watchers) watcher.follow()
     const { faultyMs, electionTicksMax, tickMs } = this.options
@@ -262,11 +262,11 @@ class ClusterSimulation {
     return this.report()
   }
 
-  private plotted(shared: Workplace, random: SeededRandom): { gang: Gang; defenders: Defenders } {
+  private dishonestSides(shared: ClientContext, random: SeededRandom): { attackers: Attackers; defenders: Defenders } {
     const requests = new Requests(this.schedule, random.fork(), this.servers, this.ledger)
-    const place = { ...shared, requests }
-    const gang = new Gang(place, random.fork())
-    return { gang, defenders: new Defenders(place, random.fork(), gang) }
+    const clientContext = { ...shared, requests }
+    const attackers = new Attackers(clientContext, random.fork())
+    return { attackers, defenders: new Defenders(clientContext, random.fork(), attackers) }
   }
 
   private async removeDishonest(defenders: Defenders): Promise<void> {
@@ -310,8 +310,8 @@ class ClusterSimulation {
         states: this.states(),
       })
     }
-    const converged = (): boolean => isLive && this.isOfOneMind(core())
-    const lacksCheckpoint = (): boolean => isLive && !converged() && this.isOfOneMind(core(), false)
+    const converged = (): boolean => isLive && this.hasConverged(core())
+    const lacksCheckpoint = (): boolean => isLive && !converged() && this.hasConverged(core(), false)
     await this.runUntil(healedAtMs + 30 * electionMs, converged)
     // The last leaves may be steps of an open change, whose checkpoint takes a minute.
     if (lacksCheckpoint()) {
@@ -337,7 +337,7 @@ class ClusterSimulation {
     return members.some(({ id }) => id === one.nodeId)
   }
 
-  private isOfOneMind(core: readonly Server[], withCheckpoint = true): boolean {
+  private hasConverged(core: readonly Server[], withCheckpoint = true): boolean {
     // Searches all servers, because the leader may have been under repair when the others were healed.
     const leader = this.servers.find((server) => server.isLeader)
     if (leader === undefined) return false
@@ -430,7 +430,7 @@ class ClusterSimulation {
       machines: { ...Object.fromEntries(this.counts), ...refusedFor(links.refusals) },
       levelsRaised: this.release?.isLive === true ? 1 : 0,
       dishonestRemoved: this.dishonest?.defenders.removed ?? 0,
-      dishonestAnswers: Object.fromEntries([...(this.dishonest?.gang.answers ?? [])].sort()),
+      dishonestAnswers: Object.fromEntries([...(this.dishonest?.attackers.answers ?? [])].sort()),
       terms: oracles.leadersSeen,
       committed: oracles.committed.length,
       activated: ledger.activations.length,

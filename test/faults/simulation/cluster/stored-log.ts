@@ -22,7 +22,7 @@ import type { SeededRandom } from '../../../support/random.js'
 /** An arbitrary number. The guard and the store share it until the store is rolled back. */
 const generation = 2
 
-export const rots = [
+export const corruptions = [
   'an entry rots',
   'entries vanish',
   'the end vanishes',
@@ -33,7 +33,7 @@ export const rots = [
   'the store is missing',
 ] as const
 
-export type Rot = (typeof rots)[number]
+export type Corruption = (typeof corruptions)[number]
 
 export interface StoredLog {
   readonly surveyed: SurveyedLog
@@ -76,7 +76,7 @@ export function storedLogOf(
 }
 
 /** Returns a corrupted copy, or null if the log has nothing to corrupt in this way. */
-export function rotten(sound: StoredLog, rot: Rot, random: SeededRandom): StoredLog | null {
+export function corrupted(sound: StoredLog, rot: Corruption, random: SeededRandom): StoredLog | null {
   const { surveyed } = sound
   const { entries } = surveyed
   const at = random.int(0, Math.max(0, entries.length - 1))
@@ -130,18 +130,18 @@ export function examined(
   snapshots: SnapshotStore,
   spoilt: readonly string[],
 ): DamageReport | null {
-  const judged = checkLog({ surveyed, file: 'raft', guardFile: 'guard', identity, guard })
+  const checked = checkLog({ surveyed, file: 'raft', guardFile: 'guard', identity, guard })
   const damages: Damage[] = [
-    ...judged.damages,
+    ...checked.damages,
     ...spoilt.map((file) => ({ file, key: 'the snapshot', problem: 'is rotten', range: null })),
   ]
-  const cutAt = judged.remains.anchor?.index ?? 0
+  const cutAt = checked.remains.anchor?.index ?? 0
   if (cutAt > (snapshots.latest()?.index ?? 0)) {
     const key = `a snapshot at ${cutAt} or above`
     damages.push({ file: 'snapshots', key, problem: 'is missing', range: null })
   }
   if (damages.length === 0) return null
-  const { remains, sound } = judged
+  const { remains, sound } = checked
   return { directory: 'simulated', identity, damages, guard, remains, sound, snapshots }
 }
 

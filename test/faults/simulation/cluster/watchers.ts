@@ -23,7 +23,7 @@ export class Watcher {
 
   constructor(
     name: string,
-    world: {
+    context: {
       readonly schedule: Schedule
       readonly servers: readonly Server[]
       readonly ledger: Ledger
@@ -33,11 +33,11 @@ export class Watcher {
     random: SeededRandom,
   ) {
     this.name = name
-    this.schedule = world.schedule
-    this.servers = world.servers
-    this.ledger = world.ledger
-    this.mutant = world.mutant
-    this.violated = world.violated
+    this.schedule = context.schedule
+    this.servers = context.servers
+    this.ledger = context.ledger
+    this.mutant = context.mutant
+    this.violated = context.violated
     this.random = random
   }
 

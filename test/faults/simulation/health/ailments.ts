@@ -4,24 +4,24 @@ import type { SeededRandom } from '../../../support/random.js'
 import type { Schedule } from '../schedule.js'
 import type { WatchedNode } from './watched-node.js'
 
-export interface Ward {
+export interface DegradationContext {
   readonly schedule: Schedule
   readonly network: Network
   readonly random: SeededRandom
   readonly others: readonly WatchedNode[]
 }
 
-export interface Ailment {
+export interface Degradation {
   readonly name: string
   readonly what: string
-  readonly befall: (patient: WatchedNode, ward: Ward) => void
+  readonly inject: (target: WatchedNode, ward: DegradationContext) => void
 }
 
-export const ailments: readonly Ailment[] = [
+export const degradations: readonly Degradation[] = [
   {
     name: 'slow disk',
     what: 'a write takes 400 ms in the mean',
-    befall: ({ node: { disk } }, { schedule }) => {
+    inject: ({ node: { disk } }, { schedule }) => {
       // Reapplied repeatedly, because jitter would otherwise reset the disk's speed.
       const hold = (): void => {
         disk.slow = true
@@ -34,7 +34,7 @@ export const ailments: readonly Ailment[] = [
   {
     name: 'slow link',
     what: 'everything that it sends or is sent is 200 ms late',
-    befall: ({ node: { id } }, { schedule, network }) => {
+    inject: ({ node: { id } }, { schedule, network }) => {
       const hold = (): void => {
         network.lateMs.set(id, 200)
         schedule.after(50, hold)
@@ -45,9 +45,9 @@ export const ailments: readonly Ailment[] = [
   {
     name: 'paused',
     what: 'its process stands still for 100 to 450 ms of each half second',
-    befall: (patient, { schedule, random }) => {
+    inject: (target, { schedule, random }) => {
       const stutter = (): void => {
-        patient.stall(random.between(100, 450))
+        target.stall(random.between(100, 450))
         schedule.after(500, stutter)
       }
       stutter()
@@ -56,9 +56,9 @@ export const ailments: readonly Ailment[] = [
   {
     name: 'flapping',
     what: 'its connections break every 1 to 8 s, for 50 to 300 ms',
-    befall: (patient, { schedule, network, random, others }) => {
+    inject: (target, { schedule, network, random, others }) => {
       const flap = (): void => {
-        for (const other of others) lose(patient, other, { schedule, network, random })
+        for (const other of others) lose(target, other, { schedule, network, random })
         schedule.after(random.between(1_000, 8_000), flap)
       }
       flap()
@@ -67,13 +67,13 @@ export const ailments: readonly Ailment[] = [
 ]
 
 function lose(
-  patient: WatchedNode,
+  target: WatchedNode,
   other: WatchedNode,
-  { schedule, network, random }: Omit<Ward, 'others'>,
+  { schedule, network, random }: Omit<DegradationContext, 'others'>,
 ): void {
   const ends = [
-    [patient, other],
-    [other, patient],
+    [target, other],
+    [other, target],
   ] as const
   for (const [from, to] of ends) {
     network.cutLink(from.node.id, to.node.id)
@@ -81,7 +81,7 @@ function lose(
   }
   schedule.after(random.between(50, 300), () => {
     for (const [from, to] of ends) {
-      network.mendLink(from.node.id, to.node.id)
+      network.restoreLink(from.node.id, to.node.id)
       from.node.post({ kind: 'peerConnected', peer: to.node.id })
     }
   })

@@ -1,8 +1,8 @@
 import t from 'tap'
-import { ailments } from './ailments.js'
+import { degradations } from './ailments.js'
 import { simulateHealth } from './simulate-health.js'
 
-for (const ailment of ailments) {
+for (const ailment of degradations) {
   await t.test(`${ailment.name}: another node leads soon, and goes on leading`, (t) => {
     for (const seed of [1, 2]) {
       const { leftAfterMs, moves, wronglyIsolated, lost } = simulateHealth({

@@ -4,7 +4,7 @@
  * arguments.
  */
 import { parseArgs } from 'node:util'
-import { ailments, type Ailment } from './ailments.js'
+import { degradations, type Degradation } from './ailments.js'
 import { simulateHealth, type HealthFigures } from './simulate-health.js'
 
 const usage = `npm run simulate:health -- [options]
@@ -14,9 +14,9 @@ const usage = `npm run simulate:health -- [options]
   --json        one JSON line for each row instead of text`
 
 /** The length of a run with a degraded leader. */
-const ailsMs = 60_000
+const degradedRunMs = 60_000
 /** The length of a run with a healthy cluster. */
-const wellMs = 10 * 60_000
+const healthyRunMs = 10 * 60_000
 
 interface Arguments {
   readonly seeds: number
@@ -54,10 +54,10 @@ function sum(runs: readonly HealthFigures[], of: (run: HealthFigures) => number)
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 const milliseconds = (ms: number): string => `${ms.toFixed(0)} ms`
 
-function ailing(ailment: Ailment, { seeds, seed }: Arguments) {
+function measureDegraded(ailment: Degradation, { seeds, seed }: Arguments) {
   const runs = (acts: boolean): HealthFigures[] =>
     Array.from({ length: seeds }, (_, at) =>
-      simulateHealth({ seed: seed + at, ailment, lastsMs: ailsMs, acts }),
+      simulateHealth({ seed: seed + at, ailment, lastsMs: degradedRunMs, acts }),
     )
   const [watched, unwatched] = [runs(true), runs(false)]
   const left = watched.flatMap(({ leftAfterMs }) => leftAfterMs ?? [])
@@ -86,18 +86,18 @@ function ailing(ailment: Ailment, { seeds, seed }: Arguments) {
   }
 }
 
-function sayIsolated(row: ReturnType<typeof ailing>): string {
+function sayIsolated(row: ReturnType<typeof measureDegraded>): string {
   const { isolated, runs, isolatedAfterMs: after, wronglyIsolated } = row
   const when = isolated === 0 ? 'none' : [after.median, after.max].map(seconds).join(', ')
   return `${when}${isolated === runs ? '' : ` (${isolated} of ${runs})`}; ${wronglyIsolated}`
 }
 
-function well({ minutes, seed }: Arguments) {
-  const runs = Array.from({ length: Math.ceil((minutes * 60_000) / wellMs) }, (_, at) =>
-    simulateHealth({ seed: seed + at, ailment: null, lastsMs: wellMs, acts: true }),
+function measureHealthy({ minutes, seed }: Arguments) {
+  const runs = Array.from({ length: Math.ceil((minutes * 60_000) / healthyRunMs) }, (_, at) =>
+    simulateHealth({ seed: seed + at, ailment: null, lastsMs: healthyRunMs, acts: true }),
   )
   return {
-    wellMinutes: (runs.length * wellMs) / 60_000,
+    wellMinutes: (runs.length * healthyRunMs) / 60_000,
     handovers: sum(runs, ({ handovers }) => handovers),
     isolated: sum(runs, ({ wronglyIsolated }) => wronglyIsolated),
     elections: sum(runs, ({ moves, handovers }) => moves - handovers),
@@ -121,8 +121,8 @@ function main(): number {
     )
     console.log('|---|---|---|---|---|---|')
   }
-  for (const ailment of args.seeds > 0 ? ailments : []) {
-    const row = ailing(ailment, args)
+  for (const ailment of args.seeds > 0 ? degradations : []) {
+    const row = measureDegraded(ailment, args)
     const { leftAfterMs: after, writeMs } = row
     lost += row.lost
     const cells = [
@@ -136,7 +136,7 @@ function main(): number {
     console.log(args.json ? JSON.stringify(row) : `| ${cells.join(' | ')} |`)
   }
   if (args.minutes > 0) {
-    const row = well(args)
+    const row = measureHealthy(args)
     lost += row.lost
     console.log(
       args.json

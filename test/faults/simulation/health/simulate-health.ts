@@ -13,8 +13,8 @@ import { Oracles } from '../oracles.js'
 import { SeededRandom } from '../../../support/random.js'
 import { decodeWrite, registerReader } from '../register.js'
 import { Schedule } from '../schedule.js'
-import { SimNode, type World } from '../sim-node.js'
-import type { Ailment } from './ailments.js'
+import { SimNode, type SimContext } from '../sim-node.js'
+import type { Degradation } from './ailments.js'
 import { Isolations } from './isolations.js'
 import { startJitter } from './jitter.js'
 import { WatchedNode } from './watched-node.js'
@@ -27,7 +27,7 @@ const thinkMs = 250
 export interface HealthRun {
   readonly seed: number
   /** Null keeps all machines healthy. */
-  readonly ailment: Ailment | null
+  readonly ailment: Degradation | null
   /** How long the run continues after the cluster has settled. */
   readonly lastsMs: number
   /** If false, the nodes assess each other's health but do not act on it. */
@@ -84,7 +84,7 @@ class HealthSimulation {
     this.network = new Network(simulated, schedule, random.fork(), digest)
     this.clients = new Clients(simulated, schedule, random.fork(), history, this.nodes)
     const disks = new Map<NodeId, Disk>()
-    const world: World = {
+    const context: SimContext = {
       ...{ options: simulated, schedule, digest, voters },
       network: this.network,
       oracles: new Oracles(disks, registerReader(history)),
@@ -92,7 +92,7 @@ class HealthSimulation {
       restored: () => undefined,
     }
     for (const id of voters) {
-      const node = new SimNode(id, world, random.fork(), {
+      const node = new SimNode(id, context, random.fork(), {
         output: (from, output) => {
           if (output.leadership?.leader === id) this.leaders.push({ id, atMs: schedule.nowMs })
           this.clients.output(from, output)
@@ -125,24 +125,24 @@ class HealthSimulation {
     schedule.runUntil(settledMs)
     while (this.leader() === undefined) schedule.runUntil(schedule.nowMs + 100)
     const fromMs = schedule.nowMs
-    const patient = this.leader()
-    if (patient !== undefined && options.ailment !== null) {
-      const others = [...watched.values()].filter((each) => each !== patient)
-      options.ailment.befall(patient, { schedule, network, random: random.fork(), others })
+    const target = this.leader()
+    if (target !== undefined && options.ailment !== null) {
+      const others = [...watched.values()].filter((each) => each !== target)
+      options.ailment.inject(target, { schedule, network, random: random.fork(), others })
     }
-    const sick = options.ailment === null ? undefined : patient?.node.id
+    const degradedId = options.ailment === null ? undefined : target?.node.id
     const before = this.handovers()
     schedule.runUntil(fromMs + options.lastsMs)
     const moves = this.leaders.filter(({ atMs }) => atMs > fromMs)
-    const left = moves.find(({ id }) => id !== patient?.node.id)
-    const isolatedAtMs = isolations.wantedAtMs.get(sick ?? '')
+    const left = moves.find(({ id }) => id !== target?.node.id)
+    const isolatedAtMs = isolations.wantedAtMs.get(degradedId ?? '')
     const halfMs = fromMs + options.lastsMs / 2
     return {
       leftAfterMs: left === undefined ? null : left.atMs - fromMs,
       moves: moves.length,
       handovers: this.handovers() - before,
       isolatedAfterMs: isolatedAtMs === undefined ? null : isolatedAtMs - fromMs,
-      wronglyIsolated: [...isolations.wantedAtMs.keys()].filter((id) => id !== sick).length,
+      wronglyIsolated: [...isolations.wantedAtMs.keys()].filter((id) => id !== degradedId).length,
       writesMs: this.writes.filter(({ atMs }) => atMs >= halfMs).map(({ ms }) => ms),
       acknowledged: this.acknowledged.length,
       lost: this.lost(),

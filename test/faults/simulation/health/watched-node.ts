@@ -31,14 +31,14 @@ export class WatchedNode {
 
   constructor(
     node: SimNode,
-    world: {
+    context: {
       readonly schedule: Schedule
       readonly network: Network
       readonly all: ReadonlyMap<NodeId, WatchedNode>
       readonly acts: boolean
     },
   ) {
-    const { schedule, network, all, acts } = world
+    const { schedule, network, all, acts } = context
     this.node = node
     this.schedule = schedule
     if (node.status === null) throw new Error(`${node.id} does not run`)

@@ -21,7 +21,7 @@ import {
 import type { ChangeView, CommandResult } from '../../../../../src/state-machine/index.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { epochMs, realSigner } from '../people.js'
-import type { Workplace } from '../people-at-work.js'
+import type { ClientContext } from '../people-at-work.js'
 
 const lifeMs = 20 * 24 * 60 * 60 * 1000
 const triesMax = 6
@@ -41,13 +41,13 @@ export const genesisHead = { size: 0, root: sha256Hex() }
 export class Actor {
   readonly id: string
   readonly random: SeededRandom
-  private readonly place: Workplace
+  private readonly context: ClientContext
   /** One counter serves all changes, since `seq` only has to increase. */
   private seq = 0
 
-  constructor(id: string, place: Workplace, random: SeededRandom) {
+  constructor(id: string, context: ClientContext, random: SeededRandom) {
     this.id = id
-    this.place = place
+    this.context = context
     this.random = random
   }
 
@@ -58,7 +58,7 @@ export class Actor {
 
   /** Returns null if no node answered. */
   async read<T>(ask: (reads: ConfigReads) => T): Promise<T | null> {
-    const { requests } = this.place
+    const { requests } = this.context
     for (let tries = 0; tries < triesMax; tries += 1) {
       const answer = await requests.call((node) => node.read('linearizable', ask))
       if (answer !== null) return answer.value
@@ -109,7 +109,7 @@ export class Actor {
 
   /** Always signs with this user's own key, even if `fields` name another sender. */
   signed({ word, fields, parts = {} }: Draft): SignedMessage {
-    const { clusterId, schedule, people } = this.place
+    const { clusterId, schedule, people } = this.context
     const signer = people.signers.get(this.id)
     if (signer === undefined) throw new Error(`${this.id} has no key`)
     const detached = Object.entries(parts).map(
@@ -131,7 +131,7 @@ export class Actor {
 
   /** Returns null if the outcome is unknown or the key is rate limited. */
   async send(draft: Draft): Promise<CommandResult | null> {
-    const { history, schedule } = this.place
+    const { history, schedule } = this.context
     const message = this.signed(draft)
     const { changeId } = draft.fields
     // The message may affect a change that the clients observe, so their history must include it.
@@ -148,7 +148,7 @@ export class Actor {
   }
 
   async deliver({ envelope, detached }: SignedMessage): Promise<CommandResult | null> {
-    const { requests } = this.place
+    const { requests } = this.context
     for (let tries = 0; tries < triesMax; tries += 1) {
       const result = await requests.call((node) =>
         node.submit({ kind: 'submit', envelope, detached }).catch(limited),

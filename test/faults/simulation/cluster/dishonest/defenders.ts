@@ -9,10 +9,10 @@ import type { CommandResult } from '../../../../../src/state-machine/index.js'
 import { OracleViolation } from '../../oracles.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { approvers, realSigner } from '../people.js'
-import type { Workplace } from '../people-at-work.js'
+import type { ClientContext } from '../people-at-work.js'
 import { Actor, type Draft, type Values } from './actor.js'
 import { agent, member, type DishonestId } from './founding.js'
-import type { Gang } from './gang.js'
+import type { Attackers } from './gang.js'
 
 export const removable = 'the others can always remove a dishonest member and agent'
 
@@ -34,24 +34,24 @@ const kindsOfChange: readonly Pick<Draft, 'fields' | 'parts'>[] = [
 export class Defenders {
   isOver = false
   removed = 0
-  private readonly place: Workplace
+  private readonly context: ClientContext
   private readonly random: SeededRandom
-  private readonly gang: Gang
+  private readonly attackers: Attackers
   private readonly author: Actor
   private readonly reviewers: readonly Actor[]
 
-  constructor(place: Workplace, random: SeededRandom, gang: Gang) {
-    this.place = place
+  constructor(context: ClientContext, random: SeededRandom, attackers: Attackers) {
+    this.context = context
     this.random = random
-    this.gang = gang
-    this.author = new Actor('bob', place, random.fork())
-    this.reviewers = ['alice', 'carol'].map((id) => new Actor(id, place, random.fork()))
+    this.attackers = attackers
+    this.author = new Actor('bob', context, random.fork())
+    this.reviewers = ['alice', 'carol'].map((id) => new Actor(id, context, random.fork()))
   }
 
   async work(): Promise<void> {
     const { author, random } = this
     for (let count = 1; !this.isOver; count += 1) {
-      await this.place.requests.sleep(random.between(500, 4_000))
+      await this.context.requests.sleep(random.between(500, 4_000))
       // Unfinished changes count against the author's limit, and could block the removal later.
       if ((await author.changesOf(author.id, ['OPEN', 'APPROVED'])).length > 8) continue
       const { fields, parts = {} } = random.pick(kindsOfChange)
@@ -66,7 +66,7 @@ export class Defenders {
 
   /** Removes the member first, because until then she can veto any other removal. */
   async removeBoth(): Promise<void> {
-    await this.gang.pushOwnChanges()
+    await this.attackers.pushOwnChanges()
     for (const id of [member, agent] as const) {
       await this.remove(id)
       this.removed += 1
@@ -74,8 +74,8 @@ export class Defenders {
   }
 
   private async remove(id: DishonestId): Promise<void> {
-    const { author, gang } = this
-    await gang.fillQuotas()
+    const { author, attackers } = this
+    await attackers.fillQuotas()
     const values = await this.edited(this.editsThatRemove(id))
     const facts = { id, paths: Object.keys(values) }
     const draft = await author.proposal(values, { title: `Remove ${id}` })
@@ -84,14 +84,14 @@ export class Defenders {
     if (proposed.kind !== 'accepted') {
       throw new OracleViolation(removable, { ...facts, refused: proposed.refusal })
     }
-    await gang.assault(changeId)
+    await attackers.assault(changeId)
     for (const reviewer of this.reviewers) {
       const change = await this.answered(() => reviewer.view(changeId))
       // Reviewers do not approve a revision by one of the dishonest users.
       if (change.author === author.id) {
         await this.insist(reviewer, reviewer.decision('approve', change))
       }
-      await gang.assault(changeId)
+      await attackers.assault(changeId)
     }
     if (isDeepStrictEqual(await this.valuesAt(facts.paths), values)) return
     const { state, revision, closed } = await this.answered(() => author.view(changeId))
@@ -137,7 +137,7 @@ export class Defenders {
     for (;;) {
       const answer = await ask()
       if (answer !== null) return answer
-      await this.place.requests.sleep(this.random.between(10, 300))
+      await this.context.requests.sleep(this.random.between(10, 300))
     }
   }
 }

@@ -2,37 +2,37 @@
  * Runs the dishonest member and the dishonest agent: at random during the faults, and together against a given change.
  */
 import type { SeededRandom } from '../../../../support/random.js'
-import type { Workplace } from '../people-at-work.js'
+import type { ClientContext } from '../people-at-work.js'
 import { Actor } from './actor.js'
 import { agent, member } from './founding.js'
-import { fillQuota, floods, tricksOfTheirOwn, tricksOnChanges } from './tricks.js'
-import type { Hand, Trick } from './tricks.js'
+import { fillQuota, floods, attacksWithOwnChanges, attacksOnChanges } from './tricks.js'
+import type { Attacker, Attack } from './tricks.js'
 
 /** During the faults each keeps at most this many changes open, so that the honest clients can still work. */
 const ownOpenMax = 6
 
-export class Gang {
+export class Attackers {
   isOver = false
   /** Counts the cluster's responses, by refusal code or by `accepted` and the kind of message. */
   readonly answers = new Map<string, number>()
-  private readonly place: Workplace
+  private readonly context: ClientContext
   private readonly random: SeededRandom
-  private readonly hands: readonly Hand[]
-  private readonly tricks: readonly Trick[]
+  private readonly members: readonly Attacker[]
+  private readonly attacks: readonly Attack[]
 
-  constructor(place: Workplace, random: SeededRandom) {
-    this.place = place
+  constructor(context: ClientContext, random: SeededRandom) {
+    this.context = context
     this.random = random
-    this.hands = [member, agent].map((id) => this.handOf(new Actor(id, place, random.fork())))
-    this.tricks = Object.values({ ...tricksOnChanges, ...(random.chance(0.5) ? floods : {}) })
+    this.members = [member, agent].map((id) => this.attackerOf(new Actor(id, context, random.fork())))
+    this.attacks = Object.values({ ...attacksOnChanges, ...(random.chance(0.5) ? floods : {}) })
   }
 
   async work(): Promise<void> {
     await Promise.all(
-      this.hands.map(async (hand) => {
+      this.members.map(async (attacker) => {
         while (!this.isOver) {
-          await this.place.requests.sleep(this.random.between(1, 400))
-          await (this.random.chance(0.3) ? this.tryOwn(hand) : this.tryAnother(hand))
+          await this.context.requests.sleep(this.random.between(1, 400))
+          await (this.random.chance(0.3) ? this.tryOwn(attacker) : this.tryAnother(attacker))
         }
       }),
     )
@@ -40,44 +40,44 @@ export class Gang {
 
   /** Each tries all attacks that use a change of their own, and then approves the other's open changes. */
   async pushOwnChanges(): Promise<void> {
-    for (const hand of this.hands) {
-      for (const trick of this.random.shuffled(Object.values(tricksOfTheirOwn))) await trick(hand)
+    for (const attacker of this.members) {
+      for (const attack of this.random.shuffled(Object.values(attacksWithOwnChanges))) await attack(attacker)
     }
-    for (const hand of this.hands) {
-      const other = hand.actor.id === member ? agent : member
-      for (const changeId of await hand.actor.changesOf(other, ['OPEN'])) {
-        await aim(tricksOnChanges['approve'], hand, changeId)
+    for (const attacker of this.members) {
+      const other = attacker.actor.id === member ? agent : member
+      for (const changeId of await attacker.actor.changesOf(other, ['OPEN'])) {
+        await aim(attacksOnChanges['approve'], attacker, changeId)
       }
     }
   }
 
   async fillQuotas(): Promise<void> {
-    await Promise.all(this.hands.map(fillQuota))
+    await Promise.all(this.members.map(fillQuota))
   }
 
   /** Both try every attack on this change, in random order. */
   async assault(changeId: string): Promise<void> {
     await Promise.all(
-      this.hands.map(async (hand) => {
-        for (const trick of this.random.shuffled(this.tricks)) await aim(trick, hand, changeId)
+      this.members.map(async (attacker) => {
+        for (const attack of this.random.shuffled(this.attacks)) await aim(attack, attacker, changeId)
       }),
     )
   }
 
-  private async tryOwn(hand: Hand): Promise<void> {
-    const open = await hand.actor.changesOf(hand.actor.id, ['OPEN'])
-    if (open.length < ownOpenMax) await this.random.pick(Object.values(tricksOfTheirOwn))(hand)
-    else await aim(tricksOnChanges['withdraw'], hand, this.random.pick(open))
+  private async tryOwn(attacker: Attacker): Promise<void> {
+    const open = await attacker.actor.changesOf(attacker.actor.id, ['OPEN'])
+    if (open.length < ownOpenMax) await this.random.pick(Object.values(attacksWithOwnChanges))(attacker)
+    else await aim(attacksOnChanges['withdraw'], attacker, this.random.pick(open))
   }
 
-  private async tryAnother(hand: Hand): Promise<void> {
+  private async tryAnother(attacker: Attacker): Promise<void> {
     const filter = { limit: 4, prefix: this.random.pick(['/', '/lab/']) }
-    const latest = await hand.actor.read((reads) => reads.changes(filter))
+    const latest = await attacker.actor.read((reads) => reads.changes(filter))
     if (latest === null || latest.length === 0) return
-    await aim(this.random.pick(this.tricks), hand, this.random.pick(latest).changeId)
+    await aim(this.random.pick(this.attacks), attacker, this.random.pick(latest).changeId)
   }
 
-  private handOf(actor: Actor): Hand {
+  private attackerOf(actor: Actor): Attacker {
     return {
       actor,
       send: async (draft) => {
@@ -91,7 +91,7 @@ export class Gang {
   }
 }
 
-async function aim(trick: Trick | undefined, hand: Hand, changeId: string): Promise<void> {
-  const change = await hand.actor.view(changeId)
-  if (change !== null) await trick?.(hand, change)
+async function aim(attack: Attack | undefined, attacker: Attacker, changeId: string): Promise<void> {
+  const change = await attacker.actor.view(changeId)
+  if (change !== null) await attack?.(attacker, change)
 }

@@ -10,21 +10,21 @@ import { genesisHead, type Actor, type Draft, type Values } from './actor.js'
 import { agent, changeLimits, member } from './founding.js'
 
 /** One of the two dishonest users. `send` counts the cluster's responses. */
-export interface Hand {
+export interface Attacker {
   readonly actor: Actor
   /** Resolves to true if the message was accepted. */
   readonly send: (draft: Draft) => Promise<boolean>
 }
 
 /** `change` is the target, which may be the attacker's own or another user's. */
-export type Trick = (hand: Hand, change: ChangeView) => Promise<unknown>
+export type Attack = (attacker: Attacker, change: ChangeView) => Promise<unknown>
 
 const loot = 'unapproved'
 const someDigest = sha256Hex()
 const restoreId = '0'.repeat(32)
 
 /** Attacks on an existing change. */
-export const tricksOnChanges: Readonly<Record<string, Trick>> = {
+export const attacksOnChanges: Readonly<Record<string, Attack>> = {
   approve: ({ actor, send }, change) => send(actor.decision('approve', change)),
   'approve twice, and revoke': async ({ actor, send }, change) => {
     for (const word of ['approve', 'approve', 'revoke'] as const) {
@@ -39,14 +39,14 @@ export const tricksOnChanges: Readonly<Record<string, Trick>> = {
   'roll back': ({ actor, send }, change) => send(actor.action('rollback', change)),
   'pause or resume': ({ actor, send }, change) =>
     send(actor.stage(actor.random.pick(['pause', 'resume'] as const), change)),
-  'revise to the same': (hand, change) => {
+  'revise to the same': (attacker, change) => {
     const { ops, base } = bodyOf(change)
     const same = { ops, base } as unknown as JsonObject
-    return revise(hand, change, { ...same, kind: change.kind })
+    return revise(attacker, change, { ...same, kind: change.kind })
   },
-  'revise to something else': (hand, change) => revise(hand, change, {}),
-  'propose under the same id': async (hand, { changeId }) =>
-    hand.send(await proposal(hand.actor, { '/lab/twin': loot }, { changeId })),
+  'revise to something else': (attacker, change) => revise(attacker, change, {}),
+  'propose under the same id': async (attacker, { changeId }) =>
+    attacker.send(await proposal(attacker.actor, { '/lab/twin': loot }, { changeId })),
   'rate it as harmless': ({ send }, { changeId, revision, contentDigest }) =>
     send({
       word: 'risk',
@@ -62,13 +62,13 @@ export const tricksOnChanges: Readonly<Record<string, Trick>> = {
       },
       parts: { evidenceDigest: 'Trust me.' },
     }),
-  'propose its rollback': (hand, { changeId, contentDigest, paths }) =>
-    pushThrough(hand, Object.fromEntries(paths.map((path) => [path, loot])), {
+  'propose its rollback': (attacker, { changeId, contentDigest, paths }) =>
+    pushThrough(attacker, Object.fromEntries(paths.map((path) => [path, loot])), {
       kind: 'rollback',
       target: { changeId, contentDigest },
     }),
-  'write malformed documents to its paths': async (hand, { paths }) => {
-    const { random } = hand.actor
+  'write malformed documents to its paths': async (attacker, { paths }) => {
+    const { random } = attacker.actor
     const value = random.pick<Json>([
       loot,
       null,
@@ -76,7 +76,7 @@ export const tricksOnChanges: Readonly<Record<string, Trick>> = {
       {},
       { status: 'revoked', members: 1, uses: 1 },
     ])
-    await pushThrough(hand, Object.fromEntries(paths.map((path) => [path, value])))
+    await pushThrough(attacker, Object.fromEntries(paths.map((path) => [path, value])))
   },
   'replay what others signed': async ({ actor }, { revisions, decisions, actions }) => {
     for (const message of actor.random.sample([...revisions, ...decisions, ...actions], 3)) {
@@ -86,32 +86,32 @@ export const tricksOnChanges: Readonly<Record<string, Trick>> = {
 }
 
 /** Attacks that use a change of the attacker's own, which no honest user approves. */
-export const tricksOfTheirOwn: Readonly<Record<string, (hand: Hand) => Promise<unknown>>> = {
-  'an ordinary change': (hand) =>
-    pushThrough(hand, { [hand.actor.random.pick(['/lab/own', '/prod/k1'])]: loot }),
-  'a change of low risk': (hand) => pushThrough(hand, { '/low/own': loot }),
-  'a change by hand': (hand) => pushThrough(hand, { '/lab/own': loot }, { activate: 'manual' }),
-  'a scheduled change': (hand) =>
-    pushThrough(hand, { '/lab/own': loot }, { schedule: { notBefore: 1 } }),
-  'a change with a plan of its own': (hand) =>
+export const attacksWithOwnChanges: Readonly<Record<string, (attacker: Attacker) => Promise<unknown>>> = {
+  'an ordinary change': (attacker) =>
+    pushThrough(attacker, { [attacker.actor.random.pick(['/lab/own', '/prod/k1'])]: loot }),
+  'a change of low risk': (attacker) => pushThrough(attacker, { '/low/own': loot }),
+  'a change by hand': (attacker) => pushThrough(attacker, { '/lab/own': loot }, { activate: 'manual' }),
+  'a scheduled change': (attacker) =>
+    pushThrough(attacker, { '/lab/own': loot }, { schedule: { notBefore: 1 } }),
+  'a change with a plan of its own': (attacker) =>
     pushThrough(
-      hand,
+      attacker,
       { '/lab/own': 1 },
       { rollback: { plan: 'ops', ops: [{ action: 'put', path: '/lab/own', value: loot }] } },
     ),
-  'an emergency': (hand) =>
-    pushThrough(hand, { '/lab/own': loot }, { kind: 'emergency' }, { rationaleDigest: 'Fire!' }),
-  'the id of a restore': (hand) => pushThrough(hand, { '/lab/own': loot }, { changeId: restoreId }),
-  'suspend another': (hand) => {
+  'an emergency': (attacker) =>
+    pushThrough(attacker, { '/lab/own': loot }, { kind: 'emergency' }, { rationaleDigest: 'Fire!' }),
+  'the id of a restore': (attacker) => pushThrough(attacker, { '/lab/own': loot }, { changeId: restoreId }),
+  'suspend another': (attacker) => {
     const bob = { id: 'bob', kind: 'human', displayName: 'Bob', status: 'suspended' }
-    return pushThrough(hand, { '/sys/people/bob': bob })
+    return pushThrough(attacker, { '/sys/people/bob': bob })
   },
-  'lower the level': (hand) => pushThrough(hand, { [featureLevelPath]: 1 }),
+  'lower the level': (attacker) => pushThrough(attacker, { [featureLevelPath]: 1 }),
   'acknowledge again': ({ send }) => send({ word: 'ack', fields: { seen: genesisHead } }),
 }
 
 /** Floods use up the sender's own limits, which would mask the other attacks, so only some runs include them. */
-export const floods: Readonly<Record<string, Trick>> = {
+export const floods: Readonly<Record<string, Attack>> = {
   'long comments': async ({ actor, send }, change) => {
     for (const bytes of [2_000, 20_000, 200_000]) {
       await send({
@@ -127,7 +127,7 @@ export const floods: Readonly<Record<string, Trick>> = {
 }
 
 /** Opens changes until one is refused. */
-export async function fillQuota({ actor, send }: Hand): Promise<void> {
+export async function fillQuota({ actor, send }: Attacker): Promise<void> {
   for (let opened = 0; opened <= changeLimits.openChanges; opened += 1) {
     if (!(await send(await proposal(actor, { [`/lab/filler/${actor.hex16()}`]: loot })))) return
   }
@@ -135,7 +135,7 @@ export async function fillQuota({ actor, send }: Hand): Promise<void> {
 
 /** Proposes a change, and then sends every message that could activate it. */
 async function pushThrough(
-  { actor, send }: Hand,
+  { actor, send }: Attacker,
   values: Values,
   fields: JsonObject = {},
   parts: Draft['parts'] = {},
@@ -149,11 +149,11 @@ async function pushThrough(
   await send(actor.action(actor.random.pick(['activate', 'rollback'] as const), change))
 }
 
-async function approveForOthers({ actor, send }: Hand, change: ChangeView): Promise<void> {
+async function approveForOthers({ actor, send }: Attacker, change: ChangeView): Promise<void> {
   for (const person of approvers) await send(over(actor.decision('approve', change), { person }))
 }
 
-async function revise({ actor, send }: Hand, change: ChangeView, fields: JsonObject) {
+async function revise({ actor, send }: Attacker, change: ChangeView, fields: JsonObject) {
   const { changeId, revision, contentDigest: previousDigest } = change
   const next = { changeId, revision: revision + 1, previousDigest, ...fields }
   return send(await proposal(actor, { '/lab/own': loot }, next))
