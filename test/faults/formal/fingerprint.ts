@@ -4,7 +4,7 @@
  * of ignored fields short: ignoring a relevant one hides behaviours.
  */
 import { ticks } from './model.js'
-import type { Symmetry } from './names.js'
+import type { Symmetry } from './symmetry.js'
 
 /** One tick more than the longest timeout of the core. */
 const ageMax = ticks.electionMax + 1

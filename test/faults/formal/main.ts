@@ -11,7 +11,7 @@
  * The last line is a summary. Exits with 1 if a fault was found, or if states remain despite `--exhaust`.
  */
 import { parseArgs } from 'node:util'
-import { initialStates } from './beginnings.js'
+import { initialStates } from './initial-states.js'
 import type { InitialState, Bounds } from './model.js'
 import { search, type SearchResult } from './search.js'
 

@@ -3,7 +3,7 @@
  * others are stored as a fingerprint and the permutation that produces them.
  */
 import { fingerprint } from './fingerprint.js'
-import type { Symmetry } from './names.js'
+import type { Symmetry } from './symmetry.js'
 
 interface Variant {
   readonly family: number

@@ -9,7 +9,7 @@ import {
   observationOfTrace,
   type Observation,
 } from './observation.js'
-import { ReplayCluster } from './replay-world.js'
+import { ReplayCluster } from './replay-cluster.js'
 
 /** Statistics of a replay, which show whether the walk got anywhere. */
 export interface Replayed {

@@ -1,11 +1,11 @@
 /** A search finds nothing on the real core, and what is planted it finds. */
 import t from 'tap'
 import type { Message } from '../../../src/raft/index.js'
-import { initialStates } from './beginnings.js'
+import { initialStates } from './initial-states.js'
 import type { Bounds } from './model.js'
-import { Symmetry } from './names.js'
+import { Symmetry } from './symmetry.js'
 import { search } from './search.js'
-import { VisitedStates } from './seen-worlds.js'
+import { VisitedStates } from './visited-states.js'
 
 const [rest] = initialStates
 if (rest === undefined) throw new Error('there is no beginning')

@@ -4,8 +4,14 @@
  */
 import type { Message } from '../../../src/raft/index.js'
 import type { Action, InitialState, Bounds } from './model.js'
-import { VisitedStates } from './seen-worlds.js'
-import { BrokenStep, StateSpace, type Canonical, type Step, type ClusterState } from './world.js'
+import { VisitedStates } from './visited-states.js'
+import {
+  BrokenStep,
+  StateSpace,
+  type Canonical,
+  type Step,
+  type ClusterState,
+} from './state-space.js'
 
 export interface SearchResult {
   readonly beginning: string

@@ -3,7 +3,7 @@
  * outcome is stored as numbers. The same node state occurs in many cluster states, so this cache makes the search fast.
  */
 import type { Entry, Message, NodeId } from '../../../src/raft/index.js'
-import { nodeIndex, type Symmetry } from './names.js'
+import { nodeIndex, type Symmetry } from './symmetry.js'
 import { Orbits } from './orbits.js'
 import { act, type Moment, type Outcome, type Replica, type Stimulus } from './replica.js'
 

@@ -1,4 +1,4 @@
-import { surroundingMutants } from './around.js'
+import { surroundingMutants } from './outside-core.js'
 import { electionMutants } from './election.js'
 import { logMutants } from './log.js'
 import { membershipMutants } from './membership.js'

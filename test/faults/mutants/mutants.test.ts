@@ -2,7 +2,14 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { mutantsPage } from './report-page.js'
-import { baseline, hunt, isCaught, notHunted, type MutantResult, type MutantSandbox } from './hunt.js'
+import {
+  baseline,
+  hunt,
+  isCaught,
+  notHunted,
+  type MutantResult,
+  type MutantSandbox,
+} from './hunt.js'
 import { allMutants } from './index.js'
 import { mutate } from './mutant.js'
 import { readOptions } from './options.js'

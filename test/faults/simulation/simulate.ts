@@ -4,7 +4,7 @@
  */
 import { membersOf, type Message, type NodeId } from '../../../src/raft/index.js'
 import { Clients } from './clients.js'
-import { chooseFrozen, isServable, lastCommitted } from './core-of-the-healed.js'
+import { chooseFrozen, isServable, lastCommitted } from './surviving-majority.js'
 import { EventDigest } from './digest.js'
 import type { Disk } from './disk.js'
 import { Faults } from './faults.js'

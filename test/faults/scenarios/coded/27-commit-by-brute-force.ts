@@ -1,7 +1,7 @@
 /** Checks, for random follower progress, that the commit index equals the one found by trying every majority. */
 import assert from 'node:assert/strict'
 import { logIndex, term, type Message } from '../../../../src/raft/index.js'
-import { ScenarioCluster, entryOf, freshHardState } from '../world/world.js'
+import { ScenarioCluster, entryOf, freshHardState } from '../cluster/scenario-cluster.js'
 import type { CodedScenario } from './scenario.js'
 
 const runs = 100

@@ -5,7 +5,7 @@ import { RaftLoop } from '../../../../src/node/engine/raft-loop.js'
 import { Raft, initialSnapshot, logIndex, origin, term } from '../../../../src/raft/index.js'
 import type { Event, Message } from '../../../../src/raft/index.js'
 import { MemoryLogDisk } from '../../../support/memory-stores.js'
-import { electionTicksMax, electionTicksMin, heartbeatTicks } from '../world/world.js'
+import { electionTicksMax, electionTicksMin, heartbeatTicks } from '../cluster/scenario-cluster.js'
 import type { CodedScenario } from './scenario.js'
 
 const others = ['2', '3']

@@ -1,6 +1,11 @@
 /** Scenario commands for nodes, disks and clients. Those for messages and time are in traffic.ts. */
 import { logIndex, type HardState } from '../../../../src/raft/index.js'
-import { bytes, entryOf, freshHardState, type ScenarioCluster } from '../world/world.js'
+import {
+  bytes,
+  entryOf,
+  freshHardState,
+  type ScenarioCluster,
+} from '../cluster/scenario-cluster.js'
 import { factOf } from './facts.js'
 import type { Words } from './words.js'
 

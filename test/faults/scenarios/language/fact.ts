@@ -1,4 +1,4 @@
-import type { ScenarioCluster } from '../world/world.js'
+import type { ScenarioCluster } from '../cluster/scenario-cluster.js'
 
 export interface Finding {
   readonly holds: boolean

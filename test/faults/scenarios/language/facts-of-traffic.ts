@@ -1,7 +1,7 @@
 /** Facts about messages in flight and about the outcomes of client requests. */
 import { logIndex, type Message } from '../../../../src/raft/index.js'
-import { passes } from '../world/wire.js'
-import type { ScenarioCluster } from '../world/world.js'
+import { passes } from '../cluster/wire.js'
+import type { ScenarioCluster } from '../cluster/scenario-cluster.js'
 import type { Fact } from './fact.js'
 import { filterOf } from './message-kinds.js'
 import { compares, type Words } from './words.js'

@@ -3,7 +3,7 @@
  * scenario survives any change that keeps them true. Facts about messages and requests are in facts-of-traffic.ts.
  */
 import type { Configuration, NodeId, RaftStatus, Role } from '../../../../src/raft/index.js'
-import type { Replica } from '../world/replica.js'
+import type { Replica } from '../cluster/replica.js'
 import type { Fact, Finding } from './fact.js'
 import { trafficFacts } from './facts-of-traffic.js'
 import { compares, type Words } from './words.js'

@@ -1,5 +1,5 @@
 /** Runs a scenario against real cores. A failure reports the statement and the state of the cluster. */
-import { ScenarioCluster } from '../world/world.js'
+import { ScenarioCluster } from '../cluster/scenario-cluster.js'
 import type { ScenarioText, Statement } from './scenario-file.js'
 
 export class ScenarioFailure extends Error {
@@ -38,7 +38,11 @@ function assertNoneStopped(cluster: ScenarioCluster): void {
   }
 }
 
-function failureAt(cluster: ScenarioCluster, statement: Statement, thrown: unknown): ScenarioFailure {
+function failureAt(
+  cluster: ScenarioCluster,
+  statement: Statement,
+  thrown: unknown,
+): ScenarioFailure {
   const { file, line } = statement.location
   const sentence = thrown instanceof Error ? thrown.message : String(thrown)
   return new ScenarioFailure(

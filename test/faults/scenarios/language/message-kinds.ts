@@ -1,4 +1,4 @@
-import type { MessageFilter, MessageKind } from '../world/wire.js'
+import type { MessageFilter, MessageKind } from '../cluster/wire.js'
 import type { Words } from './words.js'
 
 export const messageKinds = [

@@ -1,10 +1,10 @@
 /** Scenario commands for time and for messages in flight. */
-import { passes } from '../world/wire.js'
-import { electionTicksMax, electionTicksMin } from '../world/world.js'
+import { passes } from '../cluster/wire.js'
+import { electionTicksMax, electionTicksMin } from '../cluster/scenario-cluster.js'
 import type { Command } from './commands.js'
 import { factOf, roles } from './facts.js'
 import { filterOf } from './message-kinds.js'
-import { scriptedMessage } from './spoken.js'
+import { scriptedMessage } from './scripted-message.js'
 
 /** `tick ... until` gives up after this many ticks. */
 const waitTicksMax = 5_000

@@ -3,7 +3,7 @@
  * survives on some disk, and all corruption can be repaired.
  */
 import type { Configuration } from '../../../../src/raft/index.js'
-import { isServable } from '../core-of-the-healed.js'
+import { isServable } from '../surviving-majority.js'
 import type { Oracles } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { Server } from './server.js'

@@ -13,7 +13,14 @@ import type {
 import { reassembleLog, type ReassembledLog } from '../../../../src/storage/repair.js'
 import type { SeededRandom } from '../../../support/random.js'
 import type { SimDisk } from './sim-disk.js'
-import { examined, corruptions, corrupted, storedLogOf, type Corruption, type StoredLog } from './stored-log.js'
+import {
+  examined,
+  corruptions,
+  corrupted,
+  storedLogOf,
+  type Corruption,
+  type StoredLog,
+} from './stored-log.js'
 
 const snapshotFile = /(\d{16})\.snapshot$/
 

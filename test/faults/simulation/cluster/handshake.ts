@@ -22,7 +22,11 @@ export function handshake(caller: Party, called: Party): Refusal | null {
 }
 
 /** `dialled` is the node that the checking side called, or null for an incoming connection. */
-function checkPeer(checker: Party, hello: PeerHello, dialled: string | null): CountersignError | null {
+function checkPeer(
+  checker: Party,
+  hello: PeerHello,
+  dialled: string | null,
+): CountersignError | null {
   const { members, removed, anyone } = checker.known()
   const { clusterId } = checker.hello
   const expected = members.find(({ id }) => id === dialled) ?? null

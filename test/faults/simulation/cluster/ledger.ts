@@ -12,7 +12,7 @@ import type { SubmitOutcome } from '../../../../src/client/client.js'
 import { decodeCommand } from '../../../../src/wire/index.js'
 import { OracleViolation, type EntryReader } from '../oracles.js'
 import type { Move } from './cluster-history.js'
-import { isDishonest, member } from './dishonest/founding.js'
+import { isDishonest, member } from './dishonest/genesis.js'
 import { approvers, epochMs, realSigner, signatories } from './people.js'
 
 /** Approvals that the genesis requires, not counting the author's. */

@@ -9,7 +9,7 @@ import { majorityOf } from '../../../../src/raft/majority.js'
 import type { Json } from '../../../../src/signing/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 import { genesisNode } from './people.js'
-import type { SimClient } from './people-at-work.js'
+import type { SimClient } from './sim-client.js'
 import type { Requests } from './requests.js'
 
 const nodesPrefix = '/sys/nodes/'

@@ -22,7 +22,7 @@ import {
   type Signer,
   type Verify,
 } from '../../../../src/signing/index.js'
-import { dishonestPeople, withDishonest } from './dishonest/founding.js'
+import { dishonestPeople, withDishonest } from './dishonest/genesis.js'
 import { rememberedVerify } from './remembered-verify.js'
 
 export type PersonId = 'alice' | 'bob' | 'carol'
@@ -103,7 +103,11 @@ const founded = new Map<string, InitialCluster>()
  * Returns the genesis of a cluster with voters n1 to n<count> at this feature level. With a `sponsor`, it includes the
  * dishonest member and that sponsor's dishonest agent.
  */
-export function initialCluster(count: number, featureLevel: number, sponsor: string | null): InitialCluster {
+export function initialCluster(
+  count: number,
+  featureLevel: number,
+  sponsor: string | null,
+): InitialCluster {
   const name = JSON.stringify([count, featureLevel, sponsor])
   const known = founded.get(name)
   if (known !== undefined) return known

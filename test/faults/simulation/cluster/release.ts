@@ -5,7 +5,7 @@
  */
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
-import type { SimClient } from './people-at-work.js'
+import type { SimClient } from './sim-client.js'
 import type { Requests } from './requests.js'
 
 const levelPath = '/sys/cluster/featureLevel'

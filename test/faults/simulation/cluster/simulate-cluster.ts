@@ -7,7 +7,7 @@ import { featureLevelMax } from '../../../../src/approval/index.js'
 import { checkHistory, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../../src/node/ports/index.js'
 import { membersOf, type NodeId } from '../../../../src/raft/index.js'
-import { chooseFrozen } from '../core-of-the-healed.js'
+import { chooseFrozen } from '../surviving-majority.js'
 import { EventDigest } from '../digest.js'
 import { Oracles, OracleViolation } from '../oracles.js'
 import { SeededRandom } from '../../../support/random.js'
@@ -16,18 +16,18 @@ import { alarmedLog } from './alarm-oracle.js'
 import { AuditOracle } from './audit-oracle.js'
 import { ClusterFaults } from './cluster-faults.js'
 import { ClusterHistory } from './cluster-history.js'
-import type { ClusterContext } from './cluster-world.js'
+import type { ClusterContext } from './cluster-context.js'
 import { DamageAtlas } from './damage-atlas.js'
 import { Defenders, removable } from './dishonest/defenders.js'
-import { member } from './dishonest/founding.js'
-import { Attackers } from './dishonest/gang.js'
+import { member } from './dishonest/genesis.js'
+import { Attackers } from './dishonest/attackers.js'
 import { Ledger } from './ledger.js'
 import { Links } from './links.js'
 import { LogTimeOracle } from './log-time-oracle.js'
 import { clusterOptionsFromSeed, type ClusterOptions } from './options.js'
 import { Operator } from './operator.js'
 import { initialCluster, incarnationOf, makePeople } from './people.js'
-import { SimClient, type ClientContext } from './people-at-work.js'
+import { SimClient, type ClientContext } from './sim-client.js'
 import { RarePaths } from './rare-paths.js'
 import { Release } from './release.js'
 import { Requests } from './requests.js'
@@ -108,7 +108,10 @@ class ClusterSimulation {
   private readonly requests: Requests
   private readonly persons: readonly SimClient[]
   private readonly watchers: readonly Watcher[]
-  private readonly dishonest: { readonly attackers: Attackers; readonly defenders: Defenders } | null
+  private readonly dishonest: {
+    readonly attackers: Attackers
+    readonly defenders: Defenders
+  } | null
   private violation: { readonly thrown: unknown } | null = null
   private events = 0
 
@@ -204,24 +207,30 @@ class ClusterSimulation {
     }
     this.persons = Array.from(
       { length: options.clients },
-      (_, at) => new SimClient(String(at + 1), clientContext, random.fork(), options.shortLifeChance),
+      (_, at) =>
+        new SimClient(String(at + 1), clientContext, random.fork(), options.shortLifeChance),
     )
     this.operator =
       options.membershipEveryMs === 0
         ? null
-        : new Operator(new SimClient('0', clientContext, random.fork()), this.requests, random.fork(), {
-            everyMs: options.membershipEveryMs,
-            pairChance: options.pairChance,
-            founders: options.nodes,
-            lost: () => this.atlas.lost(),
-            admit: (id, known) => {
-              const serverOptions = { id, known, diskNumber: 1, build: featureLevelMax } as const
-              const server = new Server(serverOptions, context, random.fork())
-              disks.set(id, server.disk)
-              this.servers.push(server)
-              server.start()
+        : new Operator(
+            new SimClient('0', clientContext, random.fork()),
+            this.requests,
+            random.fork(),
+            {
+              everyMs: options.membershipEveryMs,
+              pairChance: options.pairChance,
+              founders: options.nodes,
+              lost: () => this.atlas.lost(),
+              admit: (id, known) => {
+                const serverOptions = { id, known, diskNumber: 1, build: featureLevelMax } as const
+                const server = new Server(serverOptions, context, random.fork())
+                disks.set(id, server.disk)
+                this.servers.push(server)
+                server.start()
+              },
             },
-          })
+          )
     this.release = isUpgraded
       ? new Release(new SimClient('0', clientContext, random.fork()), this.requests, random.fork())
       : null
@@ -244,7 +253,8 @@ class ClusterSimulation {
     for (const person of this.persons) this.attend(person.work())
     if (this.operator !== null) this.attend(this.operator.work())
     if (this.release !== null) this.attend(this.release.work())
-    const sides = this.dishonest === null ? [] : [this.dishonest.attackers, this.dishonest.defenders]
+    const sides =
+      this.dishonest === null ? [] : [this.dishonest.attackers, this.dishonest.defenders]
     for (const side of sides) this.attend(side.work())
     for (const watcher of this.watchers) watcher.follow()
     const { faultyMs, electionTicksMax, tickMs } = this.options
@@ -262,7 +272,10 @@ class ClusterSimulation {
     return this.report()
   }
 
-  private dishonestSides(shared: ClientContext, random: SeededRandom): { attackers: Attackers; defenders: Defenders } {
+  private dishonestSides(
+    shared: ClientContext,
+    random: SeededRandom,
+  ): { attackers: Attackers; defenders: Defenders } {
     const requests = new Requests(this.schedule, random.fork(), this.servers, this.ledger)
     const clientContext = { ...shared, requests }
     const attackers = new Attackers(clientContext, random.fork())
@@ -311,7 +324,8 @@ class ClusterSimulation {
       })
     }
     const converged = (): boolean => isLive && this.hasConverged(core())
-    const lacksCheckpoint = (): boolean => isLive && !converged() && this.hasConverged(core(), false)
+    const lacksCheckpoint = (): boolean =>
+      isLive && !converged() && this.hasConverged(core(), false)
     await this.runUntil(healedAtMs + 30 * electionMs, converged)
     // The last leaves may be steps of an open change, whose checkpoint takes a minute.
     if (lacksCheckpoint()) {

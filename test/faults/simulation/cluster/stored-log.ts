@@ -76,7 +76,11 @@ export function storedLogOf(
 }
 
 /** Returns a corrupted copy, or null if the log has nothing to corrupt in this way. */
-export function corrupted(sound: StoredLog, rot: Corruption, random: SeededRandom): StoredLog | null {
+export function corrupted(
+  sound: StoredLog,
+  rot: Corruption,
+  random: SeededRandom,
+): StoredLog | null {
   const { surveyed } = sound
   const { entries } = surveyed
   const at = random.int(0, Math.max(0, entries.length - 1))

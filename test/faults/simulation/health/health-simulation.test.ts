@@ -1,5 +1,5 @@
 import t from 'tap'
-import { degradations } from './ailments.js'
+import { degradations } from './degradations.js'
 import { simulateHealth } from './simulate-health.js'
 
 for (const ailment of degradations) {

@@ -4,7 +4,7 @@
  * arguments.
  */
 import { parseArgs } from 'node:util'
-import { degradations, type Degradation } from './ailments.js'
+import { degradations, type Degradation } from './degradations.js'
 import { simulateHealth, type HealthFigures } from './simulate-health.js'
 
 const usage = `npm run simulate:health -- [options]

@@ -21,7 +21,7 @@ import {
 import type { ChangeView, CommandResult } from '../../../../../src/state-machine/index.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { epochMs, realSigner } from '../people.js'
-import type { ClientContext } from '../people-at-work.js'
+import type { ClientContext } from '../sim-client.js'
 
 const lifeMs = 20 * 24 * 60 * 60 * 1000
 const triesMax = 6

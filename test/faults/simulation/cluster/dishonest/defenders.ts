@@ -9,10 +9,10 @@ import type { CommandResult } from '../../../../../src/state-machine/index.js'
 import { OracleViolation } from '../../oracles.js'
 import type { SeededRandom } from '../../../../support/random.js'
 import { approvers, realSigner } from '../people.js'
-import type { ClientContext } from '../people-at-work.js'
+import type { ClientContext } from '../sim-client.js'
 import { Actor, type Draft, type Values } from './actor.js'
-import { agent, member, type DishonestId } from './founding.js'
-import type { Attackers } from './gang.js'
+import { agent, member, type DishonestId } from './genesis.js'
+import type { Attackers } from './attackers.js'
 
 export const removable = 'the others can always remove a dishonest member and agent'
 

@@ -15,7 +15,7 @@ import { holdingWithDamage, soundEntry, type SnapshotStore } from '../../../../s
 import { LogView } from '../log-view.js'
 import { OracleViolation } from '../oracles.js'
 import type { SeededRandom } from '../../../support/random.js'
-import type { ClusterContext } from './cluster-world.js'
+import type { ClusterContext } from './cluster-context.js'
 import type { DiskDamage } from './disk-damage.js'
 import type { MachineClock } from './machine-clock.js'
 import { observeMachine } from './observed-machine.js'
@@ -156,7 +156,9 @@ async function repair(parts: NodeParts): Promise<void> {
     damage.cutOff(report)
     return
   }
-  const held = context.oracles.committed.map(({ entry }) => entry).filter((each) => disk.holds(each))
+  const held = context.oracles.committed
+    .map(({ entry }) => entry)
+    .filter((each) => disk.holds(each))
   const mode = new RepairMode({
     report,
     storage: {

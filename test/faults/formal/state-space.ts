@@ -7,7 +7,7 @@
  */
 import type { Message } from '../../../src/raft/index.js'
 import { SafetyViolation, nodeId, type Action, type InitialState, type Bounds } from './model.js'
-import { Symmetry } from './names.js'
+import { Symmetry } from './symmetry.js'
 import { initialReplica } from './replica.js'
 import { Transitions, type Transition } from './transitions.js'
 
@@ -76,7 +76,9 @@ export class StateSpace {
   actionOf({ kind, node, message, crash }: Step, permutation: number): Action {
     const { transitions, names } = this
     const renamed =
-      message === null ? null : transitions.messageOf(transitions.messages.renamed(message, permutation))
+      message === null
+        ? null
+        : transitions.messageOf(transitions.messages.renamed(message, permutation))
     return {
       kind,
       node: names.renamed(nodeId(node), permutation),

@@ -7,7 +7,7 @@ import { sha256Hex, type Json, type JsonObject } from '../../../../../src/signin
 import type { ChangeView } from '../../../../../src/state-machine/index.js'
 import { approvers } from '../people.js'
 import { genesisHead, type Actor, type Draft, type Values } from './actor.js'
-import { agent, changeLimits, member } from './founding.js'
+import { agent, changeLimits, member } from './genesis.js'
 
 /** One of the two dishonest users. `send` counts the cluster's responses. */
 export interface Attacker {
@@ -86,11 +86,14 @@ export const attacksOnChanges: Readonly<Record<string, Attack>> = {
 }
 
 /** Attacks that use a change of the attacker's own, which no honest user approves. */
-export const attacksWithOwnChanges: Readonly<Record<string, (attacker: Attacker) => Promise<unknown>>> = {
+export const attacksWithOwnChanges: Readonly<
+  Record<string, (attacker: Attacker) => Promise<unknown>>
+> = {
   'an ordinary change': (attacker) =>
     pushThrough(attacker, { [attacker.actor.random.pick(['/lab/own', '/prod/k1'])]: loot }),
   'a change of low risk': (attacker) => pushThrough(attacker, { '/low/own': loot }),
-  'a change by hand': (attacker) => pushThrough(attacker, { '/lab/own': loot }, { activate: 'manual' }),
+  'a change by hand': (attacker) =>
+    pushThrough(attacker, { '/lab/own': loot }, { activate: 'manual' }),
   'a scheduled change': (attacker) =>
     pushThrough(attacker, { '/lab/own': loot }, { schedule: { notBefore: 1 } }),
   'a change with a plan of its own': (attacker) =>
@@ -100,8 +103,14 @@ export const attacksWithOwnChanges: Readonly<Record<string, (attacker: Attacker)
       { rollback: { plan: 'ops', ops: [{ action: 'put', path: '/lab/own', value: loot }] } },
     ),
   'an emergency': (attacker) =>
-    pushThrough(attacker, { '/lab/own': loot }, { kind: 'emergency' }, { rationaleDigest: 'Fire!' }),
-  'the id of a restore': (attacker) => pushThrough(attacker, { '/lab/own': loot }, { changeId: restoreId }),
+    pushThrough(
+      attacker,
+      { '/lab/own': loot },
+      { kind: 'emergency' },
+      { rationaleDigest: 'Fire!' },
+    ),
+  'the id of a restore': (attacker) =>
+    pushThrough(attacker, { '/lab/own': loot }, { changeId: restoreId }),
   'suspend another': (attacker) => {
     const bob = { id: 'bob', kind: 'human', displayName: 'Bob', status: 'suspended' }
     return pushThrough(attacker, { '/sys/people/bob': bob })

@@ -6,8 +6,8 @@ import {
   type Message,
   type NodeId,
 } from '../../../../src/raft/index.js'
-import type { Wire } from '../world/wire.js'
-import { entryOf } from '../world/world.js'
+import type { Wire } from '../cluster/wire.js'
+import { entryOf } from '../cluster/scenario-cluster.js'
 import { messageKinds } from './message-kinds.js'
 import type { Position, Words } from './words.js'
 
@@ -38,7 +38,8 @@ export function scriptedMessage(words: Words): (wire: Wire) => Message {
   return (wire) => {
     // Both requests and replies carry the leader's session.
     const answers = kind === 'appendReply' || kind === 'heartbeatReply'
-    const session = fields.session ?? (answers ? wire.sessionOf(to, from) : wire.sessionOf(from, to))
+    const session =
+      fields.session ?? (answers ? wire.sessionOf(to, from) : wire.sessionOf(from, to))
     return messageOf({ kind, from, to, term: term(fields.term) }, fields, session)
   }
 }
@@ -117,7 +118,13 @@ function messageOf(
     case 'appendReply':
       return { ...addressed, kind, session, result: resultOf(fields) }
     case 'heartbeat':
-      return { ...addressed, kind, session, commit: logIndex(fields.commit), readToken: fields.token }
+      return {
+        ...addressed,
+        kind,
+        session,
+        commit: logIndex(fields.commit),
+        readToken: fields.token,
+      }
     case 'heartbeatReply':
       return { ...addressed, kind, session, readToken: fields.token }
     case 'timeoutNow':

@@ -17,7 +17,9 @@ export class Symmetry {
   constructor(nodes: number) {
     this.permutations = permutationsOf(Array.from({ length: nodes }, (_, at) => at))
     this.count = this.permutations.length
-    const numbers = new Map(this.permutations.map((permutation, number) => [permutation.join(), number]))
+    const numbers = new Map(
+      this.permutations.map((permutation, number) => [permutation.join(), number]),
+    )
     const numberOf = (permutation: Permutation) => numbers.get(permutation.join()) ?? 0
     this.products = this.permutations.map((then) =>
       this.permutations.map((first) => numberOf(first.map((at) => then[at] ?? 0))),
@@ -41,7 +43,11 @@ export class Symmetry {
   }
 
   isName(text: string): boolean {
-    return text.length === 1 && nodeIndex(text) >= 0 && nodeIndex(text) < (this.permutations[0]?.length ?? 0)
+    return (
+      text.length === 1 &&
+      nodeIndex(text) >= 0 &&
+      nodeIndex(text) < (this.permutations[0]?.length ?? 0)
+    )
   }
 }
 

@@ -2,11 +2,11 @@
  * Runs the dishonest member and the dishonest agent: at random during the faults, and together against a given change.
  */
 import type { SeededRandom } from '../../../../support/random.js'
-import type { ClientContext } from '../people-at-work.js'
+import type { ClientContext } from '../sim-client.js'
 import { Actor } from './actor.js'
-import { agent, member } from './founding.js'
-import { fillQuota, floods, attacksWithOwnChanges, attacksOnChanges } from './tricks.js'
-import type { Attacker, Attack } from './tricks.js'
+import { agent, member } from './genesis.js'
+import { fillQuota, floods, attacksWithOwnChanges, attacksOnChanges } from './attacks.js'
+import type { Attacker, Attack } from './attacks.js'
 
 /** During the faults each keeps at most this many changes open, so that the honest clients can still work. */
 const ownOpenMax = 6
@@ -23,7 +23,9 @@ export class Attackers {
   constructor(context: ClientContext, random: SeededRandom) {
     this.context = context
     this.random = random
-    this.members = [member, agent].map((id) => this.attackerOf(new Actor(id, context, random.fork())))
+    this.members = [member, agent].map((id) =>
+      this.attackerOf(new Actor(id, context, random.fork())),
+    )
     this.attacks = Object.values({ ...attacksOnChanges, ...(random.chance(0.5) ? floods : {}) })
   }
 
@@ -41,7 +43,8 @@ export class Attackers {
   /** Each tries all attacks that use a change of their own, and then approves the other's open changes. */
   async pushOwnChanges(): Promise<void> {
     for (const attacker of this.members) {
-      for (const attack of this.random.shuffled(Object.values(attacksWithOwnChanges))) await attack(attacker)
+      for (const attack of this.random.shuffled(Object.values(attacksWithOwnChanges)))
+        await attack(attacker)
     }
     for (const attacker of this.members) {
       const other = attacker.actor.id === member ? agent : member
@@ -59,14 +62,16 @@ export class Attackers {
   async assault(changeId: string): Promise<void> {
     await Promise.all(
       this.members.map(async (attacker) => {
-        for (const attack of this.random.shuffled(this.attacks)) await aim(attack, attacker, changeId)
+        for (const attack of this.random.shuffled(this.attacks))
+          await aim(attack, attacker, changeId)
       }),
     )
   }
 
   private async tryOwn(attacker: Attacker): Promise<void> {
     const open = await attacker.actor.changesOf(attacker.actor.id, ['OPEN'])
-    if (open.length < ownOpenMax) await this.random.pick(Object.values(attacksWithOwnChanges))(attacker)
+    if (open.length < ownOpenMax)
+      await this.random.pick(Object.values(attacksWithOwnChanges))(attacker)
     else await aim(attacksOnChanges['withdraw'], attacker, this.random.pick(open))
   }
 
@@ -91,7 +96,11 @@ export class Attackers {
   }
 }
 
-async function aim(attack: Attack | undefined, attacker: Attacker, changeId: string): Promise<void> {
+async function aim(
+  attack: Attack | undefined,
+  attacker: Attacker,
+  changeId: string,
+): Promise<void> {
   const change = await attacker.actor.view(changeId)
   if (change !== null) await attack?.(attacker, change)
 }

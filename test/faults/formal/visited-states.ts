@@ -2,7 +2,7 @@
  * The set of visited states, as 64-bit hashes in a growing table. That many strings would not fit into memory. The
  * chance of any collision among n states is about n^2 / 2^65.
  */
-import type { ClusterState } from './world.js'
+import type { ClusterState } from './state-space.js'
 
 export class VisitedStates {
   count = 0
