@@ -1,6 +1,6 @@
-// Raft with approvals, at the step size of src/raft: one action is one event of the core and one
-// drain of what it made. Sources: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014).
-// What is covered and what is not: docs/testing.md#formal-model. Traces are replayed against the core (replay.ts).
+// Raft with approvals, at the granularity of src/raft: an action is one event of the core, followed
+// by taking its output. Source: D. Ongaro, "Consensus: Bridging Theory and Practice" (2014).
+// For the scope see docs/testing.md#formal-model. replay.ts replays traces against the core.
 
 module countersign {
   // ---- vocabulary --------------------------------------------------------------------------
@@ -16,9 +16,9 @@ module countersign {
   type Entry = { term: int, command: Command }
   type Log = List[Entry]
 
-  /// What the mutants break; it never changes in a trace.
+  /// The rules that the mutants break. They are constant within a trace.
   type Rules = {
-    // A restart finds the vote that was synced (3.8). Else it has forgotten it.
+    // The synced vote survives a restart (3.8).
     keepsVote: bool,
     // Only entries of the leader's own term are committed by counting (3.6.2).
     commitsOwnTermOnly: bool,
@@ -42,29 +42,29 @@ module countersign {
 
   type Role = Follower | PreCandidate | Candidate | Leader
 
-  /// A write that the disk owes; `last`: the index up to which it makes the log durable.
+  /// A pending disk write. `last` is the index up to which it makes the log durable.
   type Write = { hard: HardState, log: Log, last: int, replies: Set[Message] }
 
-  /// What a leader knows of a peer: `replicates` or probes; `waits`: a probe is out; `nudge`: the
-  /// next append goes out even when it is empty.
+  /// A leader's view of a peer. It probes unless `replicates` is set. `waits` means that a probe is
+  /// in flight, and `nudge` that the next append is sent even if it is empty.
   type Progress = {
     nextIndex: int, matched: int, sentCommit: int, replicates: bool, waits: bool, nudge: bool
   }
 
   type Node = {
     role: Role, term: int, vote: NodeId, leader: NodeId,
-    // The leader was heard within the least election timeout: no vote is given (4.2.3).
+    // True within the minimum election timeout of a leader's message. No vote is granted then (4.2.3).
     heard: bool,
     votes: NodeId -> bool, asked: bool,
     log: Log, commit: int, durable: int, writes: List[Write],
-    // How far the leader of `verifiedTerm` has shown that the logs agree.
+    // The index up to which the log is known to match that of the leader of `verifiedTerm`.
     verifiedTerm: int, verifiedIndex: int,
     peers: NodeId -> Progress
   }
 
   type Disk = { hard: HardState, log: Log }
 
-  /// The state machine: of each change its author and who approved it; what is active.
+  /// The state machine: each change's author and approvers, and the set of active changes.
   type Machine = {
     applied: int,
     authors: Change -> Person,
@@ -72,10 +72,10 @@ module countersign {
     active: Set[Change]
   }
 
-  /// What an event makes before it is drained.
+  /// The effects of an event, before the output is taken.
   type Step = { node: Node, send: Set[Message], replies: Set[Message] }
 
-  /// What happens to whom; the replay does the same to the code.
+  /// An action and its node. The replay applies the same action to the real core.
   type Action =
     | Begin
     | TimeOut(NodeId)
@@ -101,13 +101,13 @@ module countersign {
 
   var nodes: NodeId -> Node
   var disks: NodeId -> Disk
-  /// What may still arrive, in any order, or never.
+  /// Messages in flight. They arrive in any order, or never.
   var network: Set[Message]
   var machines: NodeId -> Machine
   var rules: Rules
-  /// The action that led here.
+  /// The action that led to this state.
   var latest: Action
-  /// For the invariants alone: who led which term, and what was ever committed by anybody.
+  /// Only for the invariants: the leader of each term, and every entry that was ever committed.
   var leaders: Set[{ term: int, node: NodeId }]
   var history: Log
 
@@ -117,7 +117,7 @@ module countersign {
   pure def greater(i: int, j: int): int = if (i > j) i else j
   pure def isMajority(voters: Set[NodeId]): bool = 2 * voters.size() > ids.size()
 
-  /// -1 beyond the end.
+  /// Returns -1 beyond the end of the log.
   pure def termAt(log: Log, index: int): int =
     if (index == 0) 0 else if (index <= length(log)) log[index - 1].term else -1
   pure def lastTerm(log: Log): int = termAt(log, length(log))
@@ -127,7 +127,7 @@ module countersign {
     if (last.lastTerm == lastTerm(own)) last.lastIndex >= length(own)
     else last.lastTerm > lastTerm(own)
 
-  /// The last position at or below `index` whose term is at most `term`; 0 fits always.
+  /// The last index at or below `index` whose term is at most `term`, or 0.
   pure def lastWithTermAtMost(log: Log, index: int, term: int): int =
     1.to(smaller(index, length(log))).fold(0, (best, i) =>
       if (log[i - 1].term <= term) greater(best, i) else best)
@@ -164,7 +164,7 @@ module countersign {
     }
   }
 
-  /// Applies what is committed and durable here, in order, each once.
+  /// Applies the entries that are committed and durable on this node, in order and once each.
   def caughtUp(machine: Machine, node: Node): Machine = {
     val end = smaller(node.commit, node.durable)
     if (end <= machine.applied) machine
@@ -182,7 +182,7 @@ module countersign {
     { ...node, role: Candidate, term: node.term + 1, vote: id, leader: nobody, heard: false,
       votes: Map(), asked: false }
 
-  /// The no-op opens the term; the search for where the logs agree begins right before it.
+  /// A new leader appends a no-op, and probes each peer from the entry before it.
   pure def leading(id: NodeId, node: Node): Node = {
     val unknown = { nextIndex: length(node.log) + 1, matched: 0, sentCommit: 0,
                   replicates: false, waits: false, nudge: false }
@@ -196,7 +196,7 @@ module countersign {
   pure def refused(votes: NodeId -> bool): Set[NodeId] =
     votes.keys().filter(voter => not(votes.get(voter)))
 
-  /// Who leads withholds as long as it leads; who follows, while it has heard its leader lately.
+  /// A leader always withholds its vote. A follower does while it has recent contact with a leader.
   pure def withholds(node: Node): bool = node.role == Leader or node.heard
 
   // ---- effects of an event -----------------------------------------------------------------
@@ -219,7 +219,7 @@ module countersign {
     else if (isMajority(refused(node.votes))) following(node, node.term, nobody)
     else node
 
-  /// Votes are asked for, and the own one counts, when term and vote are durable.
+  /// A candidate requests votes, and counts its own, only once its term and vote are durable.
   pure def asking(id: NodeId, node: Node, disk: Disk): Step =
     if (node.role == Candidate and not(node.asked)
         and disk.hard.term == node.term and disk.hard.vote == id)
@@ -263,7 +263,7 @@ module countersign {
     replying(id, if (yes) { ...node, vote: m.from } else node, m.from, node.term, VoteReply(yes))
   }
 
-  /// A vote that comes before anybody was asked is not for this campaign.
+  /// A reply that arrives before votes were requested belongs to an earlier campaign.
   pure def onVoteReply(id: NodeId, node: Node, m: Message, yes: bool): Step =
     if (node.role != Candidate or not(node.asked)) quiet(node)
     else quiet(countVotes(id, { ...node, votes: node.votes.put(m.from, yes) }))
@@ -271,7 +271,7 @@ module countersign {
   pure def heardLeader(node: Node, leader: NodeId): Node =
     if (node.leader == leader) { ...node, heard: true } else following(node, node.term, leader)
 
-  /// Only a differing term at an index removes anything; a truncation lowers what is durable.
+  /// Truncates only where the terms at an index differ. Truncation also lowers the durable index.
   pure def takeEntries(node: Node, prevIndex: int, entries: Log): Node = {
     val differing = 0.to(length(entries) - 1)
       .filter(i => termAt(node.log, prevIndex + i + 1) != entries[i].term)
@@ -349,7 +349,7 @@ module countersign {
         else { ...p, waits: false }) })
     }
 
-  /// Who lags behind in term is told so; an answer that comes late is worth nothing.
+  /// A request from an older term is answered with the current term. A stale reply is ignored.
   pure def onStale(id: NodeId, node: Node, m: Message): Step =
     match m.body {
       | Vote(_) => replying(id, node, m.from, node.term, VoteReply(false))
@@ -396,10 +396,10 @@ module countersign {
   pure def appendFrom(id: NodeId, node: Node, peer: NodeId, nextIndex: int): Message =
     { from: id, to: peer, term: node.term, body: Append({
         prevIndex: nextIndex - 1, prevTerm: termAt(node.log, nextIndex - 1),
-        // One entry a message: so a follower may hold an old entry and not yet the no-op after it.
+        // One entry per message, so that a follower can hold an old entry without the no-op after it.
         entries: node.log.slice(nextIndex - 1, smaller(nextIndex, length(node.log))), commit: node.commit }) }
 
-  /// Messages to one peer, and its progress after them.
+  /// Returns the appends for one peer, and its progress after them.
   pure def appendsTo(id: NodeId, node: Node, peer: NodeId): (Set[Message], Progress) = {
     val p = node.peers.get(peer)
     val last = length(node.log)
@@ -425,8 +425,8 @@ module countersign {
         node: { ...sum.node, peers: sum.node.peers.set(peer, sent._2) } }
     })
 
-  /// All that an event made is one write, behind which the answers wait. The commit index alone is
-  /// not worth one.
+  /// Puts all effects of an event into one write, which the replies wait for. A change of only the
+  /// commit index causes no write.
   pure def withWrite(disk: Disk, step: Step): Step = {
     val node = step.node
     val owed = length(node.writes)
@@ -451,7 +451,7 @@ module countersign {
       log: List(), commit: 0, durable: 0, writes: List(),
       verifiedTerm: 0, verifiedIndex: 0, peers: Map() }
 
-  /// Only what the disk holds is left.
+  /// Only the contents of the disk survive a restart.
   def restarted(disk: Disk): Node =
     { ...fresh, term: disk.hard.term, vote: if (rules.keepsVote) disk.hard.vote else nobody,
       log: disk.log, commit: disk.hard.commit, durable: length(disk.log) }
@@ -472,7 +472,7 @@ module countersign {
 
   action init = initBy(asTheCode)
 
-  /// The end of each action: the drain, the network that is left with what was sent, the machine.
+  /// Ends every action: takes the output, adds the sent messages to the network and applies entries.
   action settle(done: Action, id: NodeId, disk: Disk, rest: Set[Message], step: Step): bool = {
     val drained = withWrite(disk, withAppends(id, step))
     val node = drained.node
@@ -492,7 +492,7 @@ module countersign {
 
   // ---- actions -----------------------------------------------------------------------------
 
-  /// No leader was heard for an election timeout: ask whether an election could be won (9.6).
+  /// The election timeout expires, and the node starts a pre-vote (9.6).
   action timeout(id: NodeId): bool = {
     val node = nodes.get(id)
     all {
@@ -506,7 +506,7 @@ module countersign {
     }
   }
 
-  /// The least election timeout passes without a word of the leader: votes are given again.
+  /// The minimum election timeout passes without leader contact, so the node grants votes again.
   action elapse(id: NodeId): bool = all {
     nodes.get(id).heard,
     settle(Elapse(id), id, disks.get(id), network, quiet({ ...nodes.get(id), heard: false })),
@@ -544,14 +544,14 @@ module countersign {
       received(message.to, nodes.get(message.to), message)),
   }
 
-  /// It arrives, and may arrive again.
+  /// Delivers a message and keeps it in the network.
   action duplicate(message: Message): bool = all {
     network.contains(message),
     settle(Deliver({ message: message, again: true }), message.to, disks.get(message.to), network,
       received(message.to, nodes.get(message.to), message)),
   }
 
-  /// The oldest write is synced: its answers may leave.
+  /// Syncs the oldest write and releases its replies.
   action persist(id: NodeId): bool = {
     val node = nodes.get(id)
     all {
@@ -568,7 +568,7 @@ module countersign {
     }
   }
 
-  /// The process ends and starts again: what was not synced is lost.
+  /// The process crashes and restarts, losing all unsynced writes.
   action crash(id: NodeId): bool = all {
     rules' = rules,
     latest' = Crash(id),
@@ -641,7 +641,7 @@ module countersign {
       one[index - 1].term == other[index - 1].term implies agree(one, other, index))
   }))
 
-  /// Who leads holds what anybody knows to be committed in this or an earlier term.
+  /// A leader has every entry that any node in the same or an earlier term knows to be committed.
   val leaderCompleteness = ids.forall(i => ids.forall(j => {
     val leader = nodes.get(i)
     val node = nodes.get(j)
@@ -657,12 +657,12 @@ module countersign {
           machines.get(i).applied <= smaller(node.commit, node.durable) }
   })
 
-  /// What was ever committed stands on the disks of a majority, whoever is up.
+  /// Every committed entry is on the disks of a majority, whichever nodes are up.
   val committedIsDurable = isMajority(ids.filter(id =>
     length(disks.get(id).log) >= length(history)
       and agree(disks.get(id).log, history, length(history))))
 
-  /// Said without the state machine: two approvals by two people other than the author, after it.
+  /// Independently of the state machine: two people other than the author approved after the proposal.
   pure def isApproved(log: Log, change: Change): bool = {
     val proposals = log.indices().filter(i => match log[i].command {
       | Propose(p) => p.change == change
@@ -701,7 +701,7 @@ module countersign {
       | HeartbeatReply => "heartbeatReply"
     }
 
-  /// The message of this kind and this sender's present term arrives.
+  /// Delivers a message of this kind from the sender's current term.
   action pass(kind: str, sender: NodeId, receiver: NodeId): bool = {
     nondet message = oneOf(network.filter(m => and {
       m.from == sender, m.to == receiver, kindOf(m.body) == kind,
@@ -710,7 +710,7 @@ module countersign {
     deliver(message)
   }
 
-  /// The append that carries the entry after `prevIndex` arrives.
+  /// Delivers the append that carries the entry after `prevIndex`.
   action passEntry(sender: NodeId, receiver: NodeId, prevIndex: int): bool = {
     nondet message = oneOf(network.filter(m => and {
       m.from == sender, m.to == receiver, m.term == nodes.get(sender).term,
@@ -722,7 +722,7 @@ module countersign {
     deliver(message)
   }
 
-  /// From the timeout on to where the candidate's own vote is durable and it has asked.
+  /// Runs from the timeout until the candidate has stored its own vote and requested the others.
   run campaign(id: NodeId, supporter: NodeId): bool =
     timeout(id)
       .then(pass("preVote", id, supporter))
@@ -737,7 +737,7 @@ module countersign {
       .then(pass("voteReply", supporter, id))
       .then(persist(id))
 
-  /// A campaign in a term that the other has seen already is refused, and tells the term.
+  /// A pre-vote for a term that the other node has already seen is refused with its current term.
   run learnTerm(id: NodeId, other: NodeId): bool =
     timeout(id)
       .then(pass("preVote", id, other))
@@ -745,8 +745,8 @@ module countersign {
       .then(pass("preVoteReply", other, id))
       .then(persist(id))
 
-  /// Figure 7 of the Raft paper (3.5), with three nodes: when `c` begins to lead, one log lacks
-  /// what it has and one has more than it; each is searched, and made the same.
+  /// Figure 7 of the Raft paper (3.5), with three nodes. When `c` becomes leader, one follower lacks
+  /// entries and the other has extra ones. `c` probes both and makes their logs match its own.
   run figure7(by: Rules): bool =
     initBy(by)
       .then(elect("b", "a"))
@@ -760,9 +760,9 @@ module countersign {
       .then(passEntry("c", "b", 1)).then(persist("b")).then(pass("matched", "b", "c"))
       .then(pass("append", "c", "a")).then(pass("append", "c", "b"))
 
-  /// Dissertation, figure 3.7 (figure 8 of the paper), with three nodes, up to (c): `a` has its
-  /// entry of term 1 on itself, `b` its own of term 2, and `a`, which leads term 3, has brought the
-  /// old entry to `c`, so that a majority holds it.
+  /// Dissertation, figure 3.7 (figure 8 of the paper), with three nodes, up to (c). `a` has an
+  /// unreplicated entry of term 1, and `b` one of term 2. As leader of term 3, `a` then replicates
+  /// its old entry to `c`, so that a majority holds it.
   run figure8(by: Rules): bool =
     initBy(by)
       .then(elect("a", "c"))
@@ -771,7 +771,7 @@ module countersign {
       .then(passEntry("a", "c", 1)).then(persist("c")).then(pass("rejected", "c", "a"))
       .then(passEntry("a", "c", 0)).then(persist("c")).then(pass("matched", "c", "a"))
 
-  /// (d): nobody hears `a` any more, and `b` overwrites the entry.
+  /// (d): no more messages from `a` arrive, and `b` overwrites the entry.
   run figure8Overwritten(by: Rules): bool =
     figure8(by)
       .then(crash("b")).then(elapse("c")).then(learnTerm("b", "c")).then(elect("b", "c"))
@@ -779,14 +779,14 @@ module countersign {
       .then(passEntry("b", "c", 0)).then(persist("c")).then(pass("matched", "c", "b"))
       .then(passEntry("b", "c", 1)).then(persist("c")).then(pass("matched", "c", "b"))
 
-  /// (e): an entry of its own term, on a majority, commits the old one with it; `b` cannot win.
+  /// (e): replicating an entry of its own term commits the old one too, and `b` cannot win.
   run figure8Saved(by: Rules): bool =
     figure8(by)
       .then(passEntry("a", "c", 1)).then(persist("c")).then(pass("matched", "c", "a"))
       .then(crash("b")).then(elapse("c")).then(learnTerm("b", "c"))
       .then(timeout("b")).then(pass("preVote", "b", "c")).then(persist("c"))
 
-  /// Two candidates of one term ask `b`, which crashes between its two answers.
+  /// Two candidates of one term request the vote of `b`, which crashes between its two replies.
   run votesAroundCrash(by: Rules): bool =
     initBy(by)
       .then(timeout("c")).then(pass("preVote", "c", "b")).then(persist("b"))
@@ -796,7 +796,7 @@ module countersign {
       .then(crash("b"))
       .then(pass("vote", "c", "b")).then(persist("b")).then(pass("voteReply", "b", "c"))
 
-  /// `p` proposes a change and approves it too, `q` approves it twice; all of it is committed.
+  /// `p` proposes a change and approves it, and `q` approves it twice. All of this is committed.
   run approvedByOne(by: Rules): bool =
     initBy(by)
       .then(elect("a", "b"))
