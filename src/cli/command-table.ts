@@ -11,10 +11,7 @@ export interface CommandRow {
   readonly isHidden?: true
   /** The output is data (a value, file, script or stream), so it is never wrapped. */
   readonly printsData?: true
-  /**
-   * Exit code 0 means that a check passed. Such a command accepts `--help` only as its sole argument, because help also
-   * exits with 0.
-   */
+  /** Exit code 0 means that a check passed. Help also exits with 0, so `--help` must be the only argument. */
   readonly isVerdict?: true
   readonly load?: () => Promise<CommandModule>
   readonly commands?: CommandRows

@@ -9,10 +9,7 @@ export interface FailureContext {
   readonly canReadLocally?: boolean
 }
 
-/**
- * At a terminal the message comes first and the code last. Elsewhere the first line is `error CODE: message`, which
- * scripts parse.
- */
+/** At a terminal the message comes first. Elsewhere the first line is `error CODE: message`, which scripts parse. */
 export function failureLines(
   error: CountersignError,
   options: FailureContext & { readonly isTerminal: boolean; readonly style: Style },

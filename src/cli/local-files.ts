@@ -58,10 +58,7 @@ export async function readSigner(
   return readKey(environment, source, nextWithoutKey(environment, person, source.file))
 }
 
-/**
- * Returns advice for a missing key file: the key may be in the wrong folder, the name misspelt, or the key not created
- * yet.
- */
+/** Returns advice for a missing key file: it may be in the wrong folder, misspelt, or not created yet. */
 function nextWithoutKey(environment: CliEnvironment, person: string, file: string): string {
   const made = `${person}${keyEnding}`
   if (existsSync(path.resolve(environment.workingDirectory, made))) {
@@ -72,10 +69,7 @@ function nextWithoutKey(environment: CliEnvironment, person: string, file: strin
   return known === '' ? make : `There are keys for ${escapeLine(known)}. ${make}`
 }
 
-/**
- * Returns advice for when no signer is named or can be inferred. A single key in the working directory probably just
- * needs moving.
- */
+/** Returns advice for an unknown signer. A single key in the working directory probably just needs moving. */
 export function nextWithoutPerson(environment: CliEnvironment, directory: string): string {
   const name = 'Add `--as <person>`, or set COUNTERSIGN_AS.'
   const folder = path.join(directory, 'people')

@@ -146,3 +146,14 @@ export function levelOption(): Option {
 export function provenOption(): Option {
   return new Option('--proven', 'accept only values whose receipt is valid for genesis.json')
 }
+
+export const alsoNameOption = [
+  '--also-name <name>',
+  'another name or address that clients connect to; repeatable',
+  gather,
+] as const
+
+export const listenOption = [
+  '--listen <address>',
+  'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
+] as const

@@ -65,10 +65,7 @@ Exit codes:
    9  REPLAY_DIFFERS: a leaf breaks the rules; the first one is named
   10  REPLAY_UNDECIDED: data is missing, so not all leaves were verified`
 
-/**
- * Returns why the log's restore is not trusted, or null. A restore needs explicit trust because its signers can put
- * anything into the state.
- */
+/** A restore needs explicit trust, because its signers can put anything into the state. */
 function whyRestoreUntrusted({ epoch }: LogReplay, restores: readonly string[]): string | null {
   if (epoch === null || restores.includes(epoch.name)) return null
   return whyNotTrusted(epoch.name, 'option')

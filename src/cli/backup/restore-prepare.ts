@@ -35,7 +35,7 @@ import { exists } from '../../base/durable-files.js'
 import { addSourceOptions, loadSource } from './source-options.js'
 import { momentText } from '../../formats/index.js'
 import { aheadText, clocksDifferMs } from '../nodes/read-clocks.js'
-import { gather } from '../shared-options.js'
+import { gather, alsoNameOption, listenOption } from '../shared-options.js'
 
 interface Options extends SourceOptions {
   readonly node?: readonly string[]
@@ -60,15 +60,8 @@ export function define(command: Command, open: OpenSession): void {
       'continue even if old nodes answer; they shut down when they learn of the restore',
     )
     .option('--drill', 'practise a restore; the old cluster keeps running and is not affected')
-    .option(
-      '--listen <address>',
-      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
-    )
-    .option(
-      '--also-name <name>',
-      'another name or address that clients connect to; repeatable',
-      gather,
-    )
+    .option(...listenOption)
+    .option(...alsoNameOption)
     .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
     .addHelpText('after', remarks)
     .action(async (options: Options) => {
@@ -132,10 +125,7 @@ export function define(command: Command, open: OpenSession): void {
           members: [],
           dataLater: true,
           folder,
-          authorityKeyFile:
-            options.caKey === undefined
-              ? defaultCaKeyFile(directory)
-              : session.resolve(options.caKey),
+          authorityKeyFile: session.resolve(options.caKey ?? defaultCaKeyFile(directory)),
           ...(options.listen !== undefined && { listen: options.listen }),
           alsoNames: options.alsoName ?? [],
           nowMs: environment.wallMs(),

@@ -30,7 +30,7 @@ import type { OpenSession } from '../command-module.js'
 import { escapeLine, shellWord } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
-import { gather } from '../shared-options.js'
+import { alsoNameOption } from '../shared-options.js'
 
 interface Options {
   readonly caKey?: string
@@ -45,21 +45,14 @@ export function define(command: Command, open: OpenSession): void {
       'node ids, node folders, or certificate files of edges (default: all nodes)',
     )
     .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
-    .option(
-      '--also-name <name>',
-      'another name or address that clients connect to; repeatable',
-      gather,
-    )
+    .option(...alsoNameOption)
     .option('--days <n>', 'how many days they are valid (default: as long as the CA)')
     .addHelpText('after', remarks)
     .action(async (what: readonly string[], options: Options) => {
       const session = open()
       const { output, eachNodeMs } = session
       const cluster = await session.cluster()
-      const keyFile =
-        options.caKey === undefined
-          ? defaultCaKeyFile(session.directory)
-          : session.resolve(options.caKey)
+      const keyFile = session.resolve(options.caKey ?? defaultCaKeyFile(session.directory))
       const authority = await authorityOf(cluster, keyFile)
       const validity = validityOf(authority, options.days, session.environment.wallMs())
       const places = await filesToRenew(session, cluster, what)

@@ -269,10 +269,7 @@ function parseAssert(text: string): ChangeRequest['asserts'][number] {
   return { path: match[1] ?? '', modRevision: Number(match[2]) }
 }
 
-/**
- * Converts the `--file` document (docs/cli.md). Values under `set` are typed by `valueAt`; all other fields keep their
- * YAML types.
- */
+/** Converts the `--file` document. Values under `set` are typed by `valueAt`; other fields keep their YAML types. */
 function changeDocument(written: RawValue): Json {
   if (!isRawMap(written)) return inFormat(written)
   return Object.fromEntries(

@@ -421,9 +421,7 @@ async function readRollbackWrites(
   return rollbackWrites({ change, body, diff, planned })
 }
 
-/**
- * Falls back to the node's unverified history, which is better than no value. The rollback writes the same either way.
- */
+/** Falls back to the node's unverified history for display. The rollback writes the same values either way. */
 async function claimedAt(
   client: CountersignClient,
   item: ShownDiff,

@@ -69,10 +69,7 @@ function submittedJson(result: SubmitResult, contentDigest: string): object {
   }
 }
 
-/**
- * Reads the change for the notes only. Errors are ignored, so that a leader election cannot turn a success into a
- * failure.
- */
+/** Reads the change for the notes. Errors are ignored, so that an election cannot turn a success into a failure. */
 async function changeAfter(
   client: CountersignClient,
   result: SubmitResult,
@@ -171,10 +168,7 @@ export async function explainRefused(
   })
 }
 
-/**
- * The nodes' refusal is recorded in the log, so its message cannot change. This adds a next step that says what
- * happened to the change.
- */
+/** Explains a closed change in the error's next step. The message is recorded in the log, so it cannot change. */
 export function explainClosed(
   word: DecisionWord,
   found: OpenChange,

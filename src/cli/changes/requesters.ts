@@ -19,10 +19,7 @@ export const requestedByOption = [
   gather,
 ] as const
 
-/**
- * Collects the accounts from the option and the CI system. The option can only add, so it cannot hide who started the
- * job.
- */
+/** Collects accounts from the option and the CI system. The option only adds, so it cannot hide who started the job. */
 export function requestersOf({ environment }: Session, given?: readonly string[]): string[] {
   const ofJob = ciRunOf(environment.variables).accounts.map(spellAccount).filter(isAccount)
   const accounts = readAccounts([...(given ?? []), ...ofJob])

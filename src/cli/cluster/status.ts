@@ -161,10 +161,7 @@ function noiseLines(status: StatusView, style: Style): readonly string[] {
   ]
 }
 
-/**
- * Reports nodes that have moved. Such a node knows only its old address, but the peers that it connects to see the new
- * one.
- */
+/** Reports moved nodes. Such a node knows only its old address, but the peers that it dials see the new one. */
 function misplacedLines(known: readonly StatusView[]): readonly string[] {
   const all = known.flatMap(({ misplaced }) => misplaced)
   const ids = [...new Set(all.map(({ nodeId }) => nodeId))]

@@ -21,10 +21,7 @@ interface TypedLine {
   readonly shared: readonly string[]
 }
 
-/**
- * `words` are the words after the program name. The last one is incomplete and may be empty. Bash passes `--as=alice`
- * as three words.
- */
+/** `words` follow the program name; the last is incomplete or empty. Bash passes `--as=alice` as three words. */
 export async function readTypedLine(
   program: Command,
   words: readonly string[],
@@ -140,10 +137,7 @@ const readers: Readonly<Record<string, ValueReader>> = {
   nodes,
 }
 
-/**
- * Looks up values for a placeholder in the cluster folder or the cluster. Returns none for free-form values, for which
- * the shell offers files.
- */
+/** Looks up the known values for a placeholder. Returns none for free-form values, so the shell offers files. */
 export async function knownValues(
   session: Session,
   request: CompletionRequest,

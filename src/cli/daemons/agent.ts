@@ -92,9 +92,7 @@ It writes only verified values. If a reload fails, it restores the previous
 files. With --json each event is one line; result.event is placed, kept or
 resuming. Plan and templates: docs/reading-configuration.md#file-agent`
 
-/**
- * Installs configurations. After a failure the previous files stay, and the same configuration is retried with backoff.
- */
+/** Installs configurations. After a failure the previous files stay, and the install is retried with backoff. */
 class Installer {
   readonly #installOptions: InstallOptions
   readonly #session: Session

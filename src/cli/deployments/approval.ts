@@ -35,10 +35,7 @@ export interface VerifiedApproval extends DeploymentApproval {
   readonly keysFrom: KeysFrom | null
 }
 
-/**
- * Verifies the receipt and returns its approval. Throws the receipt's error, DEPLOYMENT_REVOKED or
- * DEPLOYMENT_NOT_APPROVED.
- */
+/** Returns the receipt's verified approval. Throws its error, DEPLOYMENT_REVOKED or DEPLOYMENT_NOT_APPROVED. */
 export function approvalIn(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,

@@ -122,10 +122,7 @@ async function askOnce(
   }
 }
 
-/**
- * Returns the voters, as proven by signatures from what the gate trusts. `receipt` must already be verified against
- * `trust`. Throws UNPROVEN.
- */
+/** Returns the voters that signatures prove. `receipt` must already be verified against `trust`. Throws UNPROVEN. */
 export async function votersOf(
   client: CountersignClient,
   receipt: Uint8Array,

@@ -86,20 +86,14 @@ export async function readStatus(
   }
 }
 
-/**
- * Returns the change's objection. A withdrawal counts only for the gate's own changes, because any proposer can open a
- * change and withdraw it.
- */
+/** A withdrawal is an objection only on the gate's own change, because any proposer can open one and withdraw it. */
 export function objectionFor({ person }: GateIdentity, change: ChangeView): Objection | null {
   const objection = objectionIn(change)
   const isOthers = person !== undefined && change.revisions[0]?.author !== person
   return objection?.kind === 'withdrawn' && isOthers ? null : objection
 }
 
-/**
- * Returns the vetoed change that this approval bypassed. Below feature level 11, a veto does not close identical open
- * changes.
- */
+/** Returns the vetoed change that this approval bypassed. Below feature level 11 a veto leaves duplicates open. */
 async function vetoAgainst(
   write: HistoryView,
   summaries: readonly ChangeSummary[],

@@ -1,6 +1,4 @@
-/**
- * Progress output of a waiting gate. It prints whole lines and only what is new, because a CI log cannot redraw a line.
- */
+/** Reports a waiting gate's progress in whole lines and only when it changes, because a CI log cannot redraw. */
 import { isOpen } from '../../approval/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import { commentLine, plainWords } from '../../client/review/index.js'

@@ -54,10 +54,7 @@ async function activePaths(client: CountersignClient, query: Query): Promise<Pat
     .map(({ path }) => path)
 }
 
-/**
- * Returns the deployment paths of the latest changes. Revocations are changes too, so it reads more until it has enough
- * paths.
- */
+/** Returns the paths of the latest changes. Revocations are changes too, so it reads until it has enough paths. */
 async function writtenPaths(client: CountersignClient, query: Query): Promise<Path[]> {
   const { prefix, local } = query
   const states = ['ACTIVE', 'ROLLED_BACK'] as const

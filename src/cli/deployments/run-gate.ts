@@ -52,10 +52,7 @@ interface GateContext extends GateIdentity {
 /** Polling interval. No watch reports decisions, and a second is enough because people take minutes. */
 const pauseMs = { first: 100, most: 1000 }
 
-/**
- * After a lost race, the next poll normally finds the winning proposal. This many losses mean that the ids are being
- * taken deliberately.
- */
+/** The poll after a lost race normally finds the winner. This many losses mean that ids are taken deliberately. */
 const racesMax = 16
 
 const objectionCodes: Readonly<Record<Objection['kind'], ErrorCode>> = {

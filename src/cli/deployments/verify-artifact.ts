@@ -94,10 +94,7 @@ async function trustOf(session: Session, options: Options): Promise<Trust> {
 /** How far this machine's clock may be behind the cluster's. */
 const clockSkewMs = 60_000
 
-/**
- * Checks the age of the approval, not of the file: a node issues a fresh receipt even for a change that was later
- * undone.
- */
+/** Checks the age of the approval, not of the file: a node issues fresh receipts even for undone changes. */
 function refuseOld(
   { signed, changeId, deployment, restoredAt }: DeploymentApproval,
   { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },

@@ -79,10 +79,7 @@ function carriedLines(name: string, { cluster }: Followed): readonly string[] {
   )
 }
 
-/**
- * Imports the due changes of one cluster. Errors are only reported, so an unreachable or malicious cluster cannot block
- * the others.
- */
+/** Imports one cluster's due changes. Errors are only reported, so a failed or malicious cluster blocks no other. */
 async function importChanges(
   session: Session,
   route: Route,

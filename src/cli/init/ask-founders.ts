@@ -1,7 +1,4 @@
-/**
- * Prompts for the `init` settings that options did not give. Each answer is validated immediately. Nothing is written
- * here.
- */
+/** Prompts for the `init` settings that options did not give, and validates each answer. Writes nothing. */
 import { readdir } from 'node:fs/promises'
 import { stringify } from 'yaml'
 import { isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'

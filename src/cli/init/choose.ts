@@ -1,6 +1,4 @@
-/**
- * Collects the settings of a new cluster when there is no genesis file: from options, and from prompts at a terminal.
- */
+/** Collects the settings of a new cluster from options and prompts, when there is no genesis file. */
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'

@@ -28,7 +28,7 @@ import {
 } from '../../provisioning/index.js'
 import { exists, hasDraft, refuseExisting } from '../../base/durable-files.js'
 import type { Session } from '../session.js'
-import { countOption, gather } from '../shared-options.js'
+import { countOption, gather, alsoNameOption, listenOption } from '../shared-options.js'
 import { shortCode, type Signer } from '../../signing/index.js'
 import { generateSigner } from '../../signing/key-file.js'
 
@@ -63,15 +63,8 @@ export function define(command: Command, open: OpenSession): void {
       '--base-port <port>',
       'for nodes on this machine: node 1 uses base+1, base+101 and base+201',
     )
-    .option(
-      '--listen <address>',
-      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
-    )
-    .option(
-      '--also-name <name>',
-      'another name or address that clients connect to; repeatable',
-      gather,
-    )
+    .option(...listenOption)
+    .option(...alsoNameOption)
     .option('--place <id=folder>', "write a node's folder here, e.g. a volume; repeatable", gather)
     .option(
       '--feature-level <n>',

@@ -30,10 +30,7 @@ export function fill(pieces: readonly Piece[], columns: number, hang: number): s
   return [...lines, line]
 }
 
-/**
- * Returns the hanging indent: the column after the gap in `author   alice`, or after a label such as `warning:`, `-` or
- * `1.`.
- */
+/** Returns the hanging indent: after the gap in `author   alice`, or after a label such as `warning:` or `1.`. */
 function hangOf(line: string, columns: number): number {
   const plain = withoutColours(line)
   const afterGap = [...plain.slice(0, columns).matchAll(/(?<=[^ ]) {2,}/g)]

@@ -49,9 +49,7 @@ function isCacheWanted(): boolean {
   return !off && !coverage && !process.sourceMapsEnabled && typeof crc32 === 'function'
 }
 
-/**
- * A node has its own cache. It calls many functions in shared files, which every command would otherwise have to load.
- */
+/** A node has its own cache, or every command would load the many functions that only a node calls. */
 const use = process.argv[2] === 'node' ? 'node' : 'command'
 
 /** Compiled code is valid for one V8 version and one set of flags. A node changes some flags at run time. */

@@ -118,9 +118,7 @@ export async function acceptEnrolment(
   )
 }
 
-/**
- * Reads the request in a folder that is not enrolled yet. A node that got empty data a second time could vote twice.
- */
+/** Reads the request of a node that is not enrolled yet. A node that got empty data again could vote twice. */
 async function waitingRequest(folder: string, id: string): Promise<NodeRequest> {
   const file = path.join(folder, `${id}${nodeRequestSuffix}`)
   if (!(await exists(file))) {

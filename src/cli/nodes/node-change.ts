@@ -1,7 +1,4 @@
-/**
- * The steps that `node add` and `node replace` share: create the node's files, propose one change, print the next
- * steps.
- */
+/** The steps of `node add` and `node replace`: create the node's files, propose one change, print what to do next. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
@@ -31,7 +28,12 @@ import {
 import { proposeChange } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
-import { gather, addTextOptions, type TextOptions } from '../shared-options.js'
+import {
+  addTextOptions,
+  alsoNameOption,
+  listenOption,
+  type TextOptions,
+} from '../shared-options.js'
 
 export interface NewNodeOptions extends TextOptions {
   readonly keyFile?: string
@@ -55,15 +57,8 @@ export function addNewNodeOptions(command: Command): Command {
     .option('--place <folder>', 'write its folder here (default: <dir>/nodes/<id>)')
     .option('--owner <text>', 'who operates it (default: the person who proposes)')
     .option('--learner', 'add it as a learner: it replicates, but does not vote or attest time')
-    .option(
-      '--listen <address>',
-      'listen on this address instead of the host, e.g. 0.0.0.0 in containers',
-    )
-    .option(
-      '--also-name <name>',
-      'another name or address that clients connect to; repeatable',
-      gather,
-    )
+    .option(...listenOption)
+    .option(...alsoNameOption)
     .option('--ca-key <file>', "the CA's private key (default: <dir>/ca.key.pem)")
   return addTextOptions(described)
 }
@@ -97,10 +92,7 @@ export async function proposeNewNode(
     cluster,
     owner: options.owner ?? person,
     role,
-    authorityKeyFile:
-      options.caKey === undefined
-        ? defaultCaKeyFile(session.directory)
-        : session.resolve(options.caKey),
+    authorityKeyFile: session.resolve(options.caKey ?? defaultCaKeyFile(session.directory)),
     alsoNames: options.alsoName ?? [],
     members: members.filter((node) => node.id !== id && node.id !== instead),
   } as const

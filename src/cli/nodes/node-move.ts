@@ -99,10 +99,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/**
- * Refuses if another change for this node is open, because `proposeNodes` would show that one instead of proposing the
- * move.
- */
+/** Refuses if another change for this node is open, because `proposeNodes` would show that one instead. */
 async function refuseOtherMove(
   session: Session,
   client: CountersignClient,

@@ -51,10 +51,7 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
-/**
- * Describes what the key can do, and from when. Read errors are ignored, because the acknowledgement has already
- * succeeded.
- */
+/** Says what the key can do, and from when. Errors are ignored, because the acknowledgement has succeeded. */
 async function abilityLines(
   session: Session,
   client: CountersignClient,

@@ -9,11 +9,12 @@ import { exists } from '../../base/durable-files.js'
 import {
   accountOption,
   clusterFor,
-  defaultUses,
   keyFolder,
   ownerOf,
   usesOf,
   writeKeyRequest,
+  usesOption,
+  clusterIdOption,
 } from './key-request-file.js'
 import { readAccounts } from '../../provisioning/index.js'
 import { openNamedKey } from './own-key.js'
@@ -36,11 +37,7 @@ interface Options {
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[person]', 'owner of the key (default: --as)')
-    .option(
-      '--uses <list>',
-      'what the key may sign: propose, approve, detect, analyse',
-      defaultUses,
-    )
+    .option(...usesOption)
     .option(
       '--out <file>',
       'key file (default: <dir>/people/<person>.key.pem, or ./<person>.key.pem without a cluster)',
@@ -50,10 +47,7 @@ export function define(command: Command, open: OpenSession): void {
       '--from-ssh [key]',
       'use an ssh key that you have: its file, or its comment or fingerprint in the ssh-agent',
     )
-    .option(
-      '--cluster-id <id>',
-      'the cluster that the key is for (default: the one in --dir, if any)',
-    )
+    .option(...clusterIdOption)
     .option(...accountOption)
     .option(
       '--node <id=host[:peer:client:status]>',
@@ -137,10 +131,7 @@ function alreadyThere(file: string, person: string): CountersignError {
   })
 }
 
-/**
- * Reads the passphrase from its file, or prompts at a terminal. An empty answer means no passphrase, unless --encrypt
- * is given.
- */
+/** Reads the passphrase from a file or a prompt. An empty answer means none, unless --encrypt is given. */
 async function newPassphrase(session: Session, encrypt: boolean): Promise<string | undefined> {
   const { options, output, environment } = session
   if (options.passphraseFile !== undefined) {

@@ -14,7 +14,7 @@ import { agentPrefix } from './ssh-keys.js'
 import { gather } from '../shared-options.js'
 import { makeKeyRequest, noCluster } from '../../provisioning/index.js'
 
-export const defaultUses = 'approve,propose'
+const defaultUses = 'approve,propose'
 
 export interface HeldKey {
   readonly person: string
@@ -205,4 +205,15 @@ export const accountOption = [
   '--account <system:name>',
   'an account of the person in a CI system, e.g. github:bob; repeatable',
   gather,
+] as const
+
+export const usesOption = [
+  '--uses <list>',
+  'what the key may sign: propose, approve, detect, analyse',
+  defaultUses,
+] as const
+
+export const clusterIdOption = [
+  '--cluster-id <id>',
+  'the cluster that the key is for (default: the one in --dir, if any)',
 ] as const

@@ -3,10 +3,11 @@ import type { OpenSession } from '../command-module.js'
 import {
   accountOption,
   clusterFor,
-  defaultUses,
   ownerOf,
   usesOf,
   writeKeyRequest,
+  usesOption,
+  clusterIdOption,
 } from './key-request-file.js'
 import { readAccounts } from '../../provisioning/index.js'
 import { openNamedKey, defaultKeyFile } from './own-key.js'
@@ -20,15 +21,8 @@ interface Options {
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('[person]', 'owner of the key (default: --as)')
-    .option(
-      '--uses <list>',
-      'what the key may sign: propose, approve, detect, analyse',
-      defaultUses,
-    )
-    .option(
-      '--cluster-id <id>',
-      'the cluster that the key is for (default: the one in --dir, if any)',
-    )
+    .option(...usesOption)
+    .option(...clusterIdOption)
     .option(...accountOption)
     .addHelpText(
       'after',

@@ -64,10 +64,7 @@ export function compareCodeText({ person, keyId, authenticator }: KeyRequest): s
   return `Ask ${person} whether ${where} showed the short code ${shortCode(keyId)}.`
 }
 
-/**
- * Reads the request to register a key. The default file is the one that `key new` writes. A private key is accepted
- * too.
- */
+/** Reads a key request, by default the one that `key new` writes. A private key file is accepted too. */
 export async function readKeyRequest(
   session: Session,
   id: string,

@@ -1,7 +1,4 @@
-/**
- * Finds the signer and their key: the one that `--key` names, else a file in the cluster folder, else a key in the
- * ssh-agent.
- */
+/** Finds the signer's key: the one that `--key` names, else a file in the cluster folder, else one in the ssh-agent. */
 import { existsSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { isId, type PersonKey } from '../../approval/index.js'

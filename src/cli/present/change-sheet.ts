@@ -150,9 +150,7 @@ export function movedText(paths: readonly string[]): string {
   return `Somebody changed ${namesOf(paths)} after this revision was proposed.`
 }
 
-/**
- * Names the changes that made this one STALE. Undefined if the writer of any path is unknown, as for a deleted path.
- */
+/** Names the changes that made this one STALE. Undefined if any path's writer is unknown, as after a deletion. */
 export function staleText({ change, writers }: OpenChange): string | undefined {
   const reason = change.closed?.reason
   const moved = reason?.details?.['paths']

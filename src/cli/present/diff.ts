@@ -152,10 +152,7 @@ function lineText({ mark, parts }: DiffLine, style: Style): string[] {
 /** A terminal wraps longer lines, and the marks would no longer be under their words. */
 const underlinedColumnsMax = 100
 
-/**
- * Underlines the changed words when there are no colours. The line begins with a colon, so a value's line cannot
- * imitate it.
- */
+/** Underlines changed words when there are no colours. The leading colon keeps a value from imitating this line. */
 function underlined(parts: DiffLine['parts']): string {
   if (stringWidth(parts.map(({ text }) => text).join('')) > underlinedColumnsMax) {
     const words = parts.filter(({ isMarked }) => isMarked).map(({ text }) => text)

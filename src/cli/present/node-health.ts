@@ -32,9 +32,7 @@ export function identityLines(
   ]
 }
 
-/**
- * Replacing a minority loses nothing. If a majority was set back, a node that looks wrong may hold the last good copy.
- */
+/** Replacing a minority loses nothing. If a majority was set back, the remaining nodes may hold the only good copy. */
 function setBackLines(setBack: readonly string[], voters: readonly string[]): readonly string[] {
   const others = voters.filter((id) => !setBack.includes(id))
   if (others.length * 2 >= voters.length) {

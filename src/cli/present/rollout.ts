@@ -36,9 +36,7 @@ export function pendingRolloutText(rollout: EntryRollout, has: number): string {
     : `revision ${modRevision} is being rolled out: ${change}`
 }
 
-/**
- * Renders each stage and what blocks the next one. A rollout that has not started is shown by `reviewLines` instead.
- */
+/** Renders each stage and what blocks the next. `reviewLines` shows a rollout that has not started. */
 export function rolloutLines(
   { rollout, explanation }: Pick<ChangeView, 'rollout' | 'explanation'>,
   options: Options,

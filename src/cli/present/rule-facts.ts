@@ -3,10 +3,7 @@ import type { Group, Line, Rule } from '../../approval/index.js'
 
 export type RuleFact = readonly [name: string, text: string]
 
-/**
- * Describes every field of a rule that has an effect. Rules hold only ids, globs and durations, so nothing needs
- * escaping.
- */
+/** Describes every effective field of a rule. Rules hold only ids, globs and durations, so nothing needs escaping. */
 export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFact[] {
   const { propose, need, risk, veto, windows = [], bake, ratify, origins = [] } = rule
   const agents = propose?.agents === 'sponsored' ? ', and agents that they sponsor' : ''
