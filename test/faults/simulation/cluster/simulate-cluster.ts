@@ -461,12 +461,14 @@ class ClusterSimulation {
 }
 
 /**
- * A node that took its state from the only other live node signs nothing until a third confirms it
- * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md). The other node alone is not a majority.
+ * A node that took its state from one peer alone signs nothing until another member confirms it
+ * (docs/decisions/030-a-snapshot-is-not-taken-on-trust.md). Without such a member, the rest is no majority.
  */
 function canCertify(living: readonly Server[]): boolean {
-  const isLiving = (id: NodeId | null): boolean => living.some((server) => server.id === id)
-  return living.length > 2 || !living.some(({ disk }) => isLiving(disk.reliesOn))
+  return living.every(
+    ({ id, disk: { reliesOn } }) =>
+      reliesOn === null || living.some((other) => other.id !== id && other.id !== reliesOn),
+  )
 }
 
 /** Returns true if every leaf is certified, except that of the checkpoint itself. */
