@@ -2,6 +2,7 @@
  * Proves that a state map has a given record at a key, or none. The map is a sparse Merkle tree over the SHA-256 of the
  * record keys, with sixteen children per node (docs/audit.md#state-map).
  */
+import { isSameBytes } from '../base/bytes.js'
 import {
   encodeCanonical,
   fromHex,
@@ -11,7 +12,7 @@ import {
   toHex,
   type JsonObject,
 } from '../signing/index.js'
-import { hashBytes, isHash, isSameHash } from './merkle/hash.js'
+import { hashBytes, isHash } from './merkle/hash.js'
 
 /** One inner node on the path from the root to a key. */
 export interface MapLevel {
@@ -35,8 +36,8 @@ export function verifyPresence(
   { levels, found }: MapProof,
 ): boolean {
   const kh = keyHash(key)
-  if (found === undefined || !isHash(recordHash) || !isSameHash(found.keyHash, kh)) return false
-  if (!isSameHash(found.recordHash, recordHash)) return false
+  if (found === undefined || !isHash(recordHash) || !isSameBytes(found.keyHash, kh)) return false
+  if (!isSameBytes(found.recordHash, recordHash)) return false
   return leadsTo(root, kh, mapLeafHash(kh, recordHash), levels)
 }
 
@@ -44,13 +45,13 @@ export function verifyAbsence(root: Uint8Array, key: string, proof: MapProof): b
   const kh = keyHash(key)
   const { levels, found } = proof
   if (found === undefined) {
-    if (levels.length === 0) return isSameHash(root, emptyMapRoot())
+    if (levels.length === 0) return isSameBytes(root, emptyMapRoot())
     return leadsTo(root, kh, null, levels)
   }
   // The path ends at another key's leaf with the same prefix. The leaf's hash is computed here, because a supplied hash
   // could be that of an inner node with the key below it.
   const isLeaf = isHash(found.keyHash) && isHash(found.recordHash)
-  if (!isLeaf || isSameHash(found.keyHash, kh)) return false
+  if (!isLeaf || isSameBytes(found.keyHash, kh)) return false
   for (let depth = 0; depth < levels.length; depth += 1) {
     if (nibbleAt(found.keyHash, depth) !== nibbleAt(kh, depth)) return false
   }
@@ -77,7 +78,7 @@ function leadsTo(
     if (hash !== null) children.splice(childCount(level.bitmap & ((1 << taken) - 1)), 0, hash)
     hash = innerHash(Uint8Array.of(level.bitmap >> 8, level.bitmap & 0xff), ...children)
   }
-  return hash !== null && isSameHash(hash, root)
+  return hash !== null && isSameBytes(hash, root)
 }
 
 function isLevel({ bitmap, siblings }: MapLevel): boolean {

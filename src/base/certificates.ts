@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
+import { messageOf } from './errors.js'
 import { textIn } from './text.js'
 
 export interface CertificateSummary {
@@ -86,7 +87,7 @@ function read(pem: string): readonly X509Certificate[] | string {
   try {
     return certificatesIn(pem)
   } catch (thrown) {
-    return thrown instanceof Error ? thrown.message : String(thrown)
+    return messageOf(thrown)
   }
 }
 
@@ -235,7 +236,7 @@ export class ReloadingIdentity implements LiveIdentity {
       try {
         listener()
       } catch (thrown) {
-        const problem = thrown instanceof Error ? thrown.message : String(thrown)
+        const problem = messageOf(thrown)
         this.#options.log.warn({ problem }, 'a port keeps using the old certificate')
       }
     }
@@ -249,7 +250,7 @@ async function readIdentity(files: IdentityFiles): Promise<Identity | string> {
     const [certificate, key] = await Promise.all([read(files.certificate), read(files.key)])
     return { ca, certificate, key }
   } catch (thrown) {
-    return thrown instanceof Error ? thrown.message : String(thrown)
+    return messageOf(thrown)
   }
 }
 

@@ -1355,8 +1355,7 @@ export class CountersignError extends Error {
   /** Converts any thrown value. An unknown value becomes INTERNAL and is kept as the cause. */
   static from(thrown: unknown): CountersignError {
     if (thrown instanceof CountersignError) return thrown
-    const message = thrown instanceof Error ? thrown.message : String(thrown)
-    return new CountersignError('INTERNAL', message, { cause: thrown })
+    return new CountersignError('INTERNAL', messageOf(thrown), { cause: thrown })
   }
 
   static fromRefusal(refused: Refusal): CountersignError {
@@ -1366,4 +1365,19 @@ export class CountersignError extends Error {
       refused.details === undefined ? {} : { details: refused.details },
     )
   }
+}
+
+export function messageOf(thrown: unknown): string {
+  return thrown instanceof Error ? thrown.message : String(thrown)
+}
+
+/** Returns the message of the error's cause, if it has one. `fetch` throws a generic error and puts the reason there. */
+export function causeMessageOf(thrown: unknown): string {
+  return messageOf(thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown)
+}
+
+/** Returns the code of an error from Node.js, such as `ENOENT`. */
+export function systemCodeOf(thrown: unknown): string | undefined {
+  const code: unknown = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined
+  return typeof code === 'string' ? code : undefined
 }

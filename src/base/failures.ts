@@ -1,5 +1,5 @@
 /** Errors about what the user typed or supplied. `next` is the line that tells the user what to do. */
-import { CountersignError, errorTable } from './errors.js'
+import { CountersignError, errorTable, messageOf } from './errors.js'
 
 export function usage(message: string, next?: string): CountersignError {
   return new CountersignError('USAGE', message, withNext(next))
@@ -22,8 +22,7 @@ export function toExitCode(error: CountersignError): number {
 }
 
 export function readFailure(file: string, error: unknown): CountersignError {
-  const reason = error instanceof Error ? error.message : String(error)
-  return new CountersignError('INPUT_INVALID', `${file} cannot be read: ${reason}`, {
+  return new CountersignError('INPUT_INVALID', `${file} cannot be read: ${messageOf(error)}`, {
     cause: error,
     details: { next: 'Check the path and the permissions.' },
   })

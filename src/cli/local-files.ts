@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { access, readFile, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, systemCodeOf } from '../base/errors.js'
 import { decodeText, textIn } from '../base/text.js'
 import type { Signer } from '../signing/index.js'
 import {
@@ -23,7 +23,7 @@ export async function readClusterFolder(
 ): Promise<ClusterDirectory> {
   const isMissing = await access(path.join(directory, 'cluster.json')).then(
     () => false,
-    (error: unknown) => (error as NodeJS.ErrnoException).code === 'ENOENT',
+    (error: unknown) => systemCodeOf(error) === 'ENOENT',
   )
   if (!isMissing) return readClusterDirectory(directory)
   const above = folderAbove(environment.workingDirectory)
@@ -110,7 +110,7 @@ export async function readKey(
   next?: string,
 ): Promise<Signer> {
   const bytes = await readFile(source.file).catch((error: unknown) => {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw readFailure(source.file, error)
+    if (systemCodeOf(error) !== 'ENOENT') throw readFailure(source.file, error)
     const details = next === undefined ? {} : { details: { next } }
     throw new CountersignError('KEY_FILE', `There is no key file ${source.file}.`, details)
   })

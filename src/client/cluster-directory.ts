@@ -10,7 +10,7 @@ import {
   type Genesis,
 } from '../approval/index.js'
 import { certificatesIn } from '../base/certificates.js'
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, systemCodeOf } from '../base/errors.js'
 import { jsonBytes, textIn } from '../base/text.js'
 import { badInput, readFailure } from '../base/failures.js'
 
@@ -57,7 +57,7 @@ export async function readClusterDirectory(directory: string): Promise<ClusterDi
   try {
     text = textIn(await readFile(file))
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw readFailure(file, error)
+    if (systemCodeOf(error) !== 'ENOENT') throw readFailure(file, error)
     throw badInput(
       `There are no cluster files in ${directory}.`,
       'Point --dir at them, or create an example cluster with `countersign init --example`.',

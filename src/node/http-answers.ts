@@ -1,4 +1,3 @@
-
 /** Returns null if the body exceeds `bytesMax`. */
 export async function readBounded(response: Response, bytesMax: number): Promise<string | null> {
   const parts: Uint8Array[] = []
@@ -9,10 +8,4 @@ export async function readBounded(response: Response, bytesMax: number): Promise
     parts.push(part)
   }
   return Buffer.concat(parts).toString()
-}
-
-/** `fetch` throws a generic error and puts the reason in its `cause`. */
-export function reasonOf(thrown: unknown): string {
-  const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
-  return inner instanceof Error ? inner.message : String(inner)
 }

@@ -24,6 +24,7 @@ import {
   X509CertificateGenerator,
 } from '@peculiar/x509'
 import { certificatesIn } from '../base/certificates.js'
+import { systemCodeOf } from '../base/errors.js'
 import { textIn } from '../base/text.js'
 import { badInput, readFailure } from '../base/failures.js'
 import type { ClusterDirectory } from '../client/index.js'
@@ -211,7 +212,7 @@ export async function authorityOf(cluster: ClusterDirectory, keyFile: string): P
   const privateKey = await readFile(keyFile)
     .then(textIn)
     .catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw readFailure(keyFile, error)
+      if (systemCodeOf(error) !== 'ENOENT') throw readFailure(keyFile, error)
       throw badInput(
         `The CA's private key was not found at ${keyFile}.`,
         'Get it from your offline storage and add --ca-key <file>.',

@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from 'node:tls'
 import { splitAddress } from '../base/address.js'
 import { certificatesIn, summaryOf } from '../base/certificates.js'
+import { systemCodeOf } from '../base/errors.js'
 import { textIn } from '../base/text.js'
 import { readFailure } from '../base/failures.js'
 import type { ClusterNode, StatusView } from '../client/index.js'
@@ -104,7 +105,7 @@ export async function certificateFilesIn(folder: string): Promise<CertificateFil
   const text = await readFile(file)
     .then(textIn)
     .catch((error: unknown) => {
-      if (['ENOENT', 'ENOTDIR'].includes(String((error as NodeJS.ErrnoException).code))) return null
+      if (['ENOENT', 'ENOTDIR'].includes(String(systemCodeOf(error)))) return null
       throw readFailure(file, error)
     })
   if (text === null) return null

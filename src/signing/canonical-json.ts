@@ -5,6 +5,7 @@
  * Decoding parses, encodes again and compares. JSON.parse alone keeps the last of two duplicate names, rounds
  * 9007199254740993, and reads `-0` as -0 and `1e400` as Infinity. The comparison catches all of these.
  */
+import { isSameBytes } from '../base/bytes.js'
 import { CountersignError, refusal, type Refusal } from '../base/errors.js'
 import { writeCanonical } from './canonical-writer.js'
 import type { Json } from './json.js'
@@ -42,7 +43,7 @@ export function decodeCanonical(bytes: Uint8Array, options: CanonicalOptions = {
   if (value === undefined) return refused('NON_CANONICAL', 'the bytes are not JSON in UTF-8')
   try {
     const again = writeCanonical(value, options.depthMax ?? documentDepthMax)
-    if (isSame(again, bytes)) return { kind: 'ok', value }
+    if (isSameBytes(again, bytes)) return { kind: 'ok', value }
   } catch (thrown) {
     if (!(thrown instanceof CountersignError)) throw thrown
     return { kind: 'refused', refusal: refusal(thrown.code, thrown.message) }
@@ -64,12 +65,6 @@ function parse(bytes: Uint8Array): Json | undefined {
   } catch {
     return undefined
   }
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
-  return true
 }
 
 function refused(code: 'NON_CANONICAL', message: string): Decoded {

@@ -60,3 +60,8 @@ export function shortCode(digestHex: string): string {
   }
   return code
 }
+
+/** Returns the SHA-256 of the text's UTF-8 bytes, in hex. */
+export function sha256OfText(text: string): string {
+  return sha256Hex(new TextEncoder().encode(text))
+}

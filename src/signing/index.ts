@@ -63,7 +63,7 @@ export {
 } from './canonical-json.js'
 export { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
 export { verifyText } from './recent-signatures.js'
-export { sha256, sha256Hex, sha256Into, sha256Latin1, shortCode } from './hash.js'
+export { sha256, sha256Hex, sha256Into, sha256Latin1, sha256OfText, shortCode } from './hash.js'
 export {
   decodeVerifierKey,
   ed25519NoteVerifier,

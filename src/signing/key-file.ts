@@ -12,7 +12,7 @@ import {
 } from 'node:crypto'
 import { constants } from 'node:fs'
 import { open, type FileHandle } from 'node:fs/promises'
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, systemCodeOf } from '../base/errors.js'
 import { textIn } from '../base/text.js'
 import type { Signer } from './envelope.js'
 import { keyIdOf } from './verify.js'
@@ -70,7 +70,7 @@ export async function writeKeyFile(
     await file.writeFile(pem)
     await file.sync()
   } catch (cause) {
-    const exists = codeOf(cause) === 'EEXIST'
+    const exists = systemCodeOf(cause) === 'EEXIST'
     throw keyFile(path, exists ? 'it already exists' : 'it cannot be written', cause)
   } finally {
     await file?.close()
@@ -111,7 +111,7 @@ async function readPrivate(path: string): Promise<string> {
     return textIn(await file.readFile())
   } catch (cause) {
     if (cause instanceof CountersignError) throw cause
-    const missing = codeOf(cause) === 'ENOENT'
+    const missing = systemCodeOf(cause) === 'ENOENT'
     throw keyFile(path, missing ? 'there is no such file' : 'it cannot be read', cause)
   } finally {
     await file?.close()
@@ -191,8 +191,4 @@ function signerOf(privateKey: KeyObject): Signer {
 
 function keyFile(path: string, why: string, cause?: unknown): CountersignError {
   return new CountersignError('KEY_FILE', `key file ${path}: ${why}`, { cause, details: { path } })
-}
-
-function codeOf(thrown: unknown): unknown {
-  return thrown instanceof Error && 'code' in thrown ? thrown.code : undefined
 }

@@ -6,7 +6,7 @@
 import { hasFeature, type Seen } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import { machineText } from '../base/refusals/machine-texts.js'
-import { isWebAuthn, sha256Hex, toHex } from '../signing/index.js'
+import { isWebAuthn, sha256Hex, sha256OfText, toHex } from '../signing/index.js'
 import type { Admitted } from './admit.js'
 import type { ApplyContext } from './apply-context.js'
 import { rootIn } from './audit/leaves.js'
@@ -19,7 +19,7 @@ const genesisHead: Seen = { size: 0, root: sha256Hex() }
 export function newChallenge({ state, index }: ApplyContext): Seen | undefined {
   if (!hasFeature(state.governance, 'safeguards')) return undefined
   const text = `${toHex(rootIn(state.tree))} ${index} ${state.logTime}`
-  return { size: index, root: sha256Hex(new TextEncoder().encode(text)) }
+  return { size: index, root: sha256OfText(text) }
 }
 
 export function checkSeen(state: State, { message, key }: Admitted): Refusal | null {

@@ -7,7 +7,7 @@
  */
 import { readSync, writeSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, unlink, type FileHandle } from 'node:fs/promises'
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, systemCodeOf } from '../base/errors.js'
 
 export interface OpenFile {
   write(bytes: Uint8Array, position: number): Promise<void>
@@ -67,8 +67,7 @@ export const systemFiles: Files = {
   },
 }
 
-const isMissing = (thrown: unknown): boolean =>
-  thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT'
+const isMissing = (thrown: unknown): boolean => systemCodeOf(thrown) === 'ENOENT'
 
 /** Creates world-readable files, for a static file server that runs as another user. */
 export const publicFiles: Files = {

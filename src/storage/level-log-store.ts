@@ -13,7 +13,7 @@
  * Writing every commit index would double the syncs. The cost of deferring it is that after all nodes crash at once,
  * reads wait until the new leader has committed its no-op.
  */
-import { CountersignError } from '../base/errors.js'
+import { CountersignError, systemCodeOf } from '../base/errors.js'
 import { invariant } from '../base/invariant.js'
 import type { Entry, LogIndex, Term } from '../raft/index.js'
 import { nextTurn, operationsAtOnce, type BatchOperation, type BinaryLevel } from './disk.js'
@@ -366,7 +366,7 @@ async function openExisting(path: string, files: Files): Promise<OpenFile> {
   try {
     return await files.open(path, 'update')
   } catch (thrown) {
-    if (thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT') {
+    if (systemCodeOf(thrown) === 'ENOENT') {
       throw guardLost(path, 'is missing')
     }
     throw openFailure(path, thrown)

@@ -2,6 +2,7 @@
  * Checks that a state received from another node is the one that the cluster certified. The state contains its audit
  * tree's root and its own root, and a node with the log proves both against the latest checkpoint.
  */
+import { isSameBytes } from '../../base/bytes.js'
 import {
   malformed,
   parseNote,
@@ -12,7 +13,7 @@ import {
   type Parsed,
 } from '../../signing/index.js'
 import { decodeLeaf, type LeafFields } from '../leaf.js'
-import { isSameHash, leafHash, type HashReader } from '../merkle/hash.js'
+import { leafHash, type HashReader } from '../merkle/hash.js'
 import type { SizedTree } from '../merkle/tree-by-proofs.js'
 import { proveConsistency, rangeRoot } from '../merkle/tree.js'
 import { isConsistent, isIncluded } from '../merkle/verify.js'
@@ -73,7 +74,7 @@ export function checkTree(
   evidence: TreeEvidence,
   known: ((size: number) => KnownSigners) | null,
 ): TreeVerdict {
-  if (!isSameHash(evidence.root, stated.root))
+  if (!isSameBytes(evidence.root, stated.root))
     return refused('the log has a different tree of that size')
   const leaf = readLast(stated, evidence.last)
   if (leaf.kind === 'refused') return leaf
@@ -160,11 +161,11 @@ export type Growth = 'same' | 'grown' | 'smaller' | 'other-root' | 'other-histor
  */
 export function checkGrowth(before: SizedTree, now: SizedTree, read: HashReader): Growth {
   if (now.size < before.size) return 'smaller'
-  if (now.size === before.size) return isSameHash(now.root, before.root) ? 'same' : 'other-root'
+  if (now.size === before.size) return isSameBytes(now.root, before.root) ? 'same' : 'other-root'
   const path = proveConsistency(before.size, now.size, read)
   const firstRoot = rangeRoot(0n, before.size, read)
   const sizes = { first: before.size, second: now.size }
   // Only the true root of the tree's first leaves can lead to its signed root.
   if (!isConsistent({ ...sizes, firstRoot, secondRoot: now.root, path })) return 'unproven'
-  return isSameHash(firstRoot, before.root) ? 'grown' : 'other-history'
+  return isSameBytes(firstRoot, before.root) ? 'grown' : 'other-history'
 }

@@ -142,3 +142,8 @@ export function parseHashLines(lines: readonly string[]): readonly Uint8Array[] 
   }
   return hashes
 }
+
+/** Returns the key name under which a node cosigns checkpoints. */
+export function cosignerName(origin: string, node: string): string {
+  return `${origin}/node/${node}`
+}

@@ -3,6 +3,7 @@
  * response and a new state. The caller must handle one request at a time, and must sync the new state before it sends
  * the response.
  */
+import { isSameBytes } from '../../base/bytes.js'
 import {
   ed25519NoteVerifier,
   malformed,
@@ -18,7 +19,7 @@ import {
   type VerifierKey,
 } from '../../signing/index.js'
 import { consistencyPathMax } from '../limits.js'
-import { emptyRoot, isSameHash } from '../merkle/hash.js'
+import { emptyRoot } from '../merkle/hash.js'
 import { isConsistent } from '../merkle/verify.js'
 import {
   cosign,
@@ -102,7 +103,7 @@ export function answerSubmission(
   if (old > size) return refused(400, 'the old size is larger than the checkpoint')
   const latest = stored?.size ?? 0n
   if (old !== latest) return { status: 409, body: `${latest}\n`, next: null }
-  if (size === 0n && !isSameHash(root, emptyRoot())) {
+  if (size === 0n && !isSameBytes(root, emptyRoot())) {
     return refused(422, 'the root is not that of an empty tree')
   }
   if (!continues(old, stored?.root ?? emptyRoot(), checkpoint, path)) {

@@ -32,13 +32,6 @@ export function concatenated(hashes: readonly Uint8Array[]): Uint8Array {
   return bytes
 }
 
-/** Not constant-time, which is fine for public hashes. */
-export function isSameHash(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false
-  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
-  return true
-}
-
 export function isUint64(value: bigint): boolean {
   return value >= 0n && value <= uint64Max
 }

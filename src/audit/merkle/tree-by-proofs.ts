@@ -2,8 +2,9 @@
  * A Merkle tree known only through consistency proofs between successive sizes, without its leaves. These are enough to
  * prove consistency between any two of those sizes. Sizes that are not marked as kept are dropped after a while.
  */
+import { isSameBytes } from '../../base/bytes.js'
 import { invariant } from '../../base/invariant.js'
-import { isSameHash, nodeHash } from './hash.js'
+import { nodeHash } from './hash.js'
 import { consistencyRanges, splitOf, type LeafRange } from './tree.js'
 import { isConsistent } from './verify.js'
 
@@ -132,7 +133,7 @@ export class TreeByProofs {
 }
 
 function isOneHistory(first: SizedTree, second: SizedTree, path: readonly Uint8Array[]): boolean {
-  if (first.size === second.size) return isSameHash(first.root, second.root)
+  if (first.size === second.size) return isSameBytes(first.root, second.root)
   return isConsistent({
     first: first.size,
     second: second.size,

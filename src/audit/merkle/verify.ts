@@ -2,8 +2,9 @@
  * Verifies Merkle proofs with two independent verifiers. One follows RFC 9162 step by step, and the other computes the
  * shape that the proof must have. A proof is valid only if both accept it.
  */
+import { isSameBytes } from '../../base/bytes.js'
 import { consistencyPathMax, inclusionPathMax } from '../limits.js'
-import { bitLength, isHash, isSameHash, isUint64, nodeHash, onesOf } from './hash.js'
+import { bitLength, isHash, isUint64, nodeHash, onesOf } from './hash.js'
 
 export interface InclusionProof {
   readonly index: bigint
@@ -56,14 +57,14 @@ export const verifyInclusion: VerifyInclusion = (proof) => {
     fn >>= 1n
     sn >>= 1n
   }
-  return sn === 0n && isSameHash(r, root)
+  return sn === 0n && isSameBytes(r, root)
 }
 
 /** Follows RFC 9162, 2.1.4.2. False for malformed input, and for `first` = 0, which the witness handles itself. */
 export const verifyConsistency: VerifyConsistency = (proof) => {
   const { first, second, firstRoot, secondRoot } = proof
   if (!isWellFormedConsistency(proof)) return false
-  if (first === second) return proof.path.length === 0 && isSameHash(firstRoot, secondRoot)
+  if (first === second) return proof.path.length === 0 && isSameBytes(firstRoot, secondRoot)
   if (proof.path.length === 0) return false
   const [seed, ...path] = isPowerOfTwo(first) ? [firstRoot, ...proof.path] : proof.path
   let fn = first - 1n
@@ -89,7 +90,7 @@ export const verifyConsistency: VerifyConsistency = (proof) => {
     fn >>= 1n
     sn >>= 1n
   }
-  return sn === 0n && isSameHash(fr, firstRoot) && isSameHash(sr, secondRoot)
+  return sn === 0n && isSameBytes(fr, firstRoot) && isSameBytes(sr, secondRoot)
 }
 
 /** Checks sizes, lengths and bounds before anything is hashed. */
@@ -129,13 +130,13 @@ export const verifyInclusionByShape: VerifyInclusion = (proof) => {
   const { inner, border } = shapeOf(index, size)
   if (path.length !== inner + border) return false
   const inside = foldInner(proof.leafHash, path.slice(0, inner), index)
-  return isSameHash(foldBorder(inside, path.slice(inner)), proof.root)
+  return isSameBytes(foldBorder(inside, path.slice(inner)), proof.root)
 }
 
 export const verifyConsistencyByShape: VerifyConsistency = (proof) => {
   if (!isWellFormedConsistency(proof)) return false
   const { first, second, firstRoot, secondRoot, path } = proof
-  if (first === second) return path.length === 0 && isSameHash(firstRoot, secondRoot)
+  if (first === second) return path.length === 0 && isSameBytes(firstRoot, secondRoot)
   // The largest perfect subtree at the end of the first tree: the proof starts from its root.
   const level = trailingZeros(first)
   const isPerfect = first === 1n << BigInt(level)
@@ -149,7 +150,7 @@ export const verifyConsistencyByShape: VerifyConsistency = (proof) => {
   const [inside, border] = [rest.slice(0, inner), rest.slice(inner)]
   const older = foldBorder(foldLeftSiblings(seed, inside, at), border)
   const newer = foldBorder(foldInner(seed, inside, at), border)
-  return isSameHash(older, firstRoot) && isSameHash(newer, secondRoot)
+  return isSameBytes(older, firstRoot) && isSameBytes(newer, secondRoot)
 }
 
 function shapeOf(index: bigint, size: bigint): { inner: number; border: number } {

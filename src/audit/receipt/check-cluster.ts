@@ -19,7 +19,13 @@ import {
   type NoteKeyType,
   type Parsed,
 } from '../../signing/index.js'
-import { isQuorum, shortOrigin, type SeenCosignature, type TrustPolicy } from '../index.js'
+import {
+  cosignerName,
+  isQuorum,
+  shortOrigin,
+  type SeenCosignature,
+  type TrustPolicy,
+} from '../index.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
 import { LastCheck } from './last-check.js'
 import {
@@ -189,10 +195,6 @@ function namesOf(policy: TrustPolicy, isMeant: (keyName: string) => boolean): re
 
 function isNode(keyName: string, origin: string): boolean {
   return keyName.startsWith(cosignerName(origin, ''))
-}
-
-function cosignerName(origin: string, node: string): string {
-  return `${origin}/node/${node}`
 }
 
 function keyOf(name: string, type: NoteKeyType, spki: string) {

@@ -14,7 +14,12 @@ import {
   type Id,
   type Op,
 } from '../../approval/index.js'
-import { encodeCanonical, detachedDigest, messageDigest, sha256Hex } from '../../signing/index.js'
+import {
+  encodeCanonical,
+  detachedDigest,
+  messageDigest,
+  sha256OfText,
+} from '../../signing/index.js'
 import type { Cluster, Trust } from './check-cluster.js'
 import type { ProvenContent, ProvenRollback } from './check-content.js'
 import { bad, good, missing, type ReceiptFinding } from './finding.js'
@@ -105,7 +110,7 @@ const knownStatesMax = 64
 function stateAfter(steps: readonly LineageStep[], cluster: Cluster): LineageState {
   const known = knownStates.get(cluster.genesis) ?? new Map<string, LineageState>()
   knownStates.set(cluster.genesis, known)
-  const name = sha256Hex(new TextEncoder().encode(JSON.stringify(steps.map(stepJson))))
+  const name = sha256OfText(JSON.stringify(steps.map(stepJson)))
   let state = known.get(name)
   if (state === undefined) {
     state = LineageState.of(cluster.genesis)

@@ -2,7 +2,7 @@ import { access, constants, stat, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
 import type { ProvenLevel, Trust } from '../../audit/receipt/index.js'
-import type { CountersignError } from '../../base/errors.js'
+import { messageOf, type CountersignError } from '../../base/errors.js'
 import {
   deploymentValue,
   readDeploymentValue,
@@ -198,6 +198,8 @@ async function refuseUnwritable(file: string, artifact: string): Promise<void> {
 }
 
 function unwritable(file: string, thrown: unknown): CountersignError {
-  const why = thrown instanceof Error ? thrown.message : String(thrown)
-  return badInput(`${file} cannot be written: ${why}`, 'Name another file with --receipt.')
+  return badInput(
+    `${file} cannot be written: ${messageOf(thrown)}`,
+    'Name another file with --receipt.',
+  )
 }

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
+import { systemCodeOf } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
@@ -120,7 +121,7 @@ async function writeDraft(file: string, text: string): Promise<void> {
   try {
     await writeFile(file, text, { flag: 'wx' })
   } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code !== 'EEXIST') throw thrown
+    if (systemCodeOf(thrown) !== 'EEXIST') throw thrown
     throw badInput(`${file} already exists.`, 'Choose another file name, or delete the file.')
   }
 }

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
+import { systemCodeOf } from '../../base/errors.js'
 import { generateIdentity, readCurrent } from '../../client/index.js'
 import type { JsonObject } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
@@ -53,7 +54,7 @@ async function writeNew(file: string, text: string): Promise<void> {
   try {
     await writeFile(file, text, { mode: 0o600, flag: 'wx' })
   } catch (thrown) {
-    const isThere = thrown instanceof Error && 'code' in thrown && thrown.code === 'EEXIST'
+    const isThere = systemCodeOf(thrown) === 'EEXIST'
     if (!isThere) throw thrown
     throw badInput(`${file} already exists.`, 'Choose another file with --out.')
   }

@@ -9,7 +9,6 @@ import {
   decodeLeaf,
   emptyFrontier,
   hashBytes,
-  isSameHash,
   leafHash,
   rootOf,
   shortOrigin,
@@ -18,6 +17,7 @@ import {
   type ExportFormat,
   type LineBefore,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { linesOf } from '../../base/text.js'
 import { toHex } from '../../signing/index.js'
@@ -72,7 +72,7 @@ export async function* exportedLeaves(
     }
     if (leaves.length > 0) yield leaves
   }
-  if (frontier.size === size && isSameHash(rootOf(frontier), root)) return
+  if (frontier.size === size && isSameBytes(rootOf(frontier), root)) return
   throw new CountersignError(
     'CHECKPOINT_INVALID',
     `The leaves of ${shortOrigin(origin)} do not match the signed root. Do not trust this export.`,

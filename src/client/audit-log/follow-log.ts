@@ -8,16 +8,16 @@
  */
 import {
   hashIn,
-  isSameHash,
   shortOrigin,
   tileAt,
   tileWidthMax,
   type Tile,
   type TrustPolicy,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { renderNote, sha256Hex, toHex, type Parsed } from '../../signing/index.js'
+import { renderNote, sha256OfText, toHex, type Parsed } from '../../signing/index.js'
 import type { LogMirror, SignedCheckpoint, TileStore } from '../../storage/index.js'
 import { accepted, checkpointIn } from './checkpoint.js'
 import { attemptsMax, backoffMs, bundlesAheadMax } from './limits.js'
@@ -112,12 +112,12 @@ async function compare(options: FollowOptions, seen: SignedCheckpoint): Promise<
   const { mirror } = options
   const { held, pending } = mirror
   const { size, root } = seen.checkpoint
-  if (pending?.checkpoint.size === size && !isSameHash(pending.checkpoint.root, root)) {
+  if (pending?.checkpoint.size === size && !isSameBytes(pending.checkpoint.root, root)) {
     throw await alarm(options, otherRoot(pending, seen))
   }
   if (held === null || size > held.checkpoint.size) return
   const known = await rootAt({ ...held, directory: mirror.directory, tiles: mirror.tiles }, size)
-  if (isSameHash(known, root)) return
+  if (isSameBytes(known, root)) return
   if (size === held.checkpoint.size) throw await alarm(options, otherRoot(held, seen))
   throw await alarm(options, {
     kind: 'split-view',
@@ -187,12 +187,12 @@ async function fill(
     const stop = Number((pending?.checkpoint.size ?? 0n) - store.head.size)
     if (pending !== null && stop > 0 && stop <= fresh.length) {
       await store.append(fresh.splice(0, stop))
-      doesPendingFit = isSameHash(store.head.root, pending.checkpoint.root)
+      doesPendingFit = isSameBytes(store.head.root, pending.checkpoint.root)
     }
     await store.append(fresh)
     options.onFetched(store.head.size, size)
   }
-  if (!isSameHash(store.head.root, root)) {
+  if (!isSameBytes(store.head.root, root)) {
     return entriesMismatch(
       `the entries do not match the signed root (they hash to ${shortId(toHex(store.head.root))})`,
     )
@@ -206,10 +206,6 @@ async function fill(
 
 function entriesMismatch(found: string): Mismatch {
   return { kind: 'entries', found }
-}
-
-function isSameBytes(a: Uint8Array, b: Uint8Array | undefined): boolean {
-  return b !== undefined && Buffer.compare(a, b) === 0
 }
 
 interface FetchedBundle {
@@ -304,7 +300,7 @@ async function keepEvidence(
     seen: checkpointJson(seen),
   }
   const notes = JSON.stringify([before?.note.text, seen.note.text])
-  const digest = sha256Hex(new TextEncoder().encode(notes)).slice(0, 16)
+  const digest = sha256OfText(notes).slice(0, 16)
   return mirror.keepEvidence(`${kind}-${digest}.json`, `${JSON.stringify(evidence, null, 2)}\n`)
 }
 

@@ -13,7 +13,7 @@ import {
   type Tile,
 } from '../../audit/index.js'
 import { definedFields } from '../../base/defined-fields.js'
-import { CountersignError } from '../../base/errors.js'
+import { causeMessageOf, CountersignError } from '../../base/errors.js'
 import { version } from '../../base/version.js'
 import { withTimeout } from '../../base/with-timeout.js'
 import { detachedDigest, malformed, noteBytesMax, type Parsed } from '../../signing/index.js'
@@ -216,8 +216,7 @@ function failureOf(where: string, thrown: unknown): CountersignError {
     return unavailable(where, 'the request timed out', thrown)
   }
   // fetch throws "fetch failed" and puts the real error in `cause`.
-  const inner = thrown instanceof Error && thrown.cause instanceof Error ? thrown.cause : thrown
-  return unavailable(where, inner instanceof Error ? inner.message : String(inner), thrown)
+  return unavailable(where, causeMessageOf(thrown), thrown)
 }
 
 function unavailable(where: string, why: string, cause?: unknown): CountersignError {

@@ -2,7 +2,7 @@
 import { decodeGenesis, type Genesis } from '../../approval/index.js'
 import {
   cosignatureVerifier,
-  isSameHash,
+  cosignerName,
   parseCheckpoint,
   shortOrigin,
   type Finding,
@@ -11,6 +11,7 @@ import {
   type TrustPolicy,
   type Verdict,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   decodePublicKey,
@@ -96,7 +97,7 @@ export function checkDivergence(bytes: Uint8Array, genesisBytes: Uint8Array): Di
     say('node', 'undecided', why)
   } else {
     const ours = checkNote(own, origin, [verifier])
-    const isSame = isSameHash(ours.checkpoint.root, theirs.checkpoint.root)
+    const isSame = isSameBytes(ours.checkpoint.root, theirs.checkpoint.root)
     if (ours.why !== null || ours.signers === 0) say('node', 'invalid', `${node} has not signed it`)
     else if (isSame || ours.checkpoint.size !== theirs.checkpoint.size) {
       say('node', 'invalid', 'the two trees do not contradict each other')
@@ -132,7 +133,7 @@ function cosignersOf(genesis: Genesis, origin: string): ReadonlyMap<string, Note
   for (const { id, role, cosignerKey } of genesis.nodes) {
     const decoded = decodePublicKey(cosignerKey)
     if (role !== 'voter' || decoded.kind === 'refused') continue
-    const name = `${origin}/node/${id}`
+    const name = cosignerName(origin, id)
     const key = verifierKey(name, noteKeyTypes.cosignature, decoded.publicKey)
     verifiers.set(id, cosignatureVerifier(key))
   }

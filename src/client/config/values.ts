@@ -2,7 +2,7 @@
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { beginningOf } from '../../approval/index.js'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { canonicalText, sha256Hex, type Json } from '../../signing/index.js'
 import { valueOf, type WatchEvent } from '../index.js'
 import { cacheCharactersMax } from './limits.js'
@@ -112,7 +112,7 @@ export class CacheFile {
   /** Returns null if the file is missing, damaged or belongs to another configuration. Throws CACHE_FAILED. */
   async read(): Promise<CachedValues | null> {
     const text = await readFile(this.#file, 'utf8').catch((thrown: unknown) => {
-      if (thrown instanceof Error && 'code' in thrown && thrown.code === 'ENOENT') return ''
+      if (systemCodeOf(thrown) === 'ENOENT') return ''
       throw this.#failed('read', thrown)
     })
     const end = text.indexOf('\n')
@@ -155,8 +155,7 @@ export class CacheFile {
   }
 
   #failed(done: 'read' | 'written', thrown: unknown): CountersignError {
-    const reason = thrown instanceof Error ? thrown.message : String(thrown)
-    const message = `${this.#file} cannot be ${done}: ${reason}`
+    const message = `${this.#file} cannot be ${done}: ${messageOf(thrown)}`
     return new CountersignError('CACHE_FAILED', message, { cause: thrown })
   }
 }

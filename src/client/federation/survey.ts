@@ -9,7 +9,7 @@ import {
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { readCurrent, type CountersignClient } from '../index.js'
-import { sha256Hex } from '../../signing/index.js'
+import { sha256OfText } from '../../signing/index.js'
 import type { ChangeSummary } from '../../state-machine/index.js'
 import { badInput } from '../../base/failures.js'
 
@@ -92,7 +92,7 @@ async function proposalsOf(
   let last: ChangeSummary | undefined
   for (let attempt = 0; ; attempt += 1) {
     const text = `${clusterId} ${changeId} ${purpose} ${attempt}`
-    const nextId = sha256Hex(new TextEncoder().encode(text)).slice(0, 32)
+    const nextId = sha256OfText(text).slice(0, 32)
     const change = await changeAt(here, nextId)
     if (change === undefined || attempt === proposalsMax) return { nextId, ...(last && { last }) }
     last = change

@@ -9,7 +9,7 @@ import { isOpen, openStates } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { diffOps, openRevision, type CountersignClient, type OpenedRevision } from '../index.js'
-import { canonicalText, sha256Hex } from '../../signing/index.js'
+import { canonicalText, sha256OfText } from '../../signing/index.js'
 import type { ChangeView, DiffView } from '../../state-machine/index.js'
 import { contentLine } from '../review/index.js'
 
@@ -150,5 +150,5 @@ function idOf(content: string, { below, source }: ImportOrigin, time: number): s
 }
 
 function digest(value: Parameters<typeof canonicalText>[0]): string {
-  return sha256Hex(new TextEncoder().encode(canonicalText(value)))
+  return sha256OfText(canonicalText(value))
 }

@@ -5,6 +5,7 @@
 import type { Stats } from 'node:fs'
 import { lstat, readdir, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'
+import { systemCodeOf } from '../../base/errors.js'
 import { badInput, readFailure } from '../../base/failures.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { escapeLine } from '../review/index.js'
@@ -89,7 +90,7 @@ async function statOf(file: string): Promise<Stats | null> {
     return await stat(file)
   } catch (error) {
     const link = await lstat(file).catch(() => null)
-    const code = (error as NodeJS.ErrnoException).code ?? ''
+    const code = systemCodeOf(error) ?? ''
     if (link?.isSymbolicLink() === true && ['ENOENT', 'ENOTDIR', 'ELOOP'].includes(code)) {
       return null
     }

@@ -6,7 +6,7 @@ import {
   type ProposeBody,
 } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { canonicalText, compareCodeUnits, sha256Hex, type Json } from '../../signing/index.js'
+import { canonicalText, compareCodeUnits, sha256OfText, type Json } from '../../signing/index.js'
 import type { EntryContent } from '../../state-machine/index.js'
 import { escapeJson, escapeLine } from './escape.js'
 
@@ -82,7 +82,7 @@ export function contentLine(content: WrittenContent): string {
 /** Like `contentLine`, with a fingerprint that tells two sealed values for the same readers apart. */
 export function exactLine(content: WrittenContent): string {
   if (content.kind !== 'sealed') return contentLine(content)
-  const fingerprint = sha256Hex(new TextEncoder().encode(meaningOf(content)))
+  const fingerprint = sha256OfText(meaningOf(content))
   return `${contentLine(content)} #${fingerprint.slice(0, 16)}`
 }
 

@@ -1,6 +1,6 @@
 /** Texts for signed fields of a proposal, shared by the terminal and the page. All are safe to print. */
 import type { Op, ProposeBody } from '../../approval/index.js'
-import { sha256Hex } from '../../signing/index.js'
+import { sha256OfText } from '../../signing/index.js'
 import { escapeLine } from './escape.js'
 
 /** Nodes cannot verify who started a job. They only prevent the named people from approving. */
@@ -18,7 +18,7 @@ export function sealedTexts({ ops, rollback }: ProposeBody): readonly string[] {
     list.flatMap((op) => {
       if (!('sealed' in op)) return []
       const { ciphertext, keyReference } = op.sealed
-      const digest = sha256Hex(new TextEncoder().encode(ciphertext)).slice(0, 16)
+      const digest = sha256OfText(ciphertext).slice(0, 16)
       return `${escapeLine(op.path)}${where}: ciphertext ${digest}, key ${escapeLine(keyReference)}`
     })
   return [...textsOf(ops, ''), ...textsOf(rollback?.ops ?? [], ' in the rollback plan')]

@@ -3,7 +3,6 @@
  * cannot move the edge to a different history or back to an older one.
  */
 import {
-  isSameHash,
   checkCheckpoint,
   parseCheckpoint,
   TreeByProofs,
@@ -13,6 +12,7 @@ import {
   type TreeStep,
   type TrustPolicy,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { parseNote, renderNote, type Note } from '../../signing/index.js'
 import { passingSizesMax } from './limits.js'
@@ -58,7 +58,7 @@ export class KnownLog {
     const tip = this.#tip
     const { tree } = seen
     const known = this.#tree.rootAt(tree.size)
-    if (known !== null && !isSameHash(known, tree.root)) {
+    if (known !== null && !isSameBytes(known, tree.root)) {
       throw contradiction('other-root', tip, seen, 'two different logs of this size were signed')
     }
     if (tip !== null && tree.size < tip.tree.size && !isKept) {

@@ -6,10 +6,11 @@
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
+import { systemCodeOf } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
-import { codeOf, placeFile, writeFailure } from './place-file.js'
+import { placeFile, writeFailure } from './place-file.js'
 
 export interface Configuration {
   readonly revision: number
@@ -60,7 +61,7 @@ export class Memory {
     try {
       text = await readFile(file, 'utf8')
     } catch (thrown) {
-      if (codeOf(thrown) === 'ENOENT') return new Memory(file, nothing, null)
+      if (systemCodeOf(thrown) === 'ENOENT') return new Memory(file, nothing, null)
       return new Memory(file, nothing, await setAside(file, 'cannot be read'))
     }
     const stored = storedIn(text)

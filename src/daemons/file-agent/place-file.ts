@@ -1,6 +1,6 @@
 /** Writes a service's file atomically where possible, and otherwise restores its old content after a failed write. */
 import { open, readFile, realpath, type FileHandle } from 'node:fs/promises'
-import type { CountersignError } from '../../base/errors.js'
+import { messageOf, systemCodeOf, type CountersignError } from '../../base/errors.js'
 import { badInput } from '../../base/failures.js'
 import { replaceFile } from '../../base/replace-file.js'
 
@@ -12,7 +12,7 @@ export async function placeFile(file: string, content: Uint8Array, mode?: number
   try {
     await replaceFile(file, content, mode)
   } catch (thrown) {
-    if (!cannotReplace.has(codeOf(thrown) ?? '')) throw thrown
+    if (!cannotReplace.has(systemCodeOf(thrown) ?? '')) throw thrown
     // If the file cannot be opened either, report the original error.
     const handle = await open(await realpath(file).catch(() => file), 'r+').catch(() => null)
     if (handle === null) throw thrown
@@ -69,20 +69,14 @@ async function writeAt(
   }
 }
 
-export function codeOf(thrown: unknown): string | undefined {
-  const code: unknown = thrown instanceof Error && 'code' in thrown ? thrown.code : undefined
-  return typeof code === 'string' ? code : undefined
-}
-
 export function writeFailure(
   file: string,
   thrown: unknown,
   what = 'cannot be written',
 ): CountersignError {
-  const reason = thrown instanceof Error ? thrown.message : String(thrown)
-  const isFull = ['ENOSPC', 'EDQUOT'].includes(codeOf(thrown) ?? '')
+  const isFull = ['ENOSPC', 'EDQUOT'].includes(systemCodeOf(thrown) ?? '')
   return badInput(
-    `${file} ${what}: ${reason}`,
+    `${file} ${what}: ${messageOf(thrown)}`,
     isFull ? 'Free space on its disk.' : 'Check the path and the permissions.',
   )
 }

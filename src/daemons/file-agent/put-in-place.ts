@@ -2,10 +2,10 @@
 import { spawn } from 'node:child_process'
 import { mkdir, readFile, rm, stat } from 'node:fs/promises'
 import path from 'node:path'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import { readFailure } from '../../base/failures.js'
 import type { Configuration, FormerFile, Memory } from './memory.js'
-import { codeOf, placeFile, writeFailure } from './place-file.js'
+import { placeFile, writeFailure } from './place-file.js'
 import type { Plan, Reload } from './read-plan.js'
 
 export interface InstallOptions {
@@ -76,7 +76,7 @@ async function readFormer(file: string): Promise<FileOnDisk | null> {
   try {
     return { bytes: await readFile(file), mode: (await stat(file)).mode & 0o777 }
   } catch (thrown) {
-    if (codeOf(thrown) === 'ENOENT') return null
+    if (systemCodeOf(thrown) === 'ENOENT') return null
     throw readFailure(file, thrown)
   }
 }

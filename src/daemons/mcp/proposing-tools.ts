@@ -12,7 +12,7 @@ import {
   type CountersignClient,
   type ProposedOp,
 } from '../../client/index.js'
-import { sha256Hex, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
+import { sha256OfText, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
 import {
   composeChange,
   isDrillFolder,
@@ -236,7 +236,7 @@ function requestOf(
     dependsOn: [],
     provenance: {
       model: model ?? given.model ?? '',
-      promptDigest: sha256Hex(new TextEncoder().encode(given.prompt)),
+      promptDigest: sha256OfText(given.prompt),
       tool: `${caller.slice(0, callerMax)}, by countersign mcp`,
     },
   }

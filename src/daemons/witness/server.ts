@@ -13,7 +13,7 @@ import {
   type WitnessedLog,
 } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'
-import { renderNote, sha256Hex, toHex } from '../../signing/index.js'
+import { renderNote, sha256OfText, toHex } from '../../signing/index.js'
 import type { WitnessState } from '../../storage/index.js'
 import { badInput } from '../../base/failures.js'
 import {
@@ -160,7 +160,7 @@ export class WitnessService {
 
 /** Returns the `<origin hash>` of a monitoring URL. */
 export function originHash(origin: string): string {
-  return sha256Hex(new TextEncoder().encode(origin))
+  return sha256OfText(origin)
 }
 
 function recordOf(origin: string, note: string, cosigner: Cosigner): Witnessed {

@@ -1,5 +1,6 @@
 import { isAlias, isMap, isNode, isScalar, parseDocument, visit } from 'yaml'
 import type { Document, Scalar, YAMLMap } from 'yaml'
+import { messageOf } from '../../base/errors.js'
 import { isWellFormed, type Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { readJson } from '../settings/read-json.js'
@@ -68,7 +69,7 @@ function parseStrict(text: string): YamlResult {
   try {
     value = document.toJS({ maxAliasCount: 0 })
   } catch (error) {
-    return { kind: 'error', message: error instanceof Error ? error.message : String(error) }
+    return { kind: 'error', message: messageOf(error) }
   }
   const fault = findFault(value, '')
   if (fault !== undefined) return { kind: 'error', message: fault }

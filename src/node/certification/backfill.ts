@@ -13,13 +13,13 @@ import {
   hashBytes,
   hashIn,
   isConsistent,
-  isSameHash,
   leafHash,
   partsInLeaf,
   rootOf,
   tileWidthMax,
   type Frontier,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import type { Machine } from '../../state-machine/index.js'
@@ -207,7 +207,7 @@ class LeafBuffer {
   add(leaf: FetchedLeaf): void {
     const hash = leafHash(leaf.bytes)
     const isKept = this.#hashes.length > 0
-    if (isKept && !this.#hashes.some((each) => isSameHash(each, hash))) {
+    if (isKept && !this.#hashes.some((each) => isSameBytes(each, hash))) {
       throw wrong('it sent a leaf that is not of its bundle')
     }
     const isTooMuch =

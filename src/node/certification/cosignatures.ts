@@ -7,10 +7,11 @@ import type { Logger } from 'pino'
 import {
   cosign,
   cosignatureVerifier,
-  isSameHash,
+  cosignerName,
   renderCheckpoint,
   type Checkpoint,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import type { NodeId } from '../../raft/index.js'
 import {
   ed25519NoteVerifier,
@@ -115,7 +116,7 @@ export class Cosigner {
     if (size < Math.max(last?.size ?? 0, certified?.size ?? 0)) return null
     const root = await ownRootAt(this.#ports, size)
     if (root === null) return null
-    if (last?.size === size && !isSameHash(last.root, root)) {
+    if (last?.size === size && !isSameBytes(last.root, root)) {
       log.error(
         { size },
         'not cosigning: this node already signed a different audit log of this size',
@@ -230,7 +231,7 @@ export class CosignRound {
   take(from: NodeId, { root, signature, logSignature }: SignedRoot): void {
     const { tree, voters, votersBefore, logKeys } = this.#rules
     const key = voters.get(from) ?? votersBefore.get(from)
-    if (key === undefined || !isSameHash(root, tree.root)) return
+    if (key === undefined || !isSameBytes(root, tree.root)) return
     const text = renderCheckpoint(tree)
     if (!cosignatureVerifier(key).verify(text, signature)) return
     this.#cosigned.set(from, { name: key.name, keyId: key.keyId, signature })
@@ -307,10 +308,6 @@ export function keysOf(
 export function logKeysOf({ origin, keys }: Keys): ReadonlyMap<NodeId, VerifierKey> {
   const keyOfLog = ({ logKey }: NodeLogKeys) => verifierKey(origin, noteKeyTypes.ed25519, logKey)
   return new Map(keys.map((each) => [each.node, keyOfLog(each)]))
-}
-
-export function cosignerName(origin: string, node: NodeId): string {
-  return `${origin}/node/${node}`
 }
 
 function keyOf(origin: string, { node, cosignerKey }: NodeLogKeys): VerifierKey {

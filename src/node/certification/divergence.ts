@@ -5,12 +5,8 @@
  * and both continue.
  */
 import type { Logger } from 'pino'
-import {
-  cosignatureVerifier,
-  isSameHash,
-  renderCheckpoint,
-  type TreeEvidence,
-} from '../../audit/index.js'
+import { cosignatureVerifier, renderCheckpoint, type TreeEvidence } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import { fromHex, renderNote, toBase64 } from '../../signing/index.js'
@@ -79,7 +75,7 @@ export class DivergenceDetector {
     this.#certified = null
     const own = await ownRootAt(this.#ports, certified.size)
     if (own === null) return
-    if (isSameHash(own, certified.root)) this.#agreed = certified
+    if (isSameBytes(own, certified.root)) this.#agreed = certified
     else this.#outvoted(certified)
   }
 
@@ -90,7 +86,7 @@ export class DivergenceDetector {
     if (facts === null || from === nodeId) return
     const own = await ownRootAt(this.#ports, size)
     if (own === null) return
-    if (isSameHash(own, root)) {
+    if (isSameBytes(own, root)) {
       this.#differing.delete(from)
       return
     }
@@ -125,7 +121,7 @@ export class DivergenceDetector {
     const text = renderCheckpoint({ origin: facts.origin, size: BigInt(size), root })
     const signatures = [...voterKeys(facts, this.#ports.machine, size)].flatMap(([node, key]) => {
       const signed = this.#differing.get(node)
-      if (signed?.size !== size || !isSameHash(signed.root, root)) return []
+      if (signed?.size !== size || !isSameBytes(signed.root, root)) return []
       return [{ name: key.name, keyId: key.keyId, signature: signed.signature }]
     })
     if (signatures.length < facts.cosignQuorum) return
@@ -282,7 +278,7 @@ async function firstDifference(
   from: NodeId,
 ): Promise<FirstDifference | null> {
   const whole = await fetchTree(peers, from, cluster.size)
-  if (whole === null || !isSameHash(whole.root, cluster.root)) return null
+  if (whole === null || !isSameBytes(whole.root, cluster.root)) return null
   let same = 0
   let other = { size: cluster.size, leaf: whole.last.bytes }
   while (other.size - same > 1) {
@@ -291,7 +287,7 @@ async function firstDifference(
     if (theirs === null) return null
     const own = middle > auditLog.size ? null : await auditLog.rootAt(middle)
     if (own === null && middle <= auditLog.size) return null
-    if (own !== null && isSameHash(own, theirs.root)) same = middle
+    if (own !== null && isSameBytes(own, theirs.root)) same = middle
     else other = { size: middle, leaf: theirs.last.bytes }
   }
   const own = await auditLog.entry(same)

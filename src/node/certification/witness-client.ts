@@ -6,7 +6,6 @@
 import type { Logger } from 'pino'
 import {
   cosignatureVerifier,
-  isSameHash,
   parseCheckpoint,
   readReply,
   renderWitnessRequest,
@@ -14,6 +13,8 @@ import {
   type Checkpoint,
   type WitnessReply,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
+import { causeMessageOf } from '../../base/errors.js'
 import {
   parseNote,
   renderSignatureLine,
@@ -22,7 +23,6 @@ import {
 } from '../../signing/index.js'
 import type { CertifiedCheckpoint } from '../../state-machine/index.js'
 import type { AuditLogStore } from '../../storage/index.js'
-import { reasonOf } from '../http-answers.js'
 import type { Clock, WitnessAlarm, WitnessFacts } from '../ports/index.js'
 import type { WitnessLink } from './witness-link.js'
 
@@ -83,7 +83,7 @@ export class WitnessClient {
     if (BigInt(checkpoint.size) < this.#seenSize) return
     this.#inFlight = this.#submit(checkpoint)
       .catch((thrown: unknown) => {
-        this.#failed(`it does not answer: ${reasonOf(thrown)}`)
+        this.#failed(`it does not answer: ${causeMessageOf(thrown)}`)
       })
       .finally(() => {
         this.#inFlight = null
@@ -189,7 +189,7 @@ export class WitnessClient {
         await node.catchUp()
       } catch (thrown) {
         this.#failed(
-          `it has seen a larger tree, and this node cannot catch up: ${reasonOf(thrown)}`,
+          `it has seen a larger tree, and this node cannot catch up: ${causeMessageOf(thrown)}`,
         )
         return
       }
@@ -205,7 +205,7 @@ export class WitnessClient {
     const seen = await this.#latestOf(checkpoint)
     if (seen === null) return false
     const own = await this.#options.node.leaves.rootAt(Number(seen.checkpoint.size))
-    return own !== null && !isSameHash(own, seen.checkpoint.root)
+    return own !== null && !isSameBytes(own, seen.checkpoint.root)
   }
 
   async #contradicted(

@@ -4,7 +4,7 @@ import { withTimeout } from '../../base/with-timeout.js'
 import {
   decodeVerifierKey,
   noteKeyTypes,
-  sha256Hex,
+  sha256OfText,
   toHex,
   type VerifierKey,
 } from '../../signing/index.js'
@@ -47,8 +47,7 @@ export function httpWitness(key: VerifierKey, url: string): WitnessLink {
     key,
     url,
     submit: (question, signal) => ask('add-checkpoint', { method: 'POST', body: question, signal }),
-    latest: (origin, signal) =>
-      ask(`${sha256Hex(new TextEncoder().encode(origin))}/checkpoint`, { signal }),
+    latest: (origin, signal) => ask(`${sha256OfText(origin)}/checkpoint`, { signal }),
   }
 }
 

@@ -14,7 +14,7 @@ import {
   type LiveIdentity,
   type ReloadResult,
 } from '../../base/certificates.js'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, messageOf, systemCodeOf } from '../../base/errors.js'
 import { jsonBytes, textIn } from '../../base/text.js'
 import type { NodeId } from '../../raft/index.js'
 import { decodePublicKey, rawPublicKey, type Signer } from '../../signing/index.js'
@@ -99,7 +99,7 @@ async function readConfigured(file: string, key: string): Promise<Buffer> {
   } catch (cause) {
     throw new CountersignError(
       'CONFIG_INVALID',
-      `\`${key}\`: ${file} cannot be read: ${cause instanceof Error ? cause.message : String(cause)}.`,
+      `\`${key}\`: ${file} cannot be read: ${messageOf(cause)}.`,
       { details: { key, file }, cause },
     )
   }
@@ -173,7 +173,7 @@ export async function readKey(file: string, mayBeMissing: boolean): Promise<Sign
 
 function isMissing(thrown: unknown): boolean {
   const cause = thrown instanceof Error ? thrown.cause : null
-  return cause instanceof Error && 'code' in cause && cause.code === 'ENOENT'
+  return systemCodeOf(cause) === 'ENOENT'
 }
 
 const warnEveryMs = dayMs

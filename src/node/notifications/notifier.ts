@@ -3,9 +3,8 @@
  * them: a new leader resends those of the last hour, with the same ids.
  */
 import type { Logger } from 'pino'
-import { CountersignError } from '../../base/errors.js'
+import { causeMessageOf, CountersignError } from '../../base/errors.js'
 import type { MachineEvent } from '../../state-machine/index.js'
-import { reasonOf } from '../http-answers.js'
 import type { Clock, NodePort, Random, Subscription, WebhookFacts } from '../ports/index.js'
 import { DeliveryRefused, type ConfiguredWebhook, type Webhook } from './webhook.js'
 import {
@@ -299,7 +298,7 @@ export class Delivery {
       return
     }
     this.#rest(problem)
-    this.#logState(problem === null ? null : reasonOf(problem))
+    this.#logState(problem === null ? null : causeMessageOf(problem))
   }
 
   #end(): void {

@@ -1,6 +1,7 @@
 /** Polls Prometheus with instant queries (`/api/v1/query` of its HTTP API). */
+import { causeMessageOf } from '../../base/errors.js'
 import type { Sample } from '../../incidents/index.js'
-import { readBounded, reasonOf } from '../http-answers.js'
+import { readBounded } from '../http-answers.js'
 import type { Clock, Random } from '../ports/index.js'
 import {
   pullAnswerBytesMax,
@@ -264,7 +265,7 @@ export class Pull {
     try {
       value = await link.ask(query, question.signal, { by, scrapes: this.#scrapes })
     } catch (thrown) {
-      value = { kind: 'problem', why: `Prometheus does not answer: ${reasonOf(thrown)}` }
+      value = { kind: 'problem', why: `Prometheus does not answer: ${causeMessageOf(thrown)}` }
     } finally {
       cancel()
     }

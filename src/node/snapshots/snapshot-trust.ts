@@ -9,6 +9,7 @@ import type { Logger } from 'pino'
 import {
   cosignatureVerifier,
   checkTree,
+  cosignerName,
   type KnownSigners,
   type StatedTree,
   type TreeVerdict,
@@ -19,7 +20,7 @@ import type { NodeId } from '../../raft/index.js'
 import { ed25519NoteVerifier, noteKeyTypes, verifierKey, type Json } from '../../signing/index.js'
 import { StateSum, type Machine } from '../../state-machine/index.js'
 import type { Reliance, SignedTreeStore, StateCheck } from '../../storage/index.js'
-import { cosignerName, countingKeys } from '../certification/cosignatures.js'
+import { countingKeys } from '../certification/cosignatures.js'
 import { Pause } from '../clock.js'
 import { avoidedMs } from '../limits.js'
 import type { Clock, Peers } from '../ports/index.js'

@@ -3,11 +3,12 @@
  * streams; only its Hello, a roll call or a refusal goes back here.
  */
 import { Server, ServerCredentials, type ConnectionInjector } from '@grpc/grpc-js'
+import { toBuffer } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import type { PeerEvents } from '../ports/index.js'
 import { exchange, fetchPath, showRestorePath, transferPath, type Hello } from '../../wire/index.js'
-import { asBuffer, asBytes, channelOptions } from './channel.js'
+import { asBytes, channelOptions } from './channel.js'
 import { ConnectionGuard } from './connection-guard.js'
 import {
   FetchService,
@@ -80,14 +81,14 @@ export class Acceptor {
       'grpc.keepalive_time_ms': 5 * timing.keepaliveMs,
       'grpc.keepalive_timeout_ms': timing.keepaliveMs,
     })
-    this.#server.register(exchange.path, this.#exchange.bind(this), asBuffer, asBytes, 'bidi')
+    this.#server.register(exchange.path, this.#exchange.bind(this), toBuffer, asBytes, 'bidi')
     const fetch = this.#fetch.bind(this)
-    this.#server.register(fetchPath, fetch, asBuffer, asBytes, 'serverStream')
-    this.#server.register(transferPath, this.#transfer.bind(this), asBuffer, asBytes, 'unary')
+    this.#server.register(fetchPath, fetch, toBuffer, asBytes, 'serverStream')
+    this.#server.register(transferPath, this.#transfer.bind(this), toBuffer, asBytes, 'unary')
     const showRestore = (call: TransferCall, reply: TransferReply): void => {
       serveRestore(call, reply, (shown) => events.peer.restoreNoticeReceived(shown))
     }
-    this.#server.register(showRestorePath, showRestore, asBuffer, asBytes, 'unary')
+    this.#server.register(showRestorePath, showRestore, toBuffer, asBytes, 'unary')
     this.#injector = this.#newInjector()
     const { tls } = options
     this.#unfollow =

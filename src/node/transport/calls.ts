@@ -8,6 +8,7 @@ import type {
   ServiceError,
 } from '@grpc/grpc-js'
 import { parseAddress } from '../../base/address.js'
+import { toBuffer } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import {
@@ -33,7 +34,7 @@ import {
   type FetchQuery,
 } from '../../wire/index.js'
 import type { LeaderInfo } from '../ports/index.js'
-import { asBuffer, asBytes, openClient, refusalOf, refusalStatus } from './channel.js'
+import { asBytes, openClient, refusalOf, refusalStatus } from './channel.js'
 import { fetchesMax, fetchesOfOneMax } from './limits.js'
 import {
   defaultTiming,
@@ -61,7 +62,7 @@ export async function* fetchFrom(
   if (address === null) throw new CountersignError('UNREACHABLE', `${peer.id} has no address.`)
   const client = openClient(options, timing, peer, address)
   const request = encodeFetchRequest({ hello: ownHello(options), wanted })
-  const stream: Answers = client.makeServerStreamRequest(fetchPath, asBuffer, asBytes, request)
+  const stream: Answers = client.makeServerStreamRequest(fetchPath, toBuffer, asBytes, request)
   const stall = new StallTimer(timing.fetchStallMs, () => {
     stream.cancel()
   })
@@ -249,7 +250,7 @@ async function callOnce(
         if (error !== null) reject(refusalOf(error))
         else resolve(bytes ?? new Uint8Array())
       }
-      client.makeUnaryRequest(path, asBuffer, asBytes, request, { deadline }, answered)
+      client.makeUnaryRequest(path, toBuffer, asBytes, request, { deadline }, answered)
     })
   } finally {
     client.close()

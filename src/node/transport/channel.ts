@@ -82,10 +82,6 @@ function statusOf(error: CountersignError): status {
   }
 }
 
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-}
-
 export function asBytes(bytes: Buffer): Uint8Array {
   return bytes
 }

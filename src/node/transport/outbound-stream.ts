@@ -1,5 +1,6 @@
 import type { Client, ClientDuplexStream, ServiceError } from '@grpc/grpc-js'
 import type { HostPort } from '../../base/address.js'
+import { toBuffer } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Message } from '../../raft/index.js'
 import {
@@ -11,7 +12,7 @@ import {
   type Frame,
   type Hello,
 } from '../../wire/index.js'
-import { asBuffer, asBytes, openClient, refusalOf } from './channel.js'
+import { asBytes, openClient, refusalOf } from './channel.js'
 import { certificateNames, ownHello, type MemberList } from './peer-identity.js'
 import {
   queuedBytesMax,
@@ -67,7 +68,7 @@ export class OutboundStream {
   }
 
   start(): void {
-    const stream: Stream = this.#client.makeBidiStreamRequest(exchange.path, asBuffer, asBytes)
+    const stream: Stream = this.#client.makeBidiStreamRequest(exchange.path, toBuffer, asBytes)
     this.#stream = stream
     this.#helloTimer = setTimeout(() => {
       this.#end(new CountersignError('UNREACHABLE', 'The peer did not send Hello in time.'))

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
+import { systemCodeOf } from '../../base/errors.js'
 
 export interface ClusterNode {
   readonly id: string
@@ -38,7 +39,7 @@ interface Stored {
 export async function readClusterFile(directory: string): Promise<ClusterFile | undefined> {
   const text = await readFile(path.join(directory, 'cluster.json'), 'utf8').catch(
     (error: unknown) => {
-      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
+      if (systemCodeOf(error) === 'ENOENT') return undefined
       throw error
     },
   )

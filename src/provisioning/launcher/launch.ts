@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { connect } from '../../client/index.js'
 import { loadNodeConfig } from '../../node/config/index.js'
 import { splitAddress } from '../../base/address.js'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import { lockHolder } from '../../storage/lock-holder.js'
 import { readClusterFile, type ClusterFile, type ClusterNode } from './cluster-file.js'
 import { NodeProcess } from './node-process.js'
@@ -40,7 +40,7 @@ const logFileOf = (directory: string, id: string) => path.join(directory, 'logs'
 /** Keeps the previous run's log as `<file>.1`. */
 async function setAsideLog(file: string): Promise<void> {
   await rename(file, `${file}.1`).catch((error: unknown) => {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error
+    if (systemCodeOf(error) !== 'ENOENT') throw error
   })
 }
 

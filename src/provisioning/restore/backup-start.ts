@@ -12,19 +12,14 @@
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { auditFromPath } from '../../approval/index.js'
-import {
-  decodeLeaf,
-  GrowingTree,
-  isSameHash,
-  readFrontier,
-  tileWidthMax,
-} from '../../audit/index.js'
+import { decodeLeaf, GrowingTree, readFrontier, tileWidthMax } from '../../audit/index.js'
 import {
   checkReceipt,
   decodeReceiptFile,
   readRestore,
   type Receipt,
 } from '../../audit/receipt/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { ClusterDirectory, CountersignClient } from '../../client/index.js'
 import { toHex } from '../../signing/index.js'
@@ -146,7 +141,7 @@ export async function verifyStart(
     older: { index: machine.status().appliedIndex, records: records.length },
   }
   if (size > checkpoint.size) return { ...start, tree: null }
-  if (!isSameHash(await rootAt(mirror, size), facts.root)) {
+  if (!isSameBytes(await rootAt(mirror, size), facts.root)) {
     throw unusableBackup(directory, 'its snapshot belongs to another tree')
   }
   // The next checkpoint in the log may be of any size above the last one.
@@ -172,7 +167,7 @@ async function receiptIn(mirror: Mirror, cluster: ClusterDirectory): Promise<Rec
   const fits =
     change?.written.some((written) => written.path === auditFromPath) === true &&
     size <= checkpoint.size &&
-    isSameHash(await rootAt(mirror, size), root)
+    isSameBytes(await rootAt(mirror, size), root)
   if (!fits) throw unusableBackup(directory, `${names.receipt} does not belong to this log`)
   return receipt
 }

@@ -2,7 +2,7 @@
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { CountersignError } from '../../base/errors.js'
+import { CountersignError, systemCodeOf } from '../../base/errors.js'
 import type { Exporter, SignalsPort } from '../../node/ports/index.js'
 import { exportBytesMax } from './limits.js'
 
@@ -62,7 +62,7 @@ async function unpacked(request: FastifyRequest<{ Body: Buffer }>): Promise<Buff
   try {
     return await promisify(gunzip)(request.body, { maxOutputLength: exportBytesMax })
   } catch (cause) {
-    const isLarge = (cause as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE'
+    const isLarge = systemCodeOf(cause) === 'ERR_BUFFER_TOO_LARGE'
     throw isLarge
       ? new CountersignError('TOO_LARGE', 'The export is too large after decompression.')
       : new CountersignError('MALFORMED_REQUEST', 'The export is not gzip.', { cause })

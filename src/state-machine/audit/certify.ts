@@ -2,7 +2,12 @@
  * Applies a checkpoint entry: a signed note with the cosignatures of enough nodes. Only the signatures are checked
  * here. Comparing the root with the node's own tree, and stopping on a mismatch, is the job of node/certification/.
  */
-import { cosignatureVerifier, parseCheckpoint, type ParsedCheckpoint } from '../../audit/index.js'
+import {
+  cosignatureVerifier,
+  cosignerName,
+  parseCheckpoint,
+  type ParsedCheckpoint,
+} from '../../audit/index.js'
 import { refusal } from '../../base/errors.js'
 import {
   ed25519NoteVerifier,
@@ -106,7 +111,7 @@ function verifiersOf(origin: string, row: LogKeyRow): Verifiers {
   const { ed25519, cosignature } = noteKeyTypes
   const logKey = verifierKey(origin, ed25519, rawKeyOf(row.logKey))
   const cosignerKey = verifierKey(
-    `${origin}/node/${row.node}`,
+    cosignerName(origin, row.node),
     cosignature,
     rawKeyOf(row.cosignerKey),
   )

@@ -4,6 +4,7 @@
  * skipped Ticks added is taken from the next leaf.
  */
 import { decodeLeaf, GrowingTree, partsIn, type LeafFields } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { invariant } from '../../base/invariant.js'
 import {
   envelopeFromJson,
@@ -192,7 +193,8 @@ export function differenceIn(
   made: readonly Leaf[],
 ): Difference | null {
   const isAllSame =
-    logged.length === made.length && logged.every(({ bytes }, at) => isSame(bytes, made[at]?.bytes))
+    logged.length === made.length &&
+    logged.every(({ bytes }, at) => isSameBytes(bytes, made[at]?.bytes))
   if (isAllSame) return null
   const judged = made.map(({ bytes }) => fieldsOf(bytes))
   return (
@@ -239,7 +241,7 @@ const words: Partial<Record<keyof LeafFields, string>> = {
 }
 
 function otherLeaf({ index, bytes, fields }: ReadLeaf, made: Leaf | undefined): Difference | null {
-  if (made === undefined || isSame(bytes, made.bytes)) return null
+  if (made === undefined || isSameBytes(bytes, made.bytes)) return null
   const judged = fieldsOf(made.bytes)
   const name = order.find((each) => text(fields[each]) !== text(judged[each])) ?? 'v'
   const [stands, comes] = [fields[name] as Json, judged[name] as Json]
@@ -258,10 +260,6 @@ const text = (value: unknown): string => (typeof value === 'string' ? value : JS
 function short(value: unknown): string {
   const whole = text(value)
   return whole.length > 300 ? `${whole.slice(0, 300)}...` : whole
-}
-
-function isSame(a: Uint8Array, b: Uint8Array | undefined): boolean {
-  return b !== undefined && Buffer.compare(a, b) === 0
 }
 
 /** The command of an entry, recovered from its first leaf. */

@@ -3,13 +3,8 @@
  * remaining leaves get only the checks that need no state, and are never reported as verified.
  */
 import { originOf, type Genesis, type Hex32 } from '../../approval/index.js'
-import {
-  decodeLeaf,
-  GrowingTree,
-  isSameHash,
-  type Checkpoint,
-  type LeafFields,
-} from '../../audit/index.js'
+import { decodeLeaf, GrowingTree, type Checkpoint, type LeafFields } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import {
   decodeCanonical,
   decodePersonKey,
@@ -130,7 +125,7 @@ export class LogReplay {
   /** Checks, after the last leaf, that the checkpoint matches the leaves and that enough nodes signed it. */
   end(checkpoint: Checkpoint, note: Uint8Array): LogVerdict {
     const root = this.#tree.rootAt(checkpoint.size)
-    if (root === null || !isSameHash(root, checkpoint.root)) {
+    if (root === null || !isSameBytes(root, checkpoint.root)) {
       return { kind: 'differs', why: 'the checkpoint does not match the leaves' }
     }
     if (!this.isWhole) {

@@ -7,14 +7,8 @@
  * recreated after a restart, and the overlapping leaves are identical.
  */
 import { join } from 'node:path'
-import {
-  appendLeaf,
-  frontierOf,
-  hashBytes,
-  isSameHash,
-  leafHash,
-  type Frontier,
-} from '../../audit/index.js'
+import { appendLeaf, frontierOf, hashBytes, leafHash, type Frontier } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { crc32c } from '../crc32c.js'
 import { guarded, writeFailure } from '../failure.js'
 import type { Files, OpenFile } from '../files.js'
@@ -303,7 +297,7 @@ function decodeLeaf(payload: Buffer): AuditLeaf {
 
 export function isSameFrontier(a: Frontier, b: Frontier): boolean {
   return (
-    a.size === b.size && a.hashes.every((hash, at) => isSameHash(hash, b.hashes[at] ?? emptyHash))
+    a.size === b.size && a.hashes.every((hash, at) => isSameBytes(hash, b.hashes[at] ?? emptyHash))
   )
 }
 

@@ -12,7 +12,6 @@ import {
   entryIn,
   hashBytes,
   hashIn,
-  isSameHash,
   leafHash,
   pathOf,
   placeOf,
@@ -28,6 +27,7 @@ import {
   type Subtree,
   type Tile,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { invariant } from '../../base/invariant.js'
 import { writeFailure } from '../failure.js'
@@ -88,7 +88,9 @@ export class StoredTiles {
       throw tilesDamaged(file, `is not a valid bundle: ${decoded.why}`)
     const entries = decoded.value.slice(0, tile.width)
     const hashes = await this.tile(tile)
-    const wrong = entries.findIndex((entry, at) => !isSameHash(leafHash(entry), hashIn(hashes, at)))
+    const wrong = entries.findIndex(
+      (entry, at) => !isSameBytes(leafHash(entry), hashIn(hashes, at)),
+    )
     if (wrong < 0) return entries
     const at = index * BigInt(tileWidthMax) + BigInt(wrong)
     throw tilesDamaged(file, `has an entry ${at} that does not match its leaf hash`, at)
@@ -110,7 +112,7 @@ export class StoredTiles {
       this.read(this.size, (read) => read(0, index)),
     ])
     const entry = found && entryIn(found.bytes, place.at)
-    if (entry !== null && isSameHash(leafHash(entry), hash)) return entry
+    if (entry !== null && isSameBytes(leafHash(entry), hash)) return entry
     // The entry is removed or damaged. Reading the whole bundle tells which.
     return (await this.keptBundle(place.tile.index))?.[place.at] ?? null
   }
@@ -247,7 +249,7 @@ export async function checkTiles(
 ): Promise<void> {
   const { size } = tiles
   const frontier = await tiles.read(size, (read) => readFrontier(size, read))
-  if (!isSameHash(rootOf(frontier), root)) {
+  if (!isSameBytes(rootOf(frontier), root)) {
     throw tilesDamaged(
       join(tiles.directory, 'tile'),
       'does not match the root of the checkpoint at its right edge',
@@ -311,7 +313,7 @@ class VerifiedTilePath {
     const above = this.#path.get(tile.level + 1)
     invariant(above !== undefined, 'a full tile has a hash above it')
     const hash = hashIn(above.bytes, Number(tile.index % BigInt(tileWidthMax)))
-    if (isSameHash(subtreeRoot(bytes, 0, tileWidthMax), hash)) return
+    if (isSameBytes(subtreeRoot(bytes, 0, tileWidthMax), hash)) return
     const file = join(this.#tiles.directory, pathOf({ kind: 'hashes', tile }))
     throw tilesDamaged(file, 'does not match the hash above it')
   }

@@ -11,7 +11,6 @@ import {
   appendLeaf,
   edgeTilesOf,
   encodeBundle,
-  isSameHash,
   leafHash,
   pathOf,
   readFrontier,
@@ -23,6 +22,7 @@ import {
   type NamedTile,
   type TileContent,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { guarded } from '../failure.js'
 import { publicFiles, replaceFile, type Files } from '../files.js'
 import { StoredTiles, tilesDamaged } from './stored-tiles.js'
@@ -72,7 +72,7 @@ export class TileStore {
   ): Promise<TileStore> {
     const tiles = new StoredTiles(directory, size, files, { entriesFrom: () => entriesFrom })
     const frontier = await tiles.read(size, (read) => readFrontier(size, read))
-    if (!isSameHash(rootOf(frontier), root)) {
+    if (!isSameBytes(rootOf(frontier), root)) {
       throw tilesDamaged(join(directory, 'tile'), 'does not match the root of the checkpoint')
     }
     const edgeTiles = new Map<number, Uint8Array>()

@@ -7,7 +7,6 @@ import {
   decodeLeaf,
   hashIn,
   isIncluded,
-  isSameHash,
   leafHash,
   proveInclusion,
   tileAt,
@@ -17,6 +16,7 @@ import {
   type Tile,
   type TileContent,
 } from '../../audit/index.js'
+import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import { decodeCanonical, fromBase64, fromHex, type Json } from '../../signing/index.js'
 import type { ServedLog } from './served-log.js'
@@ -129,7 +129,7 @@ async function provenBundle(
   }
   const served = await log.tile(tile)
   const others = (await isProven(hashIn(served, 0))) ? 'included' : 'unproven'
-  const altered = hashes.map((hash, at) => !isSameHash(hash, hashIn(served, at)))
+  const altered = hashes.map((hash, at) => !isSameBytes(hash, hashIn(served, at)))
   return { entries, proofOf: (at) => (altered[at] === true ? 'altered' : others) }
 }
 

@@ -1,11 +1,6 @@
 import t from 'tap'
-import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
-import {
-  cosignerName,
-  CosignRound,
-  keysOf,
-  logKeysOf,
-} from '../../../src/node/certification/cosignatures.js'
+import { cosign, cosignerName, renderCheckpoint } from '../../../src/audit/index.js'
+import { CosignRound, keysOf, logKeysOf } from '../../../src/node/certification/cosignatures.js'
 import { signNote } from '../../../src/signing/index.js'
 import type { SignedRoot } from '../../../src/node/ports/index.js'
 import { factsOf, keysOfNodes, origin, rootAt } from './facts.js'

@@ -1,8 +1,7 @@
 /** A node hears roots that are not its own: who is asked, and when it is the wrong one. */
 import { pino } from 'pino'
 import t from 'tap'
-import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
-import { cosignerName } from '../../../src/node/certification/cosignatures.js'
+import { cosign, cosignerName, renderCheckpoint } from '../../../src/audit/index.js'
 import {
   DivergenceDetector,
   type MajorityTree,

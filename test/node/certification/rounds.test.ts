@@ -1,10 +1,10 @@
 /** When the leader certifies, when a node asks again, and how long either waits. */
 import { pino } from 'pino'
 import t from 'tap'
-import { cosign, renderCheckpoint } from '../../../src/audit/index.js'
+import { cosign, cosignerName, renderCheckpoint } from '../../../src/audit/index.js'
 import type { AuditFacts, Command, MachineEvent } from '../../../src/state-machine/index.js'
 import { Certifier } from '../../../src/node/certification/certifier.js'
-import { Cosignatures, cosignerName } from '../../../src/node/certification/cosignatures.js'
+import { Cosignatures } from '../../../src/node/certification/cosignatures.js'
 import { CosignedTrees } from '../../../src/node/certification/cosigned-trees.js'
 import { CheckpointWait } from '../../../src/node/certification/checkpoint-wait.js'
 import { cosignedAtMs, NoteRefresher } from '../../../src/node/certification/audit-view.js'
