@@ -16,6 +16,7 @@ import {
 import type { CliEnvironment } from '../environment.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Deployment } from '../../client/changes/index.js'
+import { withoutCredentials } from '../deployments/ci-run.js'
 
 interface DeploymentOptions {
   /** A local clone. */
@@ -62,7 +63,7 @@ async function commitOf(git: Git, revision: string): Promise<string> {
 /** Returns the repository's origin URL without credentials, or else the name of its folder. */
 async function nameOf(git: Git): Promise<string> {
   const origin = await git.run(['config', '--default', '', '--get', 'remote.origin.url'])
-  const address = origin.trim().replace(/^([a-z+]+:\/\/)[^/@]*@/i, '$1')
+  const address = withoutCredentials(origin.trim())
   if (address !== '') return address
   return path.basename((await git.run(['rev-parse', '--show-toplevel'])).trim())
 }

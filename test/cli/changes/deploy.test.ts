@@ -77,7 +77,7 @@ await t.test(
     const artifactFile = path.join(folder, 'docs/x.txt')
     const unnamed = await readDeployment({ folder, range: 'HEAD~2..HEAD' }, environment)
     t.same(unnamed.body, { repository: path.basename(folder), from: running, to: next })
-    clone.git('remote', 'add', 'origin', 'https://ana:secret@git.example.com/pay.git')
+    clone.git('remote', 'add', 'origin', 'https://ana:se@cret@git.example.com/pay.git')
     const { body, risk } = await readDeployment(
       { folder, range: 'HEAD~2..HEAD', artifactFile },
       { ...environment, GIT_DIR: '/nowhere' },
