@@ -38,8 +38,8 @@ function bucketOf(changeId: Hex16, unit: string): number {
   return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % 100
 }
 
-function hasAll({ labels = [] }: Reader, wanted: readonly Label[]): boolean {
-  return wanted.every(({ name, value }) =>
+function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
+  return required.every(({ name, value }) =>
     labels.some((label) => label.name === name && label.value === value),
   )
 }

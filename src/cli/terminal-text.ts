@@ -18,9 +18,9 @@ export function styleFor(
   sink: TextSink,
   variables: Readonly<Record<string, string | undefined>>,
 ): Style {
-  const wanted =
+  const isColoured =
     sink.isTerminal && (variables['NO_COLOR'] ?? '') === '' && variables['TERM'] !== 'dumb'
-  return wanted ? coloured : plainStyle
+  return isColoured ? coloured : plainStyle
 }
 
 export const plainStyle: Style = {

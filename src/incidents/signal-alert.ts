@@ -41,11 +41,11 @@ export interface SignalAlert {
  * machine requires two sources across all nodes, and a premature statement cannot be repeated immediately.
  */
 export function alertOf(sources: readonly WatchedSource[]): SignalAlert | null {
-  const heard = sources.filter(({ isHeard }) => isHeard)
-  const bad = heard.flatMap(({ id, symptom }) =>
+  const reporting = sources.filter(({ isHeard }) => isHeard)
+  const bad = reporting.flatMap(({ id, symptom }) =>
     symptom?.alert == null ? [] : [{ id, ...symptom, why: symptom.alert }],
   )
-  if (bad.length === 0 || bad.length < Math.min(2, heard.length)) return null
+  if (bad.length === 0 || bad.length < Math.min(2, reporting.length)) return null
   return {
     sources: bad.map(({ id }) => id),
     since: Math.min(...bad.map(({ since }) => since)),

@@ -33,7 +33,7 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
       one.id === found.person ? withAccounts(one, [...(one.accounts ?? []), ...accounts]) : one,
     )
   }
-  const floor = new Fields(fields.any('floor'), 'floor')
+  const minimum = new Fields(fields.any('floor'), 'floor')
   const limits = fields.has('limits') ? new Fields(fields.any('limits'), 'limits') : undefined
   const defaults = fields.has('defaults')
     ? new Fields(fields.any('defaults'), 'defaults')
@@ -48,9 +48,9 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
       schemas: (await documents(fields, 'schemas', folder)) as unknown as Genesis['schemas'],
     }),
     floor: {
-      config: floor.whole('config'),
-      sys: floor.whole('sys'),
-      lowRisk: floor.texts('lowRisk').sort(),
+      config: minimum.whole('config'),
+      sys: minimum.whole('sys'),
+      lowRisk: minimum.texts('lowRisk').sort(),
     },
     ...fields.givenTexts(['coolOff', 'riskTimeout', 'agreementWindow', 'lifeMax']),
     ...(defaults !== undefined && {
@@ -64,7 +64,7 @@ export async function genesisPlanIn(document: Json, folder: string): Promise<Gen
       },
     }),
   }
-  for (const each of [floor, limits, defaults, fields]) each?.end()
+  for (const each of [minimum, limits, defaults, fields]) each?.end()
   return founding
 }
 

@@ -276,7 +276,7 @@ export function countedOf(
     const row = counting.get(person)
     if (row === undefined) continue
     const seats = quorum.seats
-      .filter((seat) => seat.filledBy === person)
+      .filter((required) => required.filledBy === person)
       .map(({ policy, rule, line }) => ({ policy, rule, line }))
     counted.push({ person, keyId: row.keyId, messageDigest: row.messageDigest, seats })
   }

@@ -204,9 +204,9 @@ function stuckAuthors(
   wait: Ms,
 ): readonly Id[] {
   const together = boundWith(moments, effective)
-  const seats = together.flatMap((one) => requiredApprovalsOf(one, 'high'))
-  if (seats.length === 0) return []
-  const filling = new TrialMatching(seats, (group) => ableIn(moments, group, wait))
+  const requiredApprovals = together.flatMap((one) => requiredApprovalsOf(one, 'high'))
+  if (requiredApprovals.length === 0) return []
+  const filling = new TrialMatching(requiredApprovals, (group) => ableIn(moments, group, wait))
   const authors = authorsOf(moments, effective.rule)
   if (filling.empty !== null) return [nobody, ...authors]
   return authors.filter((author) => filling.emptyWithout(author) !== null)

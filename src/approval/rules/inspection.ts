@@ -143,11 +143,13 @@ export class TrialMatching {
   private readonly seatOf = new Map<Id, number>()
   private readonly spareIn = new Map<Id, boolean>()
 
-  constructor(seats: readonly RequiredApproval[], candidatesOf: CandidatesOf) {
-    this.seats = seats
+  constructor(requiredApprovals: readonly RequiredApproval[], candidatesOf: CandidatesOf) {
+    this.seats = requiredApprovals
     this.candidatesOf = candidatesOf
-    const unfilled = seats.findIndex((_, seat) => !fill(this.room, seat, this.seatOf, new Set()))
-    this.empty = seats[unfilled] ?? null
+    const unfilled = requiredApprovals.findIndex(
+      (_, required) => !fill(this.room, required, this.seatOf, new Set()),
+    )
+    this.empty = requiredApprovals[unfilled] ?? null
   }
 
   get persons(): Iterable<Id> {
@@ -156,14 +158,14 @@ export class TrialMatching {
 
   /** Returns the required approval that fails without `person`, or null. The full matching must have succeeded. */
   emptyWithout(person: Id): RequiredApproval | null {
-    const seat = this.seatOf.get(person)
-    if (seat === undefined || this.hasSpare((this.seats[seat] as RequiredApproval).group))
+    const required = this.seatOf.get(person)
+    if (required === undefined || this.hasSpare((this.seats[required] as RequiredApproval).group))
       return null
     const others = new Map(this.seatOf)
     others.delete(person)
-    return fill(this.room, seat, others, new Set([person]))
+    return fill(this.room, required, others, new Set([person]))
       ? null
-      : (this.seats[seat] as RequiredApproval)
+      : (this.seats[required] as RequiredApproval)
   }
 
   private get room(): MatchingInput {
@@ -186,18 +188,23 @@ interface MatchingInput {
 }
 
 /** Assigns one required approval to a free person, or else to one whose current assignment another can take. */
-function fill(room: MatchingInput, seat: number, held: Map<Id, number>, tried: Set<Id>): boolean {
-  const candidates = room.candidatesOf((room.seats[seat] as RequiredApproval).group)
+function fill(
+  room: MatchingInput,
+  required: number,
+  held: Map<Id, number>,
+  tried: Set<Id>,
+): boolean {
+  const candidates = room.candidatesOf((room.seats[required] as RequiredApproval).group)
   const free = candidates.find((person) => !held.has(person) && !tried.has(person))
   if (free !== undefined) {
-    held.set(free, seat)
+    held.set(free, required)
     return true
   }
   for (const person of candidates) {
     if (tried.has(person)) continue
     tried.add(person)
     if (fill(room, held.get(person) as number, held, tried)) {
-      held.set(person, seat)
+      held.set(person, required)
       return true
     }
   }

@@ -24,30 +24,34 @@ const emergencyApprovalsMin = 1
 const lowRiskApprovalsMin = 1
 
 /** Returns how many humans besides the author must approve a change, whatever its rules say. */
-export function approvalsMinOf(floor: Floor, change: ChangeScope, authorKind: PersonKind): number {
+export function approvalsMinOf(
+  minimum: Floor,
+  change: ChangeScope,
+  authorKind: PersonKind,
+): number {
   if (change.kind === 'emergency') return emergencyApprovalsMin
-  if (change.paths.some(isSystemPath)) return floor.sys
-  if (authorKind !== 'human') return floor.config
-  const lowRisk = parsedGlobs(floor.lowRisk)
+  if (change.paths.some(isSystemPath)) return minimum.sys
+  if (authorKind !== 'human') return minimum.config
+  const lowRisk = parsedGlobs(minimum.lowRisk)
   const isLowRisk = change.paths.every((path) => {
     const names = namesOf(path)
     return lowRisk.some((glob) => globMatchesSegments(glob, names))
   })
-  return isLowRisk ? lowRiskApprovalsMin : floor.config
+  return isLowRisk ? lowRiskApprovalsMin : minimum.config
 }
 
 /** Returns the highest minimum of any path that the rule opens. The rule must require at least that many approvals. */
-export function approvalsMinOfRule(floor: Floor, rule: Rule): number {
+export function approvalsMinOfRule(minimum: Floor, rule: Rule): number {
   if (rule.kind === 'emergency') return emergencyApprovalsMin
   const sponsored = rule.propose?.agents === 'sponsored'
   return Math.max(
     ...parsedGlobs(rule.paths).map((glob) => {
       const [first] = glob
-      if (first?.kind === 'literal' && first.text === 'sys') return floor.sys
+      if (first?.kind === 'literal' && first.text === 'sys') return minimum.sys
       const opensSystem = first?.kind !== 'literal'
-      const isLowRisk = parsedGlobs(floor.lowRisk).some((low) => globCovers(low, glob))
-      const ordinary = isLowRisk && !sponsored ? lowRiskApprovalsMin : floor.config
-      return opensSystem ? Math.max(floor.sys, ordinary) : ordinary
+      const isLowRisk = parsedGlobs(minimum.lowRisk).some((low) => globCovers(low, glob))
+      const ordinary = isLowRisk && !sponsored ? lowRiskApprovalsMin : minimum.config
+      return opensSystem ? Math.max(minimum.sys, ordinary) : ordinary
     }),
   )
 }
@@ -124,27 +128,27 @@ type Holds = (person: Id, group: Id) => boolean
  * in rule and line order, and `persons` sorted by code units.
  */
 export function matchApprovals(
-  seats: readonly RequiredApproval[],
+  requiredApprovals: readonly RequiredApproval[],
   persons: readonly Id[],
   holds: Holds,
 ): readonly AssignedApproval[] {
   const seatOf = new Map<Id, number>()
-  for (let seat = 0; seat < seats.length; seat++) augment(seat, new Set())
+  for (let slot = 0; slot < requiredApprovals.length; slot++) augment(slot, new Set())
   const personOf = new Map([...seatOf].map(([person, seat]) => [seat, person]))
-  return seats.map((seat, i) => {
+  return requiredApprovals.map((slot, i) => {
     const filledBy = personOf.get(i)
-    return filledBy === undefined ? seat : { ...seat, filledBy }
+    return filledBy === undefined ? slot : { ...slot, filledBy }
   })
 
   /** Finds a person for one required approval, reassigning others if necessary. */
-  function augment(seat: number, tried: Set<Id>): boolean {
-    const group = (seats[seat] as RequiredApproval).group
+  function augment(slot: number, tried: Set<Id>): boolean {
+    const group = (requiredApprovals[slot] as RequiredApproval).group
     for (const person of persons) {
       if (tried.has(person) || !holds(person, group)) continue
       tried.add(person)
       const current = seatOf.get(person)
       if (current === undefined || augment(current, tried)) {
-        seatOf.set(person, seat)
+        seatOf.set(person, slot)
         return true
       }
     }
@@ -161,18 +165,18 @@ export function matchRules(
   persons: readonly Id[],
   holds: Holds,
 ): readonly AssignedApproval[] {
-  const seats = rules.map((rule) => requiredApprovalsOf(rule, tier))
+  const requiredApprovals = rules.map((rule) => requiredApprovalsOf(rule, tier))
   return isGlobal(rules)
-    ? matchApprovals(seats.flat(), persons, holds)
-    : seats.flatMap((own) => matchApprovals(own, persons, holds))
+    ? matchApprovals(requiredApprovals.flat(), persons, holds)
+    : requiredApprovals.flatMap((own) => matchApprovals(own, persons, holds))
 }
 
 export function isGlobal(rules: readonly EffectiveRule[]): boolean {
   return rules.some(({ rule }) => rule.distinct === 'global')
 }
 
-export function allFilled(seats: readonly AssignedApproval[]): boolean {
-  return seats.every((seat) => seat.filledBy !== undefined)
+export function allFilled(requiredApprovals: readonly AssignedApproval[]): boolean {
+  return requiredApprovals.every((slot) => slot.filledBy !== undefined)
 }
 
 /** One approval that a rule requires. A line with count c gives c of these for its group. */
@@ -248,11 +252,11 @@ export function ratifyWithinMs(rules: readonly EffectiveRule[]): Ms {
 }
 
 /** An emergency's author is always human. */
-export function ratifiersMinOf(floor: Floor, paths: readonly Path[]): number {
-  return approvalsMinOf(floor, { kind: 'config', paths }, 'human')
+export function ratifiersMinOf(minimum: Floor, paths: readonly Path[]): number {
+  return approvalsMinOf(minimum, { kind: 'config', paths }, 'human')
 }
 
 /** The fewest approvals that `ratify` may require. Emergencies never write under `/sys/`, whatever the globs say. */
-export function ratifiersMinOfRule(floor: Floor, { id, paths }: Rule): number {
-  return approvalsMinOfRule({ ...floor, sys: 0 }, { id, paths })
+export function ratifiersMinOfRule(minimum: Floor, { id, paths }: Rule): number {
+  return approvalsMinOfRule({ ...minimum, sys: 0 }, { id, paths })
 }

@@ -47,11 +47,11 @@ const tiers: readonly Tier[] = ['low', 'medium', 'high']
 /** Fails with POLICY_BELOW_FLOOR, or with the code for `what`, naming the rule and the missing approval. */
 export function checkAfterState(
   after: Governed,
-  floor: Floor,
+  minimum: Floor,
   what: AfterWhat,
   featureLevel: number,
 ): Refusal | null {
-  const inspection = inspectionOf(after, floor, what, featureLevel)
+  const inspection = inspectionOf(after, minimum, what, featureLevel)
   const size = checkSize(inspection.rules)
   if (size !== null) return size
   for (const rule of inspection.rules) {
@@ -217,12 +217,17 @@ function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Ref
   const together = rulesFilledWith(inspection, effective)
   const out = mayBeOut(inspection, effective)
   for (const tier of tiersOf(together)) {
-    const seats = together.flatMap((one) => requiredApprovalsOf(one, tier))
-    if (seats.length > limits.seatsTogetherMax) {
-      const why = ruleText.tooManyTogether({ count: seats.length, most: limits.seatsTogetherMax })
-      return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, { seats: seats.length })
+    const requiredApprovals = together.flatMap((one) => requiredApprovalsOf(one, tier))
+    if (requiredApprovals.length > limits.seatsTogetherMax) {
+      const why = ruleText.tooManyTogether({
+        count: requiredApprovals.length,
+        most: limits.seatsTogetherMax,
+      })
+      return refuse({ ...inspection, code: 'TOO_LARGE' }, effective, why, {
+        seats: requiredApprovals.length,
+      })
     }
-    const fault = checkFillable(inspection, seats, out, tier)
+    const fault = checkFillable(inspection, requiredApprovals, out, tier)
     if (fault !== null) return fault
   }
   const ratify = approvalsOfLines(effective, effective.rule.ratify?.need ?? [])
@@ -232,23 +237,26 @@ function checkSatisfiable(inspection: Inspection, effective: EffectiveRule): Ref
 /** Checks with all approvers, and then without each assigned person for whom `out` is true. */
 function checkFillable(
   inspection: Inspection,
-  seats: readonly RequiredApproval[],
+  requiredApprovals: readonly RequiredApproval[],
   out: (person: Id) => boolean,
   tier: Tier | 'ratify',
 ): Refusal | null {
-  const filling = fillingOf(inspection, seats)
+  const filling = fillingOf(inspection, requiredApprovals)
   if (filling.empty !== null) return missingApproval(inspection, filling.empty, tier)
   for (const person of sortedIds(filling.persons)) {
-    const seat = out(person) ? filling.emptyWithout(person) : null
-    if (seat !== null) return missingApproval(inspection, seat, tier, person)
+    const required = out(person) ? filling.emptyWithout(person) : null
+    if (required !== null) return missingApproval(inspection, required, tier, person)
   }
   return null
 }
 
 /** Caches matchings, because rules that are checked together produce the same list each time. */
-function fillingOf(inspection: Inspection, seats: readonly RequiredApproval[]): TrialMatching {
+function fillingOf(
+  inspection: Inspection,
+  requiredApprovals: readonly RequiredApproval[],
+): TrialMatching {
   // With one more required approval than there are people, the matching already fails.
-  const tried = seats.slice(0, inspection.approvers.size + 1)
+  const tried = requiredApprovals.slice(0, inspection.approvers.size + 1)
   const places = tried.map(({ policy, rule, group }) => `${policy}/${rule}/${group}`).join()
   let filling = inspection.found.fillings.get(places)
   if (filling === undefined) {
@@ -283,11 +291,11 @@ function mayBeOut(inspection: Inspection, { rule }: EffectiveRule): (person: Id)
 
 function missingApproval(
   inspection: Inspection,
-  seat: RequiredApproval,
+  required: RequiredApproval,
   tier: Tier | 'ratify',
   out?: Id,
 ): Refusal {
-  const { policy, rule, group } = seat
+  const { policy, rule, group } = required
   const [text, textWithout] =
     tier === 'ratify'
       ? [approvalText.tooFewToRatify, approvalText.tooFewToRatifyWithout]

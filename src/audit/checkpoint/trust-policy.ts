@@ -217,10 +217,10 @@ class PolicyReader {
   }
 }
 
-function thresholdOf(wanted: string, members: number): number | null {
-  if (wanted === 'any') return 1
-  if (wanted === 'all') return members
-  const threshold = /^[1-9][0-9]{0,5}$/.test(wanted) ? Number(wanted) : null
+function thresholdOf(thresholdText: string, members: number): number | null {
+  if (thresholdText === 'any') return 1
+  if (thresholdText === 'all') return members
+  const threshold = /^[1-9][0-9]{0,5}$/.test(thresholdText) ? Number(thresholdText) : null
   return threshold !== null && threshold <= members ? threshold : null
 }
 

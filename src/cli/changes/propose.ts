@@ -24,22 +24,22 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const author = await session.author()
       const client = await session.client()
-      const wanted = await readRequest(options, session)
+      const requested = await readRequest(options, session)
       const request =
         options.like === undefined
-          ? wanted
-          : mergeRequests(await requestLike(session, client, options.like, wanted), wanted)
+          ? requested
+          : mergeRequests(await requestLike(session, client, options.like, requested), requested)
       await proposeChange(session, () => composeChange(client, request, author))
     })
 }
 
-/** Returns the request of an earlier change, without its operations if `wanted` has its own. */
+/** Returns the request of an earlier change, without its operations if `requested` has its own. */
 async function requestLike(
   session: Session,
   client: CountersignClient,
   text: string,
-  wanted: ChangeRequest,
+  requested: ChangeRequest,
 ): Promise<ChangeRequest> {
   const { opened } = await readChange(session, client, text, { showsDiff: false })
-  return requestOf(opened, wanted.ops.length > 0)
+  return requestOf(opened, requested.ops.length > 0)
 }

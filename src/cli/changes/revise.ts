@@ -28,7 +28,7 @@ export function define(command: Command, open: OpenSession): void {
       const { clusterId, person } = author
       const client = await session.client()
       const changeId = await findChangeId(client, text)
-      const wanted = await readRequest(options, session)
+      const requested = await readRequest(options, session)
 
       async function compose(): Promise<ComposedChange> {
         const found = await readChange(session, client, changeId, {
@@ -50,7 +50,7 @@ export function define(command: Command, open: OpenSession): void {
         }
         checkCodes([found], options.code ?? [])
         const merged = {
-          ...mergeRequests(requestOf(opened, wanted.ops.length > 0), wanted),
+          ...mergeRequests(requestOf(opened, requested.ops.length > 0), requested),
           ...(change.kind === 'emergency' && { emergency: true as const }),
         }
         const composed = await composeChange(

@@ -39,13 +39,13 @@ export interface VerifiedApproval extends DeploymentApproval {
 export function approvalIn(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,
-  wanted: DeploymentKey,
+  requested: DeploymentKey,
 ): VerifiedApproval {
   const { report, failure } = checkNamedFile(receipt, trust, level)
   if (failure !== null) throw failure
-  const checked = checkDeploymentReceipt(report, wanted)
+  const checked = checkDeploymentReceipt(report, requested)
   if (checked.kind === 'approved') return { ...checked, keysFrom: report.keysFrom }
-  const details = { target: wanted.target, digest: wanted.digest }
+  const details = { target: requested.target, digest: requested.digest }
   if (checked.kind === 'revoked') {
     throw new CountersignError('DEPLOYMENT_REVOKED', checked.why, { details })
   }

@@ -17,8 +17,8 @@ export function define(command: Command, open: OpenSession): void {
       const { value, revision } = await (
         await client()
       ).list('/sys/policies/', { local: options.local === true })
-      const wanted = value.filter(({ path }) => name === undefined || nameOf(path) === name)
-      if (name !== undefined && wanted.length === 0) {
+      const matching = value.filter(({ path }) => name === undefined || nameOf(path) === name)
+      if (name !== undefined && matching.length === 0) {
         const known = value.map(({ path }) => nameOf(path)).join(', ')
         throw new CountersignError('UNKNOWN_PATH', `There is no policy ${name}.`, {
           details: { next: `Active policies: ${known}.` },
@@ -26,14 +26,15 @@ export function define(command: Command, open: OpenSession): void {
       }
       output.result(
         {
-          policies: wanted.map((entry) => ({
+          policies: matching.map((entry) => ({
             name: nameOf(entry.path),
             modRevision: entry.modRevision,
             document: entry.content.kind === 'value' ? entry.content.value : null,
           })),
           revision,
         },
-        () => wanted.flatMap((entry, index) => [...(index === 0 ? [] : ['---']), ...lines(entry)]),
+        () =>
+          matching.flatMap((entry, index) => [...(index === 0 ? [] : ['---']), ...lines(entry)]),
       )
     })
 }

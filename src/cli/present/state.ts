@@ -204,7 +204,7 @@ function approvalLines(
     const mark = empty === 0 ? style.green('ok') : style.yellow('--')
     return `  ${mark} ${count} from ${escapeLine(first.group)} (${place})${who}${could}`
   })
-  const rulesAreMet = seats.every((seat) => seat.filledBy !== undefined)
+  const rulesAreMet = seats.every((required) => required.filledBy !== undefined)
   if (rulesAreMet && floor.have < floor.need) {
     lines.push(
       `  ${style.yellow('--')} ${floor.have} of ${floor.need} approvals, the minimum of this cluster`,

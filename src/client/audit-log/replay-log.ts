@@ -96,15 +96,15 @@ interface ProvenState {
 export async function proveState(
   mirror: Mirror,
   source: LogSource,
-  wanted: {
+  options: {
     readonly path: string
     readonly index: bigint
     readonly genesis: Uint8Array
     readonly onTaken: (leaves: number) => void
   },
 ): Promise<ProvenState> {
-  const { path, index, genesis, onTaken } = wanted
-  if (!isPath(path)) throw badInput(`"${wanted.path}" is not a valid path.`)
+  const { path, index, genesis, onTaken } = options
+  if (!isPath(path)) throw badInput(`"${options.path}" is not a valid path.`)
   const { machine, unjudged } = await replayUpTo(source, genesis, { last: Number(index), onTaken })
   const map = machine?.proveRecord(entryKey(path)) ?? null
   if (machine === null || map === null || unjudged !== null) {

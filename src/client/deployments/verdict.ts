@@ -29,11 +29,11 @@ interface Entry {
  */
 export function checkDeployment(
   entry: Entry | null | undefined,
-  wanted: DeploymentKey,
+  requested: DeploymentKey,
 ): EntryVerdict {
-  const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
+  const what = `${shortDigest(requested.digest)} for ${requested.target}`
   const key = entry == null ? null : deploymentAt(entry.path)
-  if (entry == null || key === null || !isSame(key, wanted)) {
+  if (entry == null || key === null || !isSame(key, requested)) {
     return { kind: 'absent', why: `There is no approval of ${what}.` }
   }
   const { content } = entry
@@ -48,7 +48,7 @@ export function checkDeployment(
   const read = readDeploymentValue(content.value)
   if (read.kind === 'refused') return malformed(read.why)
   // Policies match on the path and reviewers read the value, so the two must agree.
-  if (!isSame(read.deployment, wanted)) return malformed('it names another target or digest')
+  if (!isSame(read.deployment, requested)) return malformed('it names another target or digest')
   return { kind: 'approved', deployment: read.deployment }
 }
 
@@ -79,28 +79,28 @@ export type ReceiptVerdict = DeploymentApproval | NotApproved
  */
 export function checkDeploymentReceipt(
   report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
-  wanted: DeploymentKey,
+  requested: DeploymentKey,
 ): ReceiptVerdict {
   const { verdict, change, stood = [] } = report
   if (verdict !== 'valid' || (change === null && stood.length === 0)) {
     return { kind: 'unverified', why: 'The receipt is not verified.' }
   }
-  const path = deploymentPath(wanted)
+  const path = deploymentPath(requested)
   const at = <T extends Entry>(entries: readonly T[] = []): T | undefined =>
     entries.find((entry) => entry.path === path)
   if (change === null) {
     const entry = at(stood)
-    const checked = checkDeployment(entry, wanted)
+    const checked = checkDeployment(entry, requested)
     if (checked.kind !== 'approved') return checked
     const { changeId, modRevision: revision } = entry as (typeof stood)[number]
     return { ...checked, changeId, revision, signed: null }
   }
   const { changeId, author, approvers, emergency, takenBack, undoneBy } = change
   const restored = at(takenBack?.written)
-  const checked = checkDeployment(restored ?? at(change.written), wanted)
+  const checked = checkDeployment(restored ?? at(change.written), requested)
   if (checked.kind !== 'approved') return checked
   if (undoneBy !== undefined) {
-    const what = `${shortDigest(wanted.digest)} for ${wanted.target}`
+    const what = `${shortDigest(requested.digest)} for ${requested.target}`
     return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
   }
   // A rollback restored the approval, so this change's signers and time are not those of the approval.

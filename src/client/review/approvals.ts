@@ -10,20 +10,20 @@ export interface ApprovalGroup {
   readonly candidates: readonly string[]
 }
 
-export function groupApprovals(seats: readonly SeatView[]): ApprovalGroup[] {
+export function groupApprovals(requiredApprovals: readonly SeatView[]): ApprovalGroup[] {
   const groups = new Map<string, SeatView[]>()
-  for (const seat of seats) {
-    const key = JSON.stringify([seat.policy, seat.rule, seat.line, seat.group])
-    groups.set(key, [...(groups.get(key) ?? []), seat])
+  for (const required of requiredApprovals) {
+    const key = JSON.stringify([required.policy, required.rule, required.line, required.group])
+    groups.set(key, [...(groups.get(key) ?? []), required])
   }
   return [...groups.values()].flatMap((members) => {
     const [first] = members
     if (first === undefined) return []
     return {
       first,
-      filledBy: members.flatMap((seat) => seat.filledBy ?? []),
-      empty: members.filter((seat) => seat.filledBy === undefined).length,
-      candidates: [...new Set(members.flatMap((seat) => seat.candidates))],
+      filledBy: members.flatMap((required) => required.filledBy ?? []),
+      empty: members.filter((required) => required.filledBy === undefined).length,
+      candidates: [...new Set(members.flatMap((required) => required.candidates))],
     }
   })
 }
@@ -36,9 +36,9 @@ export function missingApprovals(message: string): string {
   let least = 0
   for (const part of parts) {
     const [, count, group] = /^(\d+) of (\S+) \(\S+\)$/.exec(part) ?? []
-    const floor = /^(\d+) more for the floor of \d+$/.exec(part)?.[1]
+    const minimum = /^(\d+) more for the floor of \d+$/.exec(part)?.[1]
     if (count !== undefined && group !== undefined) groups.push({ count: Number(count), group })
-    else if (floor !== undefined) least = Number(floor)
+    else if (minimum !== undefined) least = Number(minimum)
     else return message
   }
   const named = groups.reduce((sum, { count }) => sum + count, 0)
@@ -81,7 +81,7 @@ export function lackingText({ seats, floor }: Omit<Quorum, 'reached'>, noun = 'a
   // One approval counts for every rule that requires its group.
   const byGroup = new Map<string, number>()
   for (const { first, empty } of groupApprovals(
-    seats.map((seat) => ({ ...seat, candidates: [] })),
+    seats.map((required) => ({ ...required, candidates: [] })),
   )) {
     if (empty > (byGroup.get(first.group) ?? 0)) byGroup.set(first.group, empty)
   }

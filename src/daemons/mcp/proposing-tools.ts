@@ -54,7 +54,7 @@ interface ProposalArguments extends ChangeArguments {
   readonly model?: string
 }
 
-const wanted = {
+const changeParameters = {
   title: { type: 'string', minLength: 1, description: 'One line for people: what changes.' },
   reason: {
     type: 'string',
@@ -126,7 +126,7 @@ export function proposingTools(
       title: 'Preview a change',
       description:
         'What a change would alter, whether it would be accepted, who would have to approve it, and how risky it looks. Writes nothing. Do this before propose_change.',
-      takes: wanted,
+      takes: changeParameters,
       needs: ['title', 'reason'],
       run: (given, caller) =>
         advised(() => preview({ ...given, prompt: 'none', model: 'none' }, caller)),
@@ -136,7 +136,7 @@ export function proposingTools(
       title: 'Propose a change',
       description:
         'Signs and sends a change. It takes effect only after people have approved it: tell them what `next` says, with the short code.',
-      takes: { ...wanted, ...provenance },
+      takes: { ...changeParameters, ...provenance },
       needs: ['title', 'reason', ...Object.keys(provenance)],
       signs: true,
       run: (given, caller) => advised(() => propose(given, caller)),

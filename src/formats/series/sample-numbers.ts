@@ -161,9 +161,9 @@ const families: readonly Readonly<Record<string, number>>[] = [
   })),
 ]
 
-function factorOf(unit: string, wanted: string): number | undefined {
+function factorOf(unit: string, targetUnit: string): number | undefined {
   for (const family of families) {
-    const [size, its] = [family[unit.replace('μ', 'µ')], family[wanted.replace('μ', 'µ')]]
+    const [size, its] = [family[unit.replace('μ', 'µ')], family[targetUnit.replace('μ', 'µ')]]
     if (size !== undefined && its !== undefined) return size / its
   }
   return undefined

@@ -100,7 +100,7 @@ export class NodeEngine {
       latencies: this.latencies,
     })
     this.watches = new WatchHub({
-      catchUp: (...wanted) => machine.catchUp(...wanted),
+      catchUp: (...args) => machine.catchUp(...args),
       appliedIndex,
       turns: options.turns,
       watchersMax: limits.watchersMax,

@@ -60,9 +60,9 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
       identities.copySeen(copy)
     },
     displaced: loop.fail,
-    fetched: (peer, wanted) => {
-      log.info({ peer, ...wanted }, 'a peer is fetching data')
-      return engine.snapshots.counted(peer, wanted, answerFetch(wanted, held))
+    fetched: (peer, query) => {
+      log.info({ peer, ...query }, 'a peer is fetching data')
+      return engine.snapshots.counted(peer, query, answerFetch(query, held))
     },
     removedBy: (peer) => {
       log.debug({ peer }, 'the peer says that this node was removed')

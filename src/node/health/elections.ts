@@ -94,8 +94,8 @@ export class AdaptiveTiming {
   /** Called about once a second. `yields` is true if this node should let a healthier one campaign first. */
   measured(measured: Measured, yields: boolean): void {
     const { bounds, timing, push } = this.#options
-    const wanted: RaftTiming = { ...fittingTiming(measured, bounds), yields }
-    if (!isSame(wanted, timing())) push({ kind: 'retime', timing: wanted })
+    const target: RaftTiming = { ...fittingTiming(measured, bounds), yields }
+    if (!isSame(target, timing())) push({ kind: 'retime', timing: target })
   }
 }
 
@@ -147,14 +147,14 @@ export function fittingTiming(
   // Gaps never raise the timeout above the configured one. A long gap means that a leader was down, which is no reason
   // to detect the next failure later.
   const forGaps = gapMs === null ? electionTicksMin : (timesGap * gapMs) / tickMs
-  const wanted = Math.max(Math.min(forGaps, electionTicksMin), (timesAnswer * answerMs) / tickMs)
-  const floor = Math.min(
+  const target = Math.max(Math.min(forGaps, electionTicksMin), (timesAnswer * answerMs) / tickMs)
+  const ticksMin = Math.min(
     Math.max(bounds.electionTicksFloor, heartbeatsMin * bounds.heartbeatTicks),
     electionTicksMin,
   )
   const ceiling = Math.max(bounds.electionTicksCeiling, electionTicksMin)
-  const steps = Math.ceil(wanted / stepTicks) * stepTicks
-  const min = Math.max(floor, Math.min(steps, ceiling))
+  const steps = Math.ceil(target / stepTicks) * stepTicks
+  const min = Math.max(ticksMin, Math.min(steps, ceiling))
   const turnTicks = Math.max(2, Math.ceil((1.5 * (roundTripMs ?? 0) + (diskMs ?? 0)) / tickMs))
   return {
     electionTicksMin: min,
@@ -178,7 +178,7 @@ function doubtTicksOf(
   { tickMs, heartbeatTicks, electionTicksFloor }: TimingBounds,
 ): number {
   const lateMs = usualGapMs - heartbeatTicks * tickMs
-  const wanted = Math.max(timesGap * lateMs, timesAnswer * answerMs) / tickMs
-  const ticks = Math.max(electionTicksFloor, Math.ceil(wanted / stepTicks) * stepTicks)
+  const target = Math.max(timesGap * lateMs, timesAnswer * answerMs) / tickMs
+  const ticks = Math.max(electionTicksFloor, Math.ceil(target / stepTicks) * stepTicks)
   return ticks < timeoutTicks ? ticks : 0
 }

@@ -198,15 +198,15 @@ export class MembershipDriver {
     const seen = `${governed.revision} ${basedOn}`
     if (this.#matched === seen) return
     if (!configurationCommitted || configuration.outgoing.length > 0) return
-    const wanted = memberSetsOf(governed)
-    if (isSame(wanted, goalOf(configuration))) {
+    const target = memberSetsOf(governed)
+    if (isSame(target, goalOf(configuration))) {
       this.#matched = seen
       return
     }
     if (rare?.('membership-driver: a change waits for a later check') === true) return
     this.#lastId += 1
     this.#pendingId = this.#lastId
-    const event = { kind: 'changeMembership', id: this.#lastId, basedOn, ...wanted } as const
+    const event = { kind: 'changeMembership', id: this.#lastId, basedOn, ...target } as const
     push(event)
     if (rare?.('membership-driver: a change is asked for twice') === true) push(event)
   }

@@ -75,7 +75,7 @@ export interface PeerEvents {
   /** This process is the younger of two with one identity, and must stop with NODE_COPIED. */
   displaced(why: CountersignError): void
   /** Serves a peer's fetch, at the peer's pace. Throws FETCH_GONE if this node does not have the data. */
-  fetched(from: NodeId, wanted: FetchQuery): AsyncIterable<FetchAnswer>
+  fetched(from: NodeId, query: FetchQuery): AsyncIterable<FetchAnswer>
   /** The peer says that this node was removed from the cluster. */
   removedBy(peer: NodeId): void
   /**
@@ -198,7 +198,7 @@ export interface Peers {
    * Fetches from a member over a separate connection, at the caller's pace. Throws UNREACHABLE, PEER_REFUSED,
    * FETCH_GONE or MALFORMED_REQUEST.
    */
-  fetch(from: NodeId, wanted: FetchQuery): AsyncIterable<FetchAnswer>
+  fetch(from: NodeId, query: FetchQuery): AsyncIterable<FetchAnswer>
   links(): readonly PeerLink[]
   /** Marks this process as stopping, so that its successor is not mistaken for a copy. */
   leave(): void

@@ -40,37 +40,37 @@ interface FetchSources {
 }
 
 export async function* answerFetch(
-  wanted: FetchQuery,
+  query: FetchQuery,
   sources: FetchSources,
 ): AsyncGenerator<FetchAnswer> {
-  switch (wanted.kind) {
+  switch (query.kind) {
     case 'snapshot':
-      yield* snapshotAnswers(sources.snapshots, wanted)
+      yield* snapshotAnswers(sources.snapshots, query)
       return
     case 'entries':
-      yield* entryAnswers(sources.log, wanted)
+      yield* entryAnswers(sources.log, query)
       return
     case 'holding':
-      yield { kind: 'holding', holding: sources.log.holding(wanted.index, wanted.term) }
+      yield { kind: 'holding', holding: sources.log.holding(query.index, query.term) }
       return
     case 'leaves':
       if (sources.audit === null) throw gone('its audit log')
-      yield* leafAnswers(sources.audit, wanted)
+      yield* leafAnswers(sources.audit, query)
       return
     case 'tree':
       if (sources.audit === null) throw gone('its audit log')
-      yield { kind: 'tree', tree: await treeAnswer(sources.audit, wanted.size) }
+      yield { kind: 'tree', tree: await treeAnswer(sources.audit, query.size) }
   }
 }
 
 async function* snapshotAnswers(
   snapshots: SnapshotStore,
-  wanted: Extract<FetchQuery, { kind: 'snapshot' }>,
+  query: Extract<FetchQuery, { kind: 'snapshot' }>,
 ): AsyncGenerator<FetchAnswer> {
-  const snapshot = wanted.index === 0 ? snapshots.latest() : snapshots.info(wanted.index)
-  if (snapshot === null) throw gone(`the snapshot at ${wanted.index}`)
+  const snapshot = query.index === 0 ? snapshots.latest() : snapshots.info(query.index)
+  if (snapshot === null) throw gone(`the snapshot at ${query.index}`)
   yield { kind: 'snapshot', snapshot }
-  let { offset } = wanted
+  let { offset } = query
   while (offset < snapshot.size) {
     const length = Math.min(fetchedPartBytesMax, snapshot.size - offset)
     const part = await snapshots.read(snapshot.index, offset, length)
@@ -82,14 +82,14 @@ async function* snapshotAnswers(
 
 async function* entryAnswers(
   log: ServedLog,
-  wanted: Extract<FetchQuery, { kind: 'entries' }>,
+  query: Extract<FetchQuery, { kind: 'entries' }>,
 ): AsyncGenerator<FetchAnswer> {
-  let next = wanted.from
-  while (next <= wanted.to) {
+  let next = query.from
+  while (next <= query.to) {
     const portion = await log.entries(next, portionBytesMax)
     if (portion.length === 0) return
     for (const entry of portion) {
-      if (entry.index > wanted.to) return
+      if (entry.index > query.to) return
       yield { kind: 'entry', entry }
       next = logIndex(entry.index + 1)
     }

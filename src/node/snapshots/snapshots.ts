@@ -113,13 +113,13 @@ export class Snapshots {
   /** Passes through the answers to a peer's fetch, counts snapshot bytes, and reports the progress to Raft. */
   async *counted(
     peer: NodeId,
-    wanted: FetchQuery,
+    query: FetchQuery,
     answers: AsyncIterable<FetchAnswer>,
   ): AsyncGenerator<FetchAnswer> {
-    const minIndex = wanted.kind === 'snapshot' ? wanted.minIndex : undefined
+    const minIndex = query.kind === 'snapshot' ? query.minIndex : undefined
     if (minIndex !== undefined && this.#maker.need(minIndex)) this.#options.repeatStored()
     let index = logIndex(0)
-    let bytes = wanted.kind === 'snapshot' ? wanted.offset : 0
+    let bytes = query.kind === 'snapshot' ? query.offset : 0
     for await (const answer of answers) {
       if (answer.kind === 'snapshot') index = logIndex(answer.snapshot.index)
       if (answer.kind === 'part') {

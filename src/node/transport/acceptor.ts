@@ -199,7 +199,7 @@ export class Acceptor {
     const served = this.#fetches.serve(call, {
       options: this.#options,
       memberList: this.#memberList,
-      answers: (from, wanted) => this.#events.peer.fetched(from, wanted),
+      answers: (from, query) => this.#events.peer.fetched(from, query),
       identified: () => {
         this.#guard.admit(remote)
       },

@@ -137,7 +137,7 @@ export type FetchCall = ServerWritableStream<Uint8Array, Uint8Array>
 interface FetchServiceOptions {
   readonly options: PeersOptions
   readonly memberList: MemberList
-  readonly answers: (from: NodeId, wanted: FetchQuery) => AsyncIterable<FetchAnswer>
+  readonly answers: (from: NodeId, query: FetchQuery) => AsyncIterable<FetchAnswer>
   /** Called when the caller is authenticated. */
   readonly identified: () => void
 }

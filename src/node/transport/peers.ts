@@ -157,12 +157,12 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     leave() {
       presence.leave()
     },
-    fetch(from, wanted) {
+    fetch(from, query) {
       const peer = memberList.members.find(({ id }) => id === from)
       if (peer === undefined) {
         throw new CountersignError('UNREACHABLE', `${from} is not a known member.`)
       }
-      return fetchFrom(options, timing, memberList, peer, wanted)
+      return fetchFrom(options, timing, memberList, peer, query)
     },
     links(): readonly PeerLink[] {
       return [...dialers.values()].map((dialer) => {

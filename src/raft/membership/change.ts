@@ -86,15 +86,15 @@ export function finalStep(joint: Configuration): Configuration {
  */
 export function firstStep(
   current: Configuration,
-  wanted: { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] },
+  target: { readonly voters: readonly NodeId[]; readonly learners: readonly NodeId[] },
   now: { readonly keepsUp: (learner: NodeId) => boolean; readonly majorityAnswers: boolean },
 ): Configuration {
-  const voters = sorted(wanted.voters)
+  const voters = sorted(target.voters)
   const newcomers = voters.filter((id) => !current.voters.includes(id))
   const plain: Configuration = {
     voters: current.voters,
     outgoing: [],
-    learners: sorted([...wanted.learners, ...newcomers]),
+    learners: sorted([...target.learners, ...newcomers]),
     target: voters,
   }
   if (newcomers.length === 0 && voters.length === current.voters.length) {

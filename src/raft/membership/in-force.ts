@@ -115,10 +115,10 @@ export function advanceCatchUps(core: Core, leader: LeaderState): void {
   for (const [id, catchUp] of leader.catchUps) {
     const progress = leader.peers.get(id)
     if (progress === undefined) continue
-    const heard = isResponsive(core, progress)
-    if (!heard && catchUp.caughtUp) {
+    const isActive = isResponsive(core, progress)
+    if (!isActive && catchUp.caughtUp) {
       leader.catchUps.set(id, startRound(core, catchUp.rounds))
-    } else if (heard && !catchUp.caughtUp && progress.matchIndex >= catchUp.roundEnd) {
+    } else if (isActive && !catchUp.caughtUp && progress.matchIndex >= catchUp.roundEnd) {
       leader.catchUps.set(id, endRound(core, id, catchUp))
     }
   }

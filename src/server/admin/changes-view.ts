@@ -223,10 +223,10 @@ function missingApprovals({
   seats,
 }: Pick<ChangeView['explanation'], 'seats'>): ChangeRow['missing'] {
   return seats
-    .filter((seat) => seat.filledBy === undefined)
-    .map((seat) => ({
-      group: seat.group,
-      candidates: seat.candidates.slice(0, candidatesShownMax),
+    .filter((required) => required.filledBy === undefined)
+    .map((required) => ({
+      group: required.group,
+      candidates: required.candidates.slice(0, candidatesShownMax),
     }))
 }
 

@@ -22,7 +22,7 @@ export interface LiveEvents {
 }
 
 export interface LiveOptions {
-  readonly look: (wanted: {
+  readonly look: (query: {
     /** Ids of the changes that were modified since the previous event. */
     readonly touched: ReadonlySet<string>
     readonly needsSnapshot: boolean

@@ -35,7 +35,7 @@ export function configService(
       return configMethods.get.response.encode({ entry: value, revision })
     }),
     list: unary(context, configMethods.list, async (request, caller) => {
-      const wanted = {
+      const query = {
         prefix: fields.prefix(request.prefix),
         limit: fields.limit(request.limit, listLimitMax),
         ...(request.after !== '' && { after: fields.path(request.after) }),
@@ -45,7 +45,7 @@ export function configService(
       const { response } = configMethods.list
       const how = { consistency: fields.consistency(request), caller }
       const { value, revision } = await readInTurns(node, how, (now: Now) =>
-        entriesPage(now, wanted, (entry) => {
+        entriesPage(now, query, (entry) => {
           const item = response.encode({ entries: [entry], revision: 0, next: '' })
           return { item, bytes: item.length }
         }),
@@ -57,13 +57,13 @@ export function configService(
       const { receipts, lineage = false, consumer: name = '', reader: given, ...rest } = request
       const consumer = fields.optionalId(name, 'consumer')
       const reader = fields.reader(given, consumer)
-      const wanted = {
+      const query = {
         ...rest,
         prefix: fields.prefix(request.prefix),
         ...(consumer !== undefined && { consumer }),
         ...(reader !== undefined && { reader }),
       }
-      watches.open(node, call, wanted, fields.watchReceipts(receipts), lineage)
+      watches.open(node, call, query, fields.watchReceipts(receipts), lineage)
     }),
     history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)

@@ -24,8 +24,8 @@ export function signalsService(
   const { gate } = context
   return {
     list: unary(context, signalsMethods.list, ({ name, samples }) => {
-      const wanted = signals.list().filter((one) => name === '' || one.name === name)
-      if (name !== '' && wanted.length === 0) {
+      const matching = signals.list().filter((one) => name === '' || one.name === name)
+      if (name !== '' && matching.length === 0) {
         throw new CountersignError('UNKNOWN_SIGNAL', `There is no signal ${name}.`)
       }
       // The history of all signals would not fit into one response.
@@ -34,7 +34,7 @@ export function signalsService(
       return Promise.resolve({
         nodeId: node.status().nodeId,
         nowMs: context.wallMs(),
-        signals: wanted.map((one) => ({
+        signals: matching.map((one) => ({
           ...viewOf(one, signals, count),
           comparisons: comparisons.filter(({ signal }) => signal === one.name).map(comparisonView),
         })),

@@ -112,9 +112,9 @@ export function addConfigRoutes(
         stream(request, reply)
         return reply
       }
-      const wanted = admitted(request, reply)
-      const { revision, tag, send } = await read(request, reply, wanted)
-      const ageMs = wanted.source.status().audit?.certified?.ageMs ?? null
+      const selection = admitted(request, reply)
+      const { revision, tag, send } = await read(request, reply, selection)
+      const ageMs = selection.source.status().audit?.certified?.ageMs ?? null
       void reply.headers({
         etag: tag,
         'cache-control': 'private, no-cache',
@@ -141,9 +141,9 @@ export function addConfigRoutes(
    */
   function stream(request: Request, reply: FastifyReply): void {
     try {
-      const wanted = admitted(request, reply)
+      const selection = admitted(request, reply)
       if (request.method === 'HEAD') void reply.headers(streamHeaders).send()
-      else follow(request, reply, wanted)
+      else follow(request, reply, selection)
     } catch (thrown) {
       const error = CountersignError.from(thrown)
       if (!errorTable[error.code].retryable) throw error
@@ -160,39 +160,39 @@ export function addConfigRoutes(
   async function read(
     request: Request,
     reply: FastifyReply,
-    wanted: ConfigRequest,
+    selection: ConfigRequest,
   ): Promise<Answer> {
     const untilMs = performance.now() + waitIn(request.query)
     const gone = new AbortController()
     reply.raw.once('close', () => {
       gone.abort()
     })
-    let answer = await look(request, reply, wanted)
+    let answer = await look(request, reply, selection)
     while (isTagKnown(request, answer.tag)) {
       // Drop the body: the reader already has it, and thousands of readers may be waiting.
       answer.discard()
       answer = { ...answer, ...bodiless }
       const leftMs = untilMs - performance.now()
       if (leftMs <= 0 || gone.signal.aborted) break
-      const isChanged = await streams.changed(wanted, answer.revision, leftMs, gone.signal)
+      const isChanged = await streams.changed(selection, answer.revision, leftMs, gone.signal)
       refuse()
       if (!isChanged) break
-      answer = await look(request, reply, wanted)
+      answer = await look(request, reply, selection)
     }
     return answer
   }
 
-  function look(request: Request, reply: FastifyReply, wanted: ConfigRequest): Promise<Answer> {
-    return wanted.prefix.endsWith('/')
-      ? list(wanted, request.query, reply)
-      : value(wanted, isTagKnown(request, absentTag), reply)
+  function look(request: Request, reply: FastifyReply, selection: ConfigRequest): Promise<Answer> {
+    return selection.prefix.endsWith('/')
+      ? list(selection, request.query, reply)
+      : value(selection, isTagKnown(request, absentTag), reply)
   }
 
-  function follow(request: Request, reply: FastifyReply, wanted: ConfigRequest): void {
+  function follow(request: Request, reply: FastifyReply, selection: ConfigRequest): void {
     streams.refuseWhenFull()
-    const now = wanted.source.status().machine.appliedIndex
+    const now = selection.source.status().machine.appliedIndex
     const start = startOf(request) ?? { revision: now, taken: Infinity }
-    streams.add(reply.raw, wanted, start, () => {
+    streams.add(reply.raw, selection, start, () => {
       reply.hijack()
       const notice = reply.getHeader(readerHeader)
       reply.raw.writeHead(200, {
@@ -238,7 +238,7 @@ async function list(
   response: FastifyReply,
 ): Promise<Answer> {
   if (after !== undefined && !isPath(after)) throw invalid('after', 'is not a path')
-  const wanted = {
+  const selection = {
     prefix,
     viewer,
     limit,
@@ -246,7 +246,7 @@ async function list(
     ...(after !== undefined && { after }),
   }
   const found = await readInTurns(source, readFor(response), (now: () => EntryReads) =>
-    entriesPage(now, wanted, ({ path, modRevision, content }) => {
+    entriesPage(now, selection, ({ path, modRevision, content }) => {
       const json = Buffer.from(JSON.stringify(shownEntry({ path, modRevision, content })))
       // The limit is on the values, so that long paths do not shorten a page.
       return { item: { path, modRevision, json }, bytes: json.length - path.length }

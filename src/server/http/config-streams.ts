@@ -91,7 +91,7 @@ export class ConfigStreams {
    * Waits for a change under the prefix. Resolves with false after the timeout. Throws if the watch cannot be opened.
    */
   async changed(
-    wanted: ConfigRequest,
+    selection: ConfigRequest,
     afterRevision: number,
     ms: number,
     gone: AbortSignal,
@@ -107,8 +107,8 @@ export class ConfigStreams {
     const changed = (): void => {
       end(true)
     }
-    const request = { ...requestOf(wanted), afterRevision }
-    const watch = wanted.source.watch(request, changed, changed)
+    const request = { ...requestOf(selection), afterRevision }
+    const watch = selection.source.watch(request, changed, changed)
     const timer = setTimeout(giveUp, ms)
     gone.addEventListener('abort', giveUp, { once: true })
     this.#longPolls.add(giveUp)

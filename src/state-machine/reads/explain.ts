@@ -135,22 +135,22 @@ export function seatViews(
   const { governance } = context.state
   const holdsEmptySeat = (person: Id, policy: Id, rule: Id): boolean =>
     quorum.seats.some(
-      (seat) =>
-        seat.policy === policy &&
-        seat.rule === rule &&
-        seat.filledBy === undefined &&
-        isMember(governance, seat.group, person),
+      (required) =>
+        required.policy === policy &&
+        required.rule === rule &&
+        required.filledBy === undefined &&
+        isMember(governance, required.group, person),
     )
   return quorum.seats.map(({ policy, rule, line, group, filledBy }) => {
-    const seat = { policy, rule, line, group }
-    if (filledBy !== undefined) return { ...seat, filledBy, candidates: [] }
+    const required = { policy, rule, line, group }
+    if (filledBy !== undefined) return { ...required, filledBy, candidates: [] }
     const able = candidates.filter(
       (person) =>
         isMember(governance, group, person) ||
         (!holdsEmptySeat(person, policy, rule) &&
           helpsIndirectly(context, binding, quorum, { person, policy, rule })),
     )
-    return { ...seat, candidates: able }
+    return { ...required, candidates: able }
   })
 }
 
@@ -164,9 +164,12 @@ function helpsIndirectly(
   quorum: Quorum,
   one: { readonly person: Id; readonly policy: Id; readonly rule: Id },
 ): boolean {
-  const filled = (seats: Quorum['seats']): number =>
-    seats.filter(
-      (seat) => seat.policy === one.policy && seat.rule === one.rule && seat.filledBy !== undefined,
+  const filled = (requiredApprovals: Quorum['seats']): number =>
+    requiredApprovals.filter(
+      (required) =>
+        required.policy === one.policy &&
+        required.rule === one.rule &&
+        required.filledBy !== undefined,
     ).length
   const persons = [...quorum.floor.by, one.person].sort(compareCodeUnits)
   const withPerson = matchRules(rules, tier, persons, (person, group) =>
@@ -184,16 +187,17 @@ function activatedSeats(
   // If the rules have changed since the activation, only the approvers' names can be shown.
   if (binding.digest !== activation.rulesDigest) return []
   const filled = activation.counted.flatMap(({ person, seats }) =>
-    seats.map((seat) => ({ ...seat, person })),
+    seats.map((required) => ({ ...required, person })),
   )
-  return seatsAt(binding).map((seat) => {
+  return seatsAt(binding).map((required) => {
     const at = filled.findIndex(
-      (one) => one.policy === seat.policy && one.rule === seat.rule && one.line === seat.line,
+      (one) =>
+        one.policy === required.policy && one.rule === required.rule && one.line === required.line,
     )
     const [one] = at < 0 ? [] : filled.splice(at, 1)
     return one === undefined
-      ? { ...seat, candidates: [] }
-      : { ...seat, filledBy: one.person, candidates: [] }
+      ? { ...required, candidates: [] }
+      : { ...required, filledBy: one.person, candidates: [] }
   })
 }
 
@@ -361,8 +365,9 @@ function approvalsAtTopTier({ rule }: BindingRules['rules'][number]): number {
 }
 
 function minimumIn({ details }: Refusal): number {
-  const floor = details?.['floor']
-  const need = typeof floor === 'object' && floor !== null && 'need' in floor ? floor.need : 0
+  const minimum = details?.['floor']
+  const need =
+    typeof minimum === 'object' && minimum !== null && 'need' in minimum ? minimum.need : 0
   return typeof need === 'number' ? need : 0
 }
 

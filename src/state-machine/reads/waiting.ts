@@ -79,8 +79,8 @@ function waitOf(context: ReadContext, change: ChangeRow): Wait | undefined {
 function ratificationOf(context: ReadContext, change: ChangeRow, { until }: Review): Wait {
   const found = evaluateRatifications(context, change)
   const candidates = mayRatify(context, change, found)
-  const seats = seatViews(context, ratifyingBinding(context, change), found, candidates)
-  const from = helping(candidates, seats, found)
+  const requiredApprovals = seatViews(context, ratifyingBinding(context, change), found, candidates)
+  const from = helping(candidates, requiredApprovals, found)
   return { needs: 'ratification', from, ...(until !== undefined && { deadline: until }) }
 }
 
@@ -91,19 +91,19 @@ function approversOf(context: ReadContext, change: ChangeRow, found: Approvals):
     const decision = latest.get(person)
     return decision?.word !== 'reject' || decision.revision !== change.revision
   })
-  const seats = seatViews(context, context.reader.binding(change), found, candidates)
-  return helping(candidates, seats, found)
+  const requiredApprovals = seatViews(context, context.reader.binding(change), found, candidates)
+  return helping(candidates, requiredApprovals, found)
 }
 
 /** The candidates whose approval would help: all of them if the minimum needs more people than the rules do. */
 function helping(
   candidates: readonly Id[],
-  seats: readonly SeatView[],
+  requiredApprovals: readonly SeatView[],
   { floor }: Approvals,
 ): readonly Id[] {
-  const empty = seats.filter(({ filledBy }) => filledBy === undefined)
+  const empty = requiredApprovals.filter(({ filledBy }) => filledBy === undefined)
   if (floor.need - floor.have > empty.length) return candidates
-  return [...new Set(empty.flatMap((seat) => seat.candidates))]
+  return [...new Set(empty.flatMap((required) => required.candidates))]
 }
 
 function timesOf(context: ReadContext, change: ChangeRow): Omit<Wait, 'needs' | 'from'> {

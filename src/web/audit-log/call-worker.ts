@@ -46,7 +46,7 @@ export interface Calls {
     readonly trust: string | null
     readonly before: SeenCheckpoint | null
   }): Promise<LogCheck>
-  leaves(wanted: LeafQuery): Promise<FoundLeaves>
+  leaves(query: LeafQuery): Promise<FoundLeaves>
   /** Returns what is wrong with a trust file, or null if it is usable. */
   checkTrust(text: string): Promise<string | null>
 }

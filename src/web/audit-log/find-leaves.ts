@@ -63,16 +63,16 @@ export interface FoundLeaves {
 /** Limits one request to a few thousand leaves, or a few megabytes. */
 const bundlesMax = 16
 
-export async function findLeaves(log: ServedLog, wanted: LeafQuery): Promise<FoundLeaves> {
-  const { limit, filter } = wanted
-  const size = BigInt(wanted.size)
+export async function findLeaves(log: ServedLog, query: LeafQuery): Promise<FoundLeaves> {
+  const { limit, filter } = query
+  const size = BigInt(query.size)
   const leaves: FoundLeaf[] = []
-  let before = Math.min(wanted.before, wanted.size)
+  let before = Math.min(query.before, query.size)
   for (let bundles = 0; before > 0 && bundles < bundlesMax; bundles++) {
     const tile = tileAt(0, BigInt(Math.floor((before - 1) / tileWidthMax)), size)
     if (tile === null) break
     const first = Number(tile.index) * tileWidthMax
-    const bundle = await provenBundle(log, wanted, tile).catch((thrown: unknown) => {
+    const bundle = await provenBundle(log, query, tile).catch((thrown: unknown) => {
       const keptFrom = keptFromIn(thrown)
       if (keptFrom === 0) throw thrown
       return keptFrom

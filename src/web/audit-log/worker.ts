@@ -14,7 +14,7 @@ const log = new ServedLog()
 
 const calls: Calls = {
   check: ({ trust, before }) => checkLog(log, trust === null ? null : policyIn(trust), before),
-  leaves: (wanted) => findLeaves(log, wanted),
+  leaves: (query) => findLeaves(log, query),
   checkTrust: (text) => {
     const read = readTrust(text)
     return Promise.resolve(read.kind === 'ok' ? null : read.why)

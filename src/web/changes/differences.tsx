@@ -75,8 +75,8 @@ export function Differences({
 }
 
 function matches({ path, before, after, unverified }: PathDifference, words: string): boolean {
-  const wanted = words.toLowerCase().match(/\S+/g)
-  if (wanted === null) return true
+  const terms = words.toLowerCase().match(/\S+/g)
+  if (terms === null) return true
   const text = [
     path,
     ...[unverified === undefined ? before : undefined, after].map(
@@ -85,7 +85,7 @@ function matches({ path, before, after, unverified }: PathDifference, words: str
   ]
     .join(' ')
     .toLowerCase()
-  return wanted.every((word) => text.includes(word))
+  return terms.every((word) => text.includes(word))
 }
 
 /** Returns a summary such as `52 changed, 5 new, 3 deleted`. */

@@ -64,9 +64,9 @@ export function RiskSummary({
 
 function countText(findings: readonly Finding[]): string {
   if (findings.length < 2) return findings.length === 0 ? 'No findings.' : '1 finding.'
-  const counts = (['high', 'medium', 'low'] as const).flatMap((wanted) => {
-    const { length } = findings.filter(({ severity }) => severity === wanted)
-    return length === 0 ? [] : `${length} ${wanted}`
+  const counts = (['high', 'medium', 'low'] as const).flatMap((level) => {
+    const { length } = findings.filter(({ severity }) => severity === level)
+    return length === 0 ? [] : `${length} ${level}`
   })
   return `${findings.length} findings: ${counts.join(', ')}.`
 }

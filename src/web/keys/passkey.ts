@@ -37,8 +37,8 @@ interface NewPasskey {
 }
 
 /** Throws CANCELLED or KEY_USE. */
-export async function createPasskey(wanted: NewPasskey): Promise<Passkey> {
-  const { person, clusterName, rpId, origins } = wanted
+export async function createPasskey(request: NewPasskey): Promise<Passkey> {
+  const { person, clusterName, rpId, origins } = request
   const name = `${person} (Countersign ${clusterName})`
   const credential = await asked(
     navigator.credentials.create({

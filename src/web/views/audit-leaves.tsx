@@ -84,8 +84,8 @@ function useLeaves(
   useEffect(() => {
     let isCurrent = true
     const from = leaf === null ? before : Math.min(size, leaf + pageLength / 2)
-    const wanted = { size, root, before: from ?? size, limit: pageLength, filter }
-    void callWorker('leaves', wanted).then((next) => {
+    const query = { size, root, before: from ?? size, limit: pageLength, filter }
+    void callWorker('leaves', query).then((next) => {
       if (isCurrent) setAnswer(next)
     })
     return () => {
