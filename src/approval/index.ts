@@ -5,7 +5,7 @@ export type { Autopilot, IsolatedNode, LearnedAction } from './documents/autopil
 export type { FederatedCluster } from './documents/federation.js'
 export type { Freeze } from './documents/freeze.js'
 export { isOpen, openStates } from './change-state.js'
-export { limits, defaultChangeLimits } from './limits.js'
+export { defaultChangeLimits, limits } from './limits.js'
 
 // Signed bodies.
 export { deploymentsPrefix, digestSegmentStart, isDeploymentPath } from './deployment-path.js'
@@ -43,14 +43,13 @@ export { federationPath } from './documents/federation.js'
 export { schemaDocument, schemaFaultsOf } from './schemas/check-schema.js'
 export { validateAgainst, type Work } from './schemas/check-value.js'
 export { validateEntry, schemasOver, tooMuchWork, workOfEntry } from './schemas/check-entry.js'
-export { holdsKey, isAddress, nodeKeyFields, nodesDigest } from './documents/node.js'
+export { isAddress, nodeKeyFields, nodesDigest } from './documents/node.js'
 export { autopilotPath, checkIsolated, isolatedPath } from './documents/autopilot.js'
 export { checkMembership, type UsedNode } from './documents/membership.js'
 export {
   governedBy,
   governedOf,
   isActiveHuman,
-  isDeviceBound,
   isMember,
   membersOf,
   ownersOf,

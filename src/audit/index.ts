@@ -121,7 +121,7 @@ export { bundleBytesMax, inclusionPathMax } from './limits.js'
 
 export { mapHeadName, StateMap, type MapBatch, type MapLimits } from './state-map.js'
 export { MapBuilder } from './state-map-builder.js'
-export type { MapWrite, ReadPage } from './state-map-tree.js'
+export type { MapWrite } from './state-map-tree.js'
 export {
   MapExtract,
   recordHashHex,

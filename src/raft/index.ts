@@ -42,13 +42,10 @@ export type {
   RaftTiming,
   ReadOutcome,
   ReplyMessage,
-  RequestMessage,
   Role,
   SnapshotMeta,
-  SnapshotOffer,
   Term,
   TimeoutNow,
-  TraceEvent,
   Vote,
   VoteReply,
 } from './types.js'

@@ -13,13 +13,7 @@ export type {
   StateWrite,
   VerifiableState,
 } from './state-store.js'
-export type {
-  AuditLeaf,
-  AuditLogStore,
-  LeafGap,
-  LeafRange,
-  TreePoint,
-} from './audit-log/audit-log-store.js'
+export type { AuditLeaf, AuditLogStore, LeafRange, TreePoint } from './audit-log/audit-log-store.js'
 export {
   openSignedTrees,
   type Reliance,
@@ -33,7 +27,6 @@ export {
   initialiseDataDirectory,
   readClockAnchor,
   writeClockAnchor,
-  type ClockAnchor,
   type EpochStart,
   type Successor,
 } from './data-directory.js'
@@ -53,7 +46,7 @@ export {
   type SignedCheckpoint,
 } from './audit-log/log-mirror.js'
 export { checkTiles, tilesDamaged, type StoredTiles } from './audit-log/stored-tiles.js'
-export type { TileStore, TreeHead } from './audit-log/tile-store.js'
+export type { TileStore } from './audit-log/tile-store.js'
 export {
   holdingWithDamage,
   soundEntry,

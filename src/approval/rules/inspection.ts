@@ -147,7 +147,7 @@ export class TrialMatching {
     this.seats = requiredApprovals
     this.candidatesOf = candidatesOf
     const unfilled = requiredApprovals.findIndex(
-      (_, required) => !fill(this.room, required, this.seatOf, new Set()),
+      (_, slot) => !fill(this.room, slot, this.seatOf, new Set()),
     )
     this.empty = requiredApprovals[unfilled] ?? null
   }
@@ -158,14 +158,14 @@ export class TrialMatching {
 
   /** Returns the required approval that fails without `person`, or null. The full matching must have succeeded. */
   emptyWithout(person: Id): RequiredApproval | null {
-    const required = this.seatOf.get(person)
-    if (required === undefined || this.hasSpare((this.seats[required] as RequiredApproval).group))
+    const slot = this.seatOf.get(person)
+    if (slot === undefined || this.hasSpare((this.seats[slot] as RequiredApproval).group))
       return null
     const others = new Map(this.seatOf)
     others.delete(person)
-    return fill(this.room, required, others, new Set([person]))
+    return fill(this.room, slot, others, new Set([person]))
       ? null
-      : (this.seats[required] as RequiredApproval)
+      : (this.seats[slot] as RequiredApproval)
   }
 
   private get room(): MatchingInput {
@@ -188,23 +188,18 @@ interface MatchingInput {
 }
 
 /** Assigns one required approval to a free person, or else to one whose current assignment another can take. */
-function fill(
-  room: MatchingInput,
-  required: number,
-  held: Map<Id, number>,
-  tried: Set<Id>,
-): boolean {
-  const candidates = room.candidatesOf((room.seats[required] as RequiredApproval).group)
+function fill(room: MatchingInput, slot: number, held: Map<Id, number>, tried: Set<Id>): boolean {
+  const candidates = room.candidatesOf((room.seats[slot] as RequiredApproval).group)
   const free = candidates.find((person) => !held.has(person) && !tried.has(person))
   if (free !== undefined) {
-    held.set(free, required)
+    held.set(free, slot)
     return true
   }
   for (const person of candidates) {
     if (tried.has(person)) continue
     tried.add(person)
     if (fill(room, held.get(person) as number, held, tried)) {
-      held.set(person, required)
+      held.set(person, slot)
       return true
     }
   }

@@ -1,12 +1,13 @@
 /** Renders a change for review before a decision is signed, and for `show`. */
 import { isOpen, restoreId } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { openComment, openRevision } from '../../client/index.js'
+import { openRevision } from '../../client/index.js'
 import {
   compareRevisions,
   earlierDecision,
   isSameContent,
   rulesText,
+  verifiedComment,
   whyNotCounted,
   type RevisionDifference,
 } from '../../client/review/index.js'
@@ -180,7 +181,7 @@ export function decisionLines(
   const entries = [...change.decisions, ...change.actions].sort((a, b) => a.index - b.index)
   const lastOf = new Map(entries.map((one) => [one.person, one]))
   const shownComment = (one: DecisionView | ActionView): string | undefined => {
-    const comment = commentOf(one)
+    const comment = verifiedComment(one)
     if (comments === 'whole' || comment === undefined) return comment
     if (lastOf.get(one.person) !== one) return undefined
     const start = Array.from(comment).slice(0, briefCharactersMax).join('')
@@ -237,15 +238,6 @@ function notCountedText(decision: DecisionView, style: Style): string {
   return style.yellow(
     `, does not count: ${whyNotCounted(decision) ?? ''} (${escapeLine(whyNot.code)})`,
   )
-}
-
-/** Omits a comment that cannot be decoded. `approve` and `show` do not depend on comments. */
-function commentOf(entry: DecisionView | ActionView): string | undefined {
-  try {
-    return openComment(entry)
-  } catch {
-    return undefined
-  }
 }
 
 /** The difference to the earlier revision that a person approved or rejected. */

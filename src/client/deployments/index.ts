@@ -7,13 +7,11 @@ export {
   deploymentPath,
   deploymentsPrefix,
   isDigest,
-  isImageName,
   isTarget,
   readReference,
   shortDigest,
   type DeploymentKey,
   type Digest,
-  type Reference,
 } from './names.js'
 export {
   deploymentValue,
@@ -25,10 +23,7 @@ export {
   checkDeployment,
   checkDeploymentReceipt,
   type DeploymentApproval,
-  type EntryVerdict,
   type NotApproved,
-  type ReceiptVerdict,
 } from './verdict.js'
 export { deploymentLimits } from './limits.js'
-export { deploymentsIn, type DeploymentEffect } from './proposal.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'

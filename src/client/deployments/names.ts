@@ -80,7 +80,7 @@ const imageNameLengthMax = 255
  * `[HOST[:PORT]/]PATH[:TAG]` by the grammar of the OCI distribution specification. A shell, YAML or Helm could read
  * any other text in front of a digest as a second image.
  */
-export function isImageName(text: string): boolean {
+function isImageName(text: string): boolean {
   const colon = text.lastIndexOf(':')
   const hasTag = colon > text.lastIndexOf('/')
   const name = hasTag ? text.slice(0, colon) : text

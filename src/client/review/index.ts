@@ -5,9 +5,7 @@ export {
   exactLine,
   sealedReaders,
   valueLines,
-  writtenAt,
   isSameWritten,
-  type SignedRevision,
   type WrittenContent,
 } from './content.js'
 export { compareContents, wholeContent, type ContentDifference } from './compare-contents.js'
@@ -36,17 +34,11 @@ export {
   type ChangeAction,
 } from './possible-actions.js'
 export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
-export { placeFindings, type AnnotatedLine, type PlacedFindings } from './place-findings.js'
+export { placeFindings, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText } from './obstacle-text.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
-export {
-  groupApprovals,
-  missingApprovals,
-  needText,
-  lackingText,
-  type ApprovalGroup,
-} from './approvals.js'
+export { groupApprovals, missingApprovals, needText, lackingText } from './approvals.js'
 export { whyNotCounted } from './why-not-counted.js'
 export {
   compareRevisions,
@@ -66,6 +58,7 @@ export {
   objectionIn,
   revocationIn,
   setsPath,
+  verifiedComment,
   type Objection,
 } from './objections.js'
 export { changeStates, isShownAsDiff } from './change-state.js'

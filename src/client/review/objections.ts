@@ -76,3 +76,12 @@ export function setsPath(change: ChangeView, clusterId: Hex32, path: Path): bool
   const { ops } = openRevision(change, { clusterId }).body
   return ops.some((op) => op.path === path && op.action === 'put')
 }
+
+/** Returns undefined for a comment that fails verification. No decision depends on a comment. */
+export function verifiedComment(view: DecisionView | ActionView): string | undefined {
+  try {
+    return openComment(view)
+  } catch {
+    return undefined
+  }
+}

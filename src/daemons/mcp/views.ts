@@ -6,13 +6,14 @@ import { isOpen, type PathRevision, type ProposeBody } from '../../approval/inde
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import { openComment, openReport } from '../../client/index.js'
+import { openReport } from '../../client/index.js'
 import {
   groupApprovals,
   isShownAsDiff,
   plainWords,
   shownReport,
   unverifiedText,
+  verifiedComment,
   type ShownDiff,
 } from '../../client/review/index.js'
 import { readReport } from '../../risk/index.js'
@@ -130,7 +131,7 @@ export function changeOf(found: OpenChange, wording: Wording): JsonObject {
 
 function decisionOf(decision: DecisionView): JsonObject {
   const { person, revision, counts, whyNot } = decision
-  const comment = commentOf(decision)
+  const comment = verifiedComment(decision)
   return {
     person,
     decision: decision.decision,
@@ -138,15 +139,6 @@ function decisionOf(decision: DecisionView): JsonObject {
     counts,
     ...(whyNot !== undefined && { whyNot: plainWords(whyNot.message) }),
     ...definedFields({ comment }),
-  }
-}
-
-function commentOf(decision: DecisionView): string | undefined {
-  try {
-    return openComment(decision)
-  } catch {
-    // A comment that does not match its digest is left out.
-    return undefined
   }
 }
 

@@ -64,7 +64,6 @@ export type {
   LatencyListener,
   LatencyStage,
   LogFacts,
-  LogStage,
   MeasuredLink,
   MemberFacts,
   MisplacedNode,
@@ -84,7 +83,7 @@ export type {
   WebhookFacts,
 } from './status.js'
 
-export type { CheckedClock, NodeHealth, NodeSymptom } from '../../incidents/index.js'
+export type { CheckedClock, NodeHealth } from '../../incidents/index.js'
 
 /** Called with the events of each applied entry, in log order. */
 export type AppliedListener = (applied: {

@@ -7,7 +7,7 @@ import type {
   Frame,
   RestoreOutcome,
   RestoreNotice,
-  Run,
+  Hello,
   DiskReport,
   VitalsReport,
   FetchQuery,
@@ -148,22 +148,7 @@ export interface KnownMembers {
   readonly ownAddress: string | null
 }
 
-export interface PeerHello {
-  readonly clusterId: string
-  readonly nodeId: NodeId
-  readonly incarnation: string
-  readonly protocolMin: number
-  readonly protocolMax: number
-  readonly featureLevelMax: number
-  /** host:port where this node serves clients. */
-  readonly clientAddress: string
-  /** The node's peer address (host:port); empty if it announces none. */
-  readonly peerAddress: string
-  /** The URL of its web page; absent from older builds. */
-  readonly pageUrl?: string
-  /** Identifies the sending process; absent from older builds. */
-  readonly run?: Run
-}
+export type PeerHello = Hello
 
 export interface PeerLink {
   readonly id: NodeId

@@ -1,6 +1,6 @@
-export { startStatus, type StatusLog, type StatusOptions, type StatusServer } from './server.js'
+export { startStatus, type StatusOptions, type StatusServer } from './server.js'
 export { collectProcessMetrics } from './process-metrics.js'
-export { metricCatalogue, type MetricRow } from './metric-catalogue.js'
+export { metricCatalogue } from './metric-catalogue.js'
 export type {
   ChangeAnswer,
   ChangeCandidate,
@@ -11,9 +11,9 @@ export type { ChangeRow, ChangesView } from './changes-view.js'
 export type { DeploymentsAnswer } from './deployments-view.js'
 export type { RollbacksAnswer, SearchAnswer } from './find-routes.js'
 export type { WaitingAnswer, WaitingList, WaitingRow } from './waiting-view.js'
-export type { IncidentAnswer, IncidentSignals, SignalAround, StepBefore } from './incident-view.js'
+export type { IncidentAnswer, IncidentSignals, SignalAround } from './incident-view.js'
 export type { OtherNode } from './live.js'
-export type { PeerView, StatusView } from './status-view.js'
+export type { StatusView } from './status-view.js'
 export { startRepairStatus } from './repair-server.js'
 export type { CurrentAnswer, HistoryAnswer } from './value-routes.js'
 export type { FolderRow, ValueRow, ValuesAnswer } from './values-view.js'

@@ -1,11 +1,4 @@
-export {
-  startApi,
-  startConfigApi,
-  type Api,
-  type ApiCounters,
-  type ApiOptions,
-  type ServerIdentity,
-} from './server.js'
+export { startApi, startConfigApi, type Api, type ServerIdentity } from './server.js'
 export { defaultLimits, type ApiLimits } from './limits.js'
 export { fittingShare, openFilesMax } from './connections.js'
 export type { Logger } from './handlers.js'

@@ -1,4 +1,4 @@
-export { addConfigRoutes, type ConfigRoutes } from './config-routes.js'
+export { addConfigRoutes } from './config-routes.js'
 export { admit, followRequests, readFor, requestIdFor } from './requests.js'
 export { nodeConfigLimits, type ConfigHttpLimits } from './limits.js'
 export { fastifyWithSchemasOnDemand } from './schemas-on-demand.js'

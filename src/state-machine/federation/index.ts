@@ -1,2 +1,2 @@
 /** Verifies a change that was activated in another cluster. Pure: every node runs it at apply. */
-export { carriedOps, checkOrigin, type OriginClaim, type ProvenOrigin } from './check-origin.js'
+export { carriedOps, checkOrigin, type ProvenOrigin } from './check-origin.js'

@@ -2,16 +2,16 @@
 import type { ComponentChildren } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
-import { openComment } from '../../client/in-browser.js'
 import {
   differenceText,
   escapeLine,
   isSameContent,
   plainWords,
   stageText,
+  verifiedComment,
   whyNotCounted,
 } from '../../client/review/index.js'
-import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
+import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import { Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
 import { UserProse } from '../parts/user-text.js'
@@ -69,7 +69,7 @@ function stepsOf(shown: OpenedChange): readonly Step[] {
     ...change.decisions.map((decision) => decisionStep(change, decision)),
     ...change.actions.map((action): Step => {
       const { index, at, person } = action
-      return { index, at, person, what: words[action.action], comment: commentOf(action) }
+      return { index, at, person, what: words[action.action], comment: verifiedComment(action) }
     }),
     ...outcomeSteps(change),
   ].sort((a, b) => a.index - b.index)
@@ -121,7 +121,7 @@ function decisionStep(change: ChangeView, view: DecisionView): Step {
     at,
     person,
     what: words[decision] + which,
-    comment: commentOf(view),
+    comment: verifiedComment(view),
     tone: decision === 'reject' ? 'bad' : counts && decision !== 'revoke' ? 'good' : undefined,
     remark: why && `It does not count: ${why}.`,
   }
@@ -153,13 +153,4 @@ function outcomeSteps({ activation, rollout, closed, state }: ChangeView): reado
     })
   }
   return steps
-}
-
-/** Omits a comment that fails verification. Nothing depends on it. */
-function commentOf(view: DecisionView | ActionView): string | undefined {
-  try {
-    return openComment(view)
-  } catch {
-    return undefined
-  }
 }

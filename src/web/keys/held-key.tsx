@@ -2,7 +2,7 @@ import { useState } from 'preact/hooks'
 import { composeAck, notAfterBy } from '../../client/in-browser.js'
 import { keyKindText } from '../../client/review/index.js'
 import type { CurrentAnswer } from '../../server/admin/index.js'
-import { shortCode } from '../../signing/index.js'
+import { shortCode, toBase64 } from '../../signing/index.js'
 import type { KeyStanding } from '../../state-machine/index.js'
 import { useAnswer, type Failure } from '../http.js'
 import { FailureNote } from '../parts/answered.js'
@@ -12,9 +12,16 @@ import { Facts } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { saveFile } from '../save-file.js'
 import { useLive } from '../store.js'
-import { requestText } from './key-request.js'
 import { UnlockReading } from './passkey-reading.js'
-import { failureOf, forgetSigner, keepSigner, send, takeSigner, type Signer } from './signer.js'
+import {
+  failureOf,
+  forgetSigner,
+  keepSigner,
+  send,
+  signed,
+  takeSigner,
+  type Signer,
+} from './signer.js'
 
 export function HeldKey({ signer }: { readonly signer: Signer }) {
   const revision = useLive(({ nodeState }) => nodeState?.revision ?? 0)
@@ -191,3 +198,18 @@ function Export({ signer: { sealedFile = '', ...without } }: { readonly signer: 
 
 const dropQuestion =
   'Delete the encrypted copy? This browser can still sign, but it can never export the key again.'
+
+/** A signed message may be valid for at most 30 days. One day is left for clock skew. */
+const proofLifetimeMs = 29 * 86_400_000
+
+/** Builds the key request that `countersign key new` also writes, and `countersign person add` reads. */
+async function requestText(signer: Signer): Promise<string> {
+  const { person, keyId } = signer
+  const proof = await signed(
+    composeAck({ ...signer, notAfter: Date.now() + proofLifetimeMs }),
+    signer,
+  )
+  const key = signer.passkey ?? { publicKey: toBase64(signer.publicKeySpki) }
+  const request = { format: 1, person, keyId, ...key, uses: ['approve', 'propose'], proof }
+  return `${JSON.stringify(request, null, 2)}\n`
+}

@@ -7,7 +7,6 @@ import {
   deploymentAt,
   deploymentLimits,
   deploymentPath,
-  deploymentsIn,
   deploymentValue,
   isTarget,
   checkDeployment,
@@ -155,19 +154,4 @@ await t.test('a receipt approves what its change, or the rollback of it, left', 
   t.strictSame(checkDeploymentReceipt({ verdict: 'valid', change: null, stood }, wanted), {
     ...{ ...approval, revision: 7, signed: null },
   })
-})
-
-await t.test('reviewers are told what a change approves and revokes', async (t) => {
-  const effects = deploymentsIn({
-    ops: [
-      { action: 'put', path, value },
-      { action: 'put', path, value: { ...value, target: 'test' } },
-      { action: 'put', path: '/prod/a', value },
-      { action: 'delete', path },
-    ],
-  })
-  t.same(effects, [
-    { kind: 'approves', deployment },
-    { kind: 'revokes', deployment: wanted },
-  ])
 })

@@ -6,7 +6,7 @@
 import { featureLevelMax } from '../../../../src/approval/index.js'
 import { checkHistory, type Operation } from '../../../../cluster/chaos/linearizability/index.js'
 import type { NodeStatus, PeerHello } from '../../../../src/node/ports/index.js'
-import { membersOf, type NodeId } from '../../../../src/raft/index.js'
+import { membersOf } from '../../../../src/raft/index.js'
 import { chooseFrozen } from '../surviving-majority.js'
 import { EventDigest } from '../digest.js'
 import { Oracles, OracleViolation } from '../oracles.js'
