@@ -9,7 +9,7 @@ interface Alarm {
 }
 
 const alarms: Readonly<Record<string, Alarm>> = {
-  // The released build of a mixed cluster may write a Tick that has become stale.
+  // A leader of an older build may append an outdated Tick (a log time entry), which nodes report as forged.
   forgery: { line: /wrote an unchecked command/, causes: ['mixed-version'] },
   damage: { line: /_DAMAGED|GUARD_LOST/, causes: ['byte-flip'] },
   'a fork': { line: /DIVERGED|_CONTRADICTED|RAFT_SAFETY_VIOLATION/, causes: [] },

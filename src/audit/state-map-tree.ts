@@ -1,6 +1,6 @@
 /**
- * The in-memory part of a state map's tree. Each inner node is one page in the store, named by its path from the root.
- * Pages are read on demand and checked against the hash in their parent.
+ * The cached part of the state map, a 16-way Merkle trie from key hashes to record hashes. Each inner node is one page
+ * in the store, named by its path from the root. Pages are read on demand and checked against their parent.
  *
  * Bytes are held in Latin-1 strings. That is the cheapest form in which Node returns a hash, and strings can be joined,
  * sliced and compared natively.
@@ -164,7 +164,7 @@ export class MapTree {
     return { steps, end: at }
   }
 
-  /** Returns the root, encoded as a page. */
+  /** Returns the page of the virtual node above the root. */
   topPage(): Bytes {
     this.#refresh(this.#top)
     return toLatin1(pageOf(this.#top))

@@ -11,8 +11,8 @@ import { attempt } from './attempt.js'
 import type { Connections } from './connections.js'
 
 /**
- * The step after NOT_LEADER. `follow`: call the hinted node at once. `reconnect`: the leader can only be behind the
- * same address, a load balancer, so a new connection may reach it. `wait`: no leader is known.
+ * The step after NOT_LEADER. `follow`: call the hinted node at once. `reconnect`: the hint is of no use, but a new
+ * connection through the same load balancer may reach the leader. `wait`: no leader is known.
  */
 type NextStep = 'follow' | 'reconnect' | 'wait'
 
@@ -62,7 +62,7 @@ export class LeaderSearch {
     this.#leader = { address, term: this.#highestTerm }
   }
 
-  /** Returns the time since the address last answered, or null if it is not the latest to have answered as leader. */
+  /** Returns the time since this address last answered as leader, or null if another address has done so since. */
   silentForMs(address: string): number | null {
     return this.#lastAnswer.address === address ? performance.now() - this.#lastAnswer.atMs : null
   }

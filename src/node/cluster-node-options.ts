@@ -43,7 +43,7 @@ export interface ClusterNodeOptions {
   readonly verify: Verify
   readonly logStore: LogStore
   readonly stateStore: StateStore
-  /** Already positioned at the state's tree. */
+  /** It must already continue at the number of leaves that the state machine has recorded. */
   readonly auditLog: AuditLogStore
   readonly signedTrees: SignedTreeStore
   readonly snapshotStore: SnapshotStore
@@ -58,14 +58,14 @@ export interface ClusterNodeOptions {
   /** Addresses that this node dials instead of those recorded in the cluster. */
   readonly addresses: Readonly<Record<NodeId, string>>
   readonly clock: Clock
-  /** The jump guard of `clock`. If absent, the clock is assumed to be right. */
+  /** Tells whether `clock` can be trusted after a sudden jump. If absent, the clock is assumed to be right. */
   readonly clockTrust?: ClockTrust
   readonly defer: Defer
   readonly turns: Turns
   readonly log: Logger
   /** Absent when tracing is off. */
   readonly tracing?: Tracing
-  /** Signs this node's stamps for log time. */
+  /** Signs this node's clock readings, from which the cluster derives its agreed time (log time). */
   readonly nodeKey: Signer
   /** Null if this node has no audit keys. It then does not cosign the audit log. */
   readonly auditKeys: AuditKeys | null

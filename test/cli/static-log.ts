@@ -10,7 +10,7 @@ export class StaticLog {
   /** The signed note that is served. */
   checkpoint = ''
   entries: readonly Uint8Array[]
-  /** Detached parts of a cluster's commands, by digest. */
+  /** The contents of commands to which leaves refer by digest. */
   readonly parts = new Map<string, Uint8Array>()
   /** A hook that replaces the normal answer when it returns true. */
   instead: Misbehaviour = () => false

@@ -126,8 +126,8 @@ function checkPosters({ name, sources }: Signal, after: Governed): Refusal | nul
 }
 
 /**
- * Checks that the new signal detects at least as much. Sources must stay the same: an added one would have to agree and
- * could be made to report health, and a removed poster may be the only honest one. `unit` is only a label.
+ * Checks that the new signal detects at least as much. Sources must stay the same: an added one could block a rollback by
+ * always reporting good values, and a removed poster may be the only honest one. `unit` is only a label.
  */
 export function isAsWatchful(before: Signal, after: Signal): boolean {
   return (

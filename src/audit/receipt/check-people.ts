@@ -260,7 +260,7 @@ function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck 
   }
   const { body } = decoded.signed
   const isThis = body.changeId === facts.changeId && body.contentDigest === facts.contentDigest
-  // The top tier also applies if the analyser's key is no longer valid. No report can require more.
+  // `high` passes whatever the report says: it is the strictest tier, and applies if the analyser's key is invalid.
   if (!isThis || (body.tier !== tier && tier !== 'high')) {
     return wrong(bad('rules', 'the risk report is for another change or another tier'))
   }

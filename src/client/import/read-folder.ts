@@ -107,8 +107,8 @@ function isWithin(inner: string, outer: string): boolean {
 const isNoSetting = /(~|\.(md|bak|orig|old|swp|example|sample|template|dist))$/i
 
 /**
- * Guesses the paths of a skipped file: `.env.production` may set those of `.env`, and `pay.v2.yaml.gpg` those of
- * `pay.v2.yaml` or `pay`.
+ * Guesses which configuration paths a skipped file would set: `.env.production` may set those of `.env`, and
+ * `pay.v2.yaml.gpg` those of `pay.v2.yaml` or `pay`.
  */
 function heldBy(name: string, prefix: string): readonly string[] {
   if (isNoSetting.test(name)) return [prefix + name]

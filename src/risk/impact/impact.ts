@@ -2,7 +2,7 @@ import { afterChanges, type Edit, type Finding, type Severity, type Subject } fr
 import { modelLoad, type ServiceLoad } from './load-model.js'
 import { amountPaths, readServices, servicesPrefix, type Services } from './services.js'
 
-/** Reports the services that a change affects, and its effect on their load. Analyses may share `services`. */
+/** Reports the services that a change affects, and its effect on their load. Pass `services` to save parsing. */
 export function findImpact(
   subject: Pick<Subject, 'edits' | 'configuration' | 'consumers'>,
   services: Services = readServices(subject.configuration),

@@ -1,7 +1,7 @@
 /**
- * Stores the detached parts of the audit log's commands by digest. They have their own LevelDB store, so that a part
- * can be deleted before or after its leaf. The store is created with the first part. It also holds the leaves that
- * outlive their bundle, keyed by leaf hash.
+ * Stores detached parts: the contents of commands to which an audit leaf refers only by digest. They have their own
+ * LevelDB store, created with the first part, so that their lifetime is independent of the leaf's. The store also
+ * holds the leaves that are kept when their bundle file is pruned, keyed by leaf hash.
  */
 import { detachedDigest, fromHex } from '../../signing/index.js'
 import type { BinaryLevel, Disk } from '../disk.js'

@@ -1,5 +1,5 @@
 /**
- * Records every key and value of a state store in LevelDB, and its page files, in the middle of a recorded log.
+ * Applies the first entries of a fixture log, and dumps the LevelDB state store and its page files as a fixture.
  * A released recording stays as it is; a new format of the store gets a file of its own:
  *
  *   npm run build && node dist/test/node/recovery/record-state-store.js test/fixtures/state-stores/NAME.ndjson
