@@ -12,7 +12,6 @@ export function table(
 ): string[] {
   if (rows.length === 0) return []
   const all = head.length === 0 ? rows : [head, ...rows]
-  // The last column needs no padding.
   const columns = Math.max(...all.map((row) => row.length)) - 1
   const widths = Array.from({ length: columns }, (_, column) =>
     Math.max(...all.map((row) => stringWidth(row[column] ?? ''))),

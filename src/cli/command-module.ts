@@ -4,14 +4,14 @@ import type { Session } from './session.js'
 /** Opens the session of a command. It reads the parsed options, so call it inside the action. */
 export type OpenSession = () => Session
 
-/** The export of a command's file. It adds arguments, options and the action to its command. */
+/** A command's file adds the arguments, options and action to its command. */
 export interface CommandModule {
   define(command: Command, open: OpenSession): void
 }
 
 const definitions = new WeakMap<Command, () => Promise<void>>()
 
-/** Defers the definition of a command's arguments and options, so that its file is loaded only when needed. */
+/** Defers a command's definition, so that its file is loaded only when needed. */
 export function defineLater(command: Command, define: () => Promise<void>): void {
   definitions.set(command, define)
 }

@@ -32,7 +32,6 @@ const decision =
     }
   }
 
-/** Loads a command that edits one field of a person. */
 const personEdit = (name: PersonEditName) => async (): Promise<CommandModule> => {
   const { definePersonEdit } = await import('./people/edit-person.js')
   return {

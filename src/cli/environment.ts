@@ -17,7 +17,6 @@ export interface TextSink {
 }
 
 export interface CliEnvironment {
-  /** Environment variables. */
   readonly variables: Readonly<Record<string, string | undefined>>
   readonly workingDirectory: string
   readonly stdout: TextSink

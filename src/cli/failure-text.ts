@@ -1,4 +1,3 @@
-/** Formats an error for the user: what happened, the details, and what to do next. */
 import { errorTable, type CountersignError } from '../base/errors.js'
 import { plainWords } from '../client/review/index.js'
 import { escapeLine, escapeSentence, type Style } from './terminal-text.js'
@@ -51,7 +50,6 @@ export function explain(error: CountersignError, context: FailureContext = {}): 
   }
 }
 
-/** Returns the error table's text after its first sentence. */
 function nextStepInTable(error: CountersignError): string {
   const { sentence } = errorTable[error.code]
   const rest = sentence.slice(firstSentence(sentence).length).trim()

@@ -1,4 +1,3 @@
-/** Reads the current people, keys, groups, policies, nodes and freezes from the cluster. */
 import {
   decodeDocuments,
   featureLevelMax,
@@ -28,7 +27,6 @@ export interface Governance {
   readonly revision: number
 }
 
-/** Reads and decodes all of `/sys/people`, `/sys/keys`, `/sys/groups` and `/sys/policies`. */
 export async function readGovernance(
   client: CountersignClient,
   genesis: Genesis,
@@ -79,7 +77,6 @@ export async function readNodes(
   )
 }
 
-/** The newest open change that writes the document of this node. */
 export async function openChangeOf(
   client: CountersignClient,
   id: string,

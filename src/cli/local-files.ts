@@ -49,7 +49,6 @@ interface KeySource {
   readonly passphraseFile?: string
 }
 
-/** Opens a person's key file; asks for the passphrase where one is needed. */
 export async function readSigner(
   environment: CliEnvironment,
   source: KeySource & { readonly person: string },
@@ -90,7 +89,6 @@ function putInPlace(environment: CliEnvironment, made: string, file: string): st
 
 const keyEnding = '.key.pem'
 
-/** The people whose private keys are in a folder. */
 export function peopleWithKeys(folder: string): readonly string[] {
   const files = existsSync(folder) ? readdirSync(folder) : []
   return files.flatMap((name) => (name.endsWith(keyEnding) ? name.slice(0, -keyEnding.length) : []))

@@ -14,7 +14,6 @@ import { plainStyle, styleFor, type Style } from './terminal-text.js'
 
 export interface Output {
   readonly json: boolean
-  /** Colours for stdout. */
   readonly style: Style
   /** Colours for remarks on stderr. */
   readonly remarkStyle: Style

@@ -26,7 +26,7 @@ interface Running {
   canReadLocally: boolean
 }
 
-/** Runs one command line to its end. Returns the process's exit code. */
+/** Returns the process's exit code. */
 export async function runCommandLine(
   argv: readonly string[],
   environment: CliEnvironment,

@@ -46,18 +46,15 @@ export interface Session {
   readonly eachNodeMs: number
   /** True if `--timeout` was given explicitly. */
   readonly isTimeoutGiven: boolean
-  /** The value of `--timeout`. */
   readonly timeoutMs: () => number
   /** Aborts `stop` when the user interrupts the command. `done` removes the signal listeners. */
   readonly abortOnInterrupt: () => { readonly stop: AbortController; readonly done: () => void }
   /** Asks for confirmation at the terminal, unless `--yes` is given. Without a terminal, `--yes` is required. */
   readonly confirm: (question: string) => Promise<void>
-  /** Resolves a path against the working directory. */
   readonly resolve: (file: string) => string
   readonly close: () => void
 }
 
-/** The default of `eachNodeMs`, unless `--timeout` is given. */
 const silentNodeMs = 2_000
 
 export interface ClientNeeds {

@@ -56,12 +56,10 @@ export function addSharedOptions(program: Command): void {
     .addOption(new Option('--json', 'print one line of JSON instead of text'))
 }
 
-/** Collects the values of a repeatable option. */
 export function gather(value: string, before: readonly string[] | undefined): readonly string[] {
   return [...(before ?? []), value]
 }
 
-/** The title and reason of a change that a command composes. */
 export interface TextOptions {
   readonly title?: string
   readonly reason?: string
@@ -126,7 +124,6 @@ function malformed(text: string): ReturnType<typeof usage> {
   )
 }
 
-/** Parses an option's value as a positive integer. */
 export function countOption(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw usage(`"${text}" is not a whole number of at least 1.`)
   return Number(text)

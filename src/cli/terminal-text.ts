@@ -1,4 +1,3 @@
-/** Terminal text: colours, and escaping so that names and values cannot hide characters. */
 import path from 'node:path'
 import type { CliEnvironment, TextSink } from './environment.js'
 

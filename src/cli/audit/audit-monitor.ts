@@ -104,7 +104,7 @@ async function monitor(
   if (signal.aborted) output.result({ event: 'stopped' }, () => ['stopped'])
 }
 
-/** Checks the log periodically until interrupted, or until an error occurs that a retry cannot fix. */
+/** Ends only when interrupted, or on an error that a retry cannot fix. */
 async function checkRepeatedly(
   output: Output,
   checkOnce: () => Promise<Round>,

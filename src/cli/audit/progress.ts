@@ -1,4 +1,3 @@
-/** Shows the progress of reading a log. */
 import type { Session } from '../session.js'
 import { progressMs } from '../../client/audit-log/index.js'
 
@@ -7,10 +6,7 @@ interface Fetched {
   readonly size: string
 }
 
-/**
- * Returns a callback that prints progress at a readable rate. Commands that print one JSON event per line pass
- * `onFetched` to report progress there too.
- */
+/** Returns a throttled progress callback. Commands that stream JSON events pass `onFetched` too. */
 export function progressLine(
   { output, environment }: Session,
   onFetched?: (fetched: Fetched) => void,

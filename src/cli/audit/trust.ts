@@ -1,4 +1,4 @@
-/** Defaults that the audit commands take from the cluster folder. A note tells the user what is trusted by default. */
+/** The audit commands' defaults from the cluster folder. A note tells the user what they trust. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { epochPath, originOf } from '../../approval/index.js'
@@ -19,7 +19,6 @@ import {
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
-/** Returns the trusted genesis document: `--genesis`, or else the one in the cluster folder. */
 export async function resolveGenesis(
   session: Session,
   file: string | undefined,
@@ -118,7 +117,6 @@ export async function newestLogUrl(session: Session, signal: AbortSignal): Promi
   return newest.url
 }
 
-/** Returns the mirror folder: `given`, or else the default of `audit monitor`. */
 export function resolveMirror({ directory, resolve }: Session, given: string | undefined): string {
   return given === undefined ? path.join(directory, 'mirror') : resolve(given)
 }
@@ -139,7 +137,7 @@ export async function readTrustPolicy(file: string): Promise<TrustPolicy> {
   throw new CountersignError('TRUST_POLICY_INVALID', `${file}: ${policy.why}.`)
 }
 
-/** The cosignatures that a log must have: those of the current nodes, verified from genesis. */
+/** The required cosignatures: those of the current nodes, verified from genesis. */
 export interface TrustedLog {
   readonly policy: TrustPolicy
   /** 0 in a cluster that was never restored. */

@@ -25,7 +25,6 @@ export interface BackupTarget {
   readonly answers: readonly NodeAnswer[]
   /** The voters that did not confirm, or null if a majority confirmed. */
   readonly missing: readonly string[] | null
-  /** The most recent error from any node. */
   readonly failure: CountersignError | null
 }
 

@@ -1,4 +1,3 @@
-/** The options that name the source of a restore. */
 import type { Command } from 'commander'
 import { gather } from '../shared-options.js'
 import type { Session } from '../session.js'

@@ -1,4 +1,3 @@
-/** Writes the trusted CAs into the local folders and waits for the nodes to load them. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ClusterDirectory } from '../../client/index.js'
 import { askEveryNode } from '../nodes/ask-every-node.js'
@@ -66,7 +65,7 @@ function lineFor({ id, state }: CaDistribution['nodes'][number], file: string): 
   ]
 }
 
-/** Returns the certificates that each running node uses and trusts. Nodes that do not answer are left out. */
+/** Nodes that do not answer are left out. */
 export async function askNodes(session: Session): Promise<ReadonlyMap<string, NodeCertificates>> {
   const client = await session.client({ proven: false, anonymous: true })
   const statuses = await askEveryNode(client, session.eachNodeMs)

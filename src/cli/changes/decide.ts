@@ -67,7 +67,6 @@ export interface DecideOptions {
   readonly code?: readonly string[]
 }
 
-/** Defines the arguments, options and action of a decision command. */
 export function defineDecision(
   command: Command,
   open: OpenSession,
@@ -86,7 +85,6 @@ export function defineDecision(
     })
 }
 
-/** The signer and the decision that they make. */
 interface Decider {
   readonly session: Session
   readonly client: CountersignClient
@@ -191,7 +189,6 @@ async function reportOne(
   }
 }
 
-/** Explains why a rejection did not close the change. */
 function rejectionText({ rules, explanation }: ChangeView, person: string): string {
   if (explanation.hasNoVeto === person) {
     return 'Recorded. The change takes away your own rights, so you have no veto.'
@@ -219,7 +216,7 @@ async function commentOf(
   return answer
 }
 
-/** Asks for confirmation, and asks again if a change was modified before the user answered. */
+/** Asks again if a change was modified before the user answered. */
 async function confirmUnchanged(
   decider: Decider,
   read: readonly OpenChange[],
@@ -357,7 +354,6 @@ function show({ session, author, word }: Decider, changes: readonly OpenChange[]
   }
 }
 
-/** How to compose and send the message for each decision. */
 const messages: Readonly<Record<DecisionWord, Message>> = {
   approve: decisionMessage('approve'),
   reject: decisionMessage('reject'),

@@ -1,4 +1,3 @@
-/** Reads the code deployment of a change from git: the signed fields and the risk assessment. */
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -168,7 +167,7 @@ async function filesOf(git: Git, { from, to }: CodeRange): Promise<TouchedFile[]
   }))
 }
 
-/** Counts added and removed lines per file. Binary files count as 0. */
+/** Binary files count as 0 lines. */
 async function linesBetween(
   git: Git,
   from: string,

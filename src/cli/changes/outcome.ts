@@ -20,7 +20,6 @@ import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 
-/** Prints the result of a submitted message and the possible next steps. */
 export async function reportSubmitted(
   session: Session,
   client: CountersignClient,
@@ -54,7 +53,7 @@ export async function reportSubmitted(
   }
 }
 
-/** The `--json` fields that every signing command prints for an accepted message. */
+/** The `--json` fields that every signing command prints. */
 function submittedJson(result: SubmitResult, contentDigest: string): object {
   return {
     changeId: result.changeId ?? '',
@@ -82,13 +81,12 @@ async function changeAfter(
   }
 }
 
-/** The result of one decision in a batch. */
 export interface Outcome {
   readonly found: OpenChange
   readonly result: SubmitResult | CountersignError
 }
 
-/** Prints the results of a batch. If any decision failed, throws with the code of the first failure. */
+/** If any decision failed, throws with the code of the first failure. */
 export function reportDecisions({ output }: Session, outcomes: readonly Outcome[]): void {
   const changes = outcomes.map(outcomeJson)
   const failed = outcomes.flatMap(({ found, result }) =>

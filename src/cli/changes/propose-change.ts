@@ -169,7 +169,6 @@ function valuesText(was: Content | undefined, is: Content | undefined): string {
   return values.some((text) => text.length > valueColumns) ? '' : `: ${values.join(' -> ')}`
 }
 
-/** Shows what the signature will cover, then `remarks`, and asks for confirmation. */
 async function reviewBeforeSigning(
   session: Session,
   reviewed: Reviewed,

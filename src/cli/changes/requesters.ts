@@ -33,7 +33,7 @@ export function requestersOf({ environment }: Session, given?: readonly string[]
 export interface Requesters {
   /** The accounts to put into the proposal. Empty below the feature level that has this field. */
   readonly requestedBy: readonly string[]
-  /** The people who have these accounts. */
+  /** The owners of these accounts. */
   readonly people: readonly string[]
   /** Warnings to add to the reason. Approvers must know if nothing prevents the requester from approving. */
   readonly caveats: readonly string[]

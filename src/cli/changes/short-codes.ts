@@ -50,7 +50,6 @@ function sinceText({ change, opened }: OpenChange, revision: number): string {
   return `${opened.body.person} changed it since: ${difference}.`
 }
 
-/** Returns true if `code` is the digest itself or its short code. */
 export function isCodeOf(code: string, digest: string): boolean {
   return code.toLowerCase() === digest || normal(code) === normal(shortCode(digest))
 }

@@ -29,7 +29,6 @@ export function define(command: Command, open: OpenSession): void {
 
 type Episode = HealingView['episodes'][number]
 
-/** What the autopilot may do, which nodes are isolated, and which actions have worked. */
 function healingLines(
   healing: HealingView,
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },

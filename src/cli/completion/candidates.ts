@@ -1,4 +1,3 @@
-/** Shell completion: parses a partial command line and finds candidates for its last word. */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { Argument, Command, Option } from 'commander'

@@ -92,7 +92,7 @@ It writes only verified values. If a reload fails, it restores the previous
 files. With --json each event is one line; result.event is placed, kept or
 resuming. Plan and templates: docs/reading-configuration.md#file-agent`
 
-/** Installs configurations. After a failure the previous files stay, and the install is retried with backoff. */
+/** After a failed install the previous files stay, and the install is retried with backoff. */
 class Installer {
   readonly #installOptions: InstallOptions
   readonly #session: Session
@@ -193,7 +193,7 @@ function printInstalled(
   )
 }
 
-/** Returns a listener that warns once per outage, not once per retry. */
+/** Warns once per outage, not once per retry. */
 function outageReporter(output: Output): (event: WatchEvent) => void {
   let isInOutage = false
   return (event) => {

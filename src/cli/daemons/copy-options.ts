@@ -114,7 +114,7 @@ export async function copyOptionsOf(
   }
 }
 
-/** Loads a TLS certificate and reloads it whenever its files change. */
+/** Reloads the certificate whenever its files change. */
 export async function followCertificate(
   session: Session,
   certificate: string,
@@ -152,7 +152,7 @@ function addressesIn(text: string): readonly string[] {
   return addresses
 }
 
-/** Returns the default data folder inside the cluster folder. Without a cluster folder there is no safe default. */
+/** Without a cluster folder there is no safe default. */
 function defaultDataFolder(session: Session, holder: CopyCommand): string {
   if (!existsSync(path.join(session.directory, 'cluster.json'))) {
     throw usage(`The ${commandNouns[holder]} needs a data folder.`, 'Add `--data <dir>`.')

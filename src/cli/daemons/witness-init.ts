@@ -102,7 +102,6 @@ key.
 nodes. Give the verifier key to the operators of the cluster. They add it to the
 configuration of every node.`
 
-/** Returns the instructions for adding this witness to the nodes' configuration. */
 function forNodes(vkey: string, listen: string): readonly string[] {
   const witnesses = [{ key: vkey, url: `http://${listen}` }]
   return [

@@ -1,4 +1,3 @@
-/** Verifies that a receipt approves one digest for one target. */
 import { Option } from 'commander'
 import type { KeysFrom, ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'

@@ -1,4 +1,3 @@
-/** Parses the artifact and the target given on the command line. */
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'

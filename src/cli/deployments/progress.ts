@@ -41,7 +41,6 @@ export class Progress {
     this.#printedMs = this.#nowMs()
   }
 
-  /** Reports new decisions, and what the change waits for if that has changed. */
   seen(change: ChangeView): void {
     if (this.#isInOutage) this.#event('The cluster answers again.')
     this.#isInOutage = false
@@ -63,7 +62,6 @@ export class Progress {
     this.say(...explanationLines(change, { style: this.#log.remarkStyle, nowMs: this.#nowMs() }))
   }
 
-  /** Reports that the cluster is unavailable and that the gate will retry. */
   away(error: CountersignError): void {
     const { message } = explain(error)
     if (this.#isInOutage) this.#stillWaiting(message)

@@ -1,4 +1,3 @@
-/** Proposes the change that requests a deployment. */
 import { randomUUID } from 'node:crypto'
 import type { Hex16, Hex32 } from '../../approval/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
@@ -21,7 +20,6 @@ import { askedAgain, type Unrequested } from './deployment-status.js'
 export interface DeploymentRequest {
   readonly deployment: Deployment
   readonly title?: string
-  /** Lines of the reason. */
   readonly reasons: readonly string[]
   /** Accounts of the people who requested the deployment. */
   readonly requesters: readonly string[]

@@ -1,4 +1,3 @@
-/** The latest approvals of deployments, read from the history of their paths. */
 import { openStates, type Hex16, type Path, type Revision } from '../../approval/index.js'
 import {
   approvedBy,

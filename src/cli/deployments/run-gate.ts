@@ -144,7 +144,6 @@ export class Gate {
     )
   }
 
-  /** Returns the page URL of a node that answers. */
   async #pageOfNode(): Promise<string> {
     const { session, client } = this.#context
     const { nodes } = await session.cluster()

@@ -1,4 +1,3 @@
-/** Renders an incident: its timeline, the detectors' evidence, and its audit log entries. */
 import { shortId } from '../../base/short-id.js'
 import { plainWords } from '../../client/review/index.js'
 import { sparkline, type Evidence, type EvidenceSource } from '../../incidents/index.js'

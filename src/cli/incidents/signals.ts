@@ -49,7 +49,6 @@ export function answersJson(answers: readonly NodeAnswer[]): readonly object[] {
   }))
 }
 
-/** Renders the comparison of units with and without the change during a staged rollout. */
 export function comparedLines(responses: readonly ListSignalsResponse[], style: Style): string[] {
   const rows = responses.flatMap(({ nodeId, signals }) =>
     signals.flatMap((signal) =>

@@ -1,4 +1,4 @@
-/** Prompts for the `init` settings that options did not give, and validates each answer. Writes nothing. */
+/** Prompts for the `init` settings that options did not give. Writes nothing. */
 import { readdir } from 'node:fs/promises'
 import { stringify } from 'yaml'
 import { isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'
@@ -185,7 +185,6 @@ function wordsIn(text: string): readonly string[] {
   return listIn(normalizeSigns(text).replaceAll(' ', ','))
 }
 
-/** A person who is a member of the cluster from genesis. */
 export interface Founder extends KeyDescription {
   readonly id: string
   readonly accounts?: readonly string[]
@@ -254,7 +253,7 @@ export function genesisFileText(answers: GenesisSettings): string {
   return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
 
-/** Reads a founder's key request. `file` is the resolved path, `typed` the path as entered. */
+/** `file` is the resolved path, `typed` the path as entered. */
 export async function readFounder(file: string, typed: string): Promise<Founder> {
   const { request, keyId, ...key } = await readPublicKeyFile(file)
   if (request === undefined) {

@@ -179,7 +179,6 @@ function nodeOptions({ places }: InitSettings): string[] {
   )
 }
 
-/** Returns the instructions to print after `init`. */
 export function nextSteps(
   session: Session,
   places: readonly PlannedNode[],

@@ -1,4 +1,3 @@
-/** Lays out the help for a terminal of any width. */
 import type { HelpConfiguration, OutputConfiguration } from 'commander'
 import type { TextSink } from '../environment.js'
 import { blanks, joinWords, widthOf, wordsOf } from './width.js'

@@ -50,7 +50,6 @@ export function wordsOf(line: string): Piece[] {
   return last === undefined ? [] : [...words, { ...last, text: last.text + codes }]
 }
 
-/** Joins each word to the previous piece if `belongs` returns true. */
 export function joinWords(
   words: readonly Piece[],
   belongs: (word: Piece, before: string) => boolean,

@@ -8,7 +8,6 @@ export function wrap(line: string, columns: number, hang?: number): string[] {
   return fill(pieces, columns, hang ?? hangOf(line, columns))
 }
 
-/** Fills each line with as many pieces as fit. */
 export function fill(pieces: readonly Piece[], columns: number, hang: number): string[] {
   const lines: string[] = []
   const indentMin = Math.min(hang, (pieces[0]?.gap ?? 0) + 2)
@@ -81,7 +80,6 @@ function commandEnd(words: readonly Piece[], start: number): number {
   return words.length - 1
 }
 
-/** Returns true if `command` has an unclosed shell quote. */
 export function isInQuotes(command: string): boolean {
   return /["']/.test(command.replace(/\\.|"(?:\\.|[^"\\])*"|'[^']*'/g, ''))
 }

@@ -1,6 +1,6 @@
 import type { CountersignClient, StatusView } from '../../client/index.js'
 
-/** Returns the status of every node that answers within `eachNodeMs`. */
+/** Nodes that do not answer within `eachNodeMs` are left out. */
 export async function askEveryNode(
   client: CountersignClient,
   eachNodeMs: number,

@@ -193,7 +193,6 @@ function stepsWithFolder(id: string, person: string, folder: string): string[] {
 }
 
 interface NodeProposal {
-  /** The node that the change is about. */
   readonly about: string
   readonly ops: readonly ProposedOp[]
   readonly title: string
@@ -300,12 +299,11 @@ function isSame(a: GenesisNode, b: GenesisNode): boolean {
   return fields.every((field) => a[field] === b[field])
 }
 
-/** Adds the node to cluster.json, or replaces its entry. */
 export async function putClusterNode(directory: string, node: ClusterNode): Promise<void> {
   await update(directory, (nodes) => [...nodes.filter(({ id }) => id !== node.id), node])
 }
 
-/** Removes the node from cluster.json. Returns true if the file changed. */
+/** Returns true if cluster.json changed. */
 export async function dropClusterNode(directory: string, id: string): Promise<boolean> {
   return update(directory, (nodes) => nodes.filter((node) => node.id !== id))
 }

@@ -68,7 +68,6 @@ function notPromotedText(lacks: string | null | undefined): string {
   return typeof lacks === 'string' ? `not a voter yet: ${lacks}` : ''
 }
 
-/** A removed node is shown as removed, whatever its last Raft role was. */
 function raftRoleOf(status: StatusView): string {
   return status.removed ? 'removed' : status.role
 }

@@ -1,4 +1,3 @@
-/** Reads the cluster's log time and the wall clocks of its nodes. */
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient } from '../../client/index.js'
 import { badInput } from '../../base/failures.js'
@@ -14,7 +13,6 @@ interface Clocks {
   readonly featureLevel: number
   /** The voters that answered, earliest clock first. */
   readonly nodes: readonly { readonly nodeId: string; readonly wallTime: number }[]
-  /** The number of voters that form a majority. */
   readonly majority: number
 }
 

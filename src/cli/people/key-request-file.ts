@@ -1,4 +1,3 @@
-/** Writes the file of a key request and tells the owner what to do with it. */
 import { existsSync } from 'node:fs'
 import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -28,7 +27,6 @@ export interface HeldKey {
   readonly isProtected: boolean
 }
 
-/** Returns the owner of the key: the argument, or else `--as`. */
 export function ownerOf(session: Session, argument: string | undefined): string {
   const person = argument ?? session.person()
   if (person === undefined) {
@@ -77,7 +75,6 @@ export async function clusterFor(
   return { clusterId }
 }
 
-/** Returns the folder for new keys and their requests. */
 export function keyFolder(
   session: Session,
   cluster: Awaited<ReturnType<typeof clusterFor>>,
@@ -87,7 +84,6 @@ export function keyFolder(
     : path.join(session.directory, 'people')
 }
 
-/** Writes the request, and prints the key and the next steps. */
 export async function writeKeyRequest(
   session: Session,
   key: HeldKey,

@@ -29,7 +29,6 @@ import {
   type Terminal,
 } from './ssh-keys.js'
 
-/** The parts of a session that are needed to find a key. */
 interface KeyContext extends Terminal {
   readonly directory: string
   readonly options: SharedOptions

@@ -141,7 +141,6 @@ function alreadyExists(person: Person, { keyId }: KeyRequest): CountersignError 
   )
 }
 
-/** Returns true for the key of a node's analyser or detector. */
 function isOfNode({ uses }: KeyRequest, { beside }: Options): boolean {
   return uses.join() === 'analyse' || (beside !== undefined && uses.join() === 'detect')
 }

@@ -93,7 +93,7 @@ function matches(key: SshKey, wanted: SshKey | string): boolean {
   return wanted === '' || key.comment === wanted
 }
 
-/** Returns the only key. If there are several, the error suggests choosing one with `option`. */
+/** If there are several keys, the error suggests choosing one with `option`. */
 export function onlyKey(keys: readonly AgentKey[], option: string): AgentKey {
   const [only] = keys
   if (only !== undefined && keys.length === 1) return only

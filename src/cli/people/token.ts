@@ -20,7 +20,7 @@ export function define(command: Command, open: OpenSession): void {
   })
 }
 
-/** Describes the token's claims, read from its signed bytes. */
+/** The claims are read from the token's signed bytes. */
 function claimLines(token: string, clusterName: string): string[] {
   const read = envelopeFromJson(JSON.parse(Buffer.from(token, 'base64url').toString()) as Json)
   const claim = read.kind === 'refused' ? read : decodeReadToken(read.envelope)

@@ -1,4 +1,3 @@
-/** Reads and shows the changes that different people or policies would affect. */
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import type { ChangesQuery, CountersignClient } from '../../client/index.js'

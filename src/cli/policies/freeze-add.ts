@@ -164,7 +164,6 @@ function nameFor(freeze: Freeze, wanted: string | undefined, known: readonly str
   return name
 }
 
-/** Open changes that would have to wait until the freeze is over. */
 async function heldChanges(client: CountersignClient, freeze: Freeze): Promise<readonly string[]> {
   const { value } = await client.listChanges({ states: openStates, limit: 100 })
   return value

@@ -122,7 +122,6 @@ function ineffectiveFields(policy: PolicyDocument): PolicyRemark[] {
     .map(({ id }) => ({ rule: id, field: 'rollback', message }))
 }
 
-/** Checks the signals that a policy watches against those defined in the cluster. */
 async function watchRemarks(
   client: CountersignClient,
   policy: PolicyDocument,

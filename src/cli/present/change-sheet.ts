@@ -1,4 +1,3 @@
-/** Renders a change for review before a decision is signed, and for `show`. */
 import { isOpen, restoreId } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision } from '../../client/index.js'
@@ -65,7 +64,6 @@ function rollbackWriteLines({ rollbackWrites }: OpenChange, style: Style): strin
   ]
 }
 
-/** Renders the full view of a change for `show`. */
 export function wholeChangeLines(
   found: OpenChange,
   style: Style,

@@ -15,7 +15,6 @@ export function contentLines(content: Content): string[] {
     : [contentLine(content)]
 }
 
-/** Names the writer of a value: genesis, a restore or a change. */
 export function writerText({
   changeId,
   modRevision,
@@ -27,7 +26,6 @@ export function writerText({
   return modRevision === beginningOf(modRevision) ? 'the restore' : `change ${shortId(changeId)}`
 }
 
-/** Keeps the first few warnings and counts the rest. */
 export function limitRemarks(remarks: readonly string[]): readonly string[] {
   const more = remarks.length - remarksMax
   const shown = remarks.slice(0, remarksMax).map(escapeLine)

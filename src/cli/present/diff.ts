@@ -37,7 +37,6 @@ export function changeLines(
   return [style.dim(heading), ...lines(diff, style)]
 }
 
-/** Renders the new values without the old ones. */
 export function writtenLines(diff: readonly ShownDiff[], style: Style): string[] {
   return diff.flatMap(({ path, after, missing }) => {
     if (missing !== undefined) return missingLine(path, style)
@@ -53,7 +52,6 @@ function missingLine(path: string, style: Style): string {
 
 const namesMax = 10
 
-/** Lists paths on one line, abbreviating a long list. */
 export function namesOf(paths: readonly string[]): string {
   const more = paths.length > namesMax ? ` and ${paths.length - namesMax} more` : ''
   return paths.slice(0, namesMax).map(escapeLine).join(', ') + more
@@ -164,7 +162,6 @@ function underlined(parts: DiffLine['parts']): string {
 
 type WriteDifference = RevisionDifference['writes'][number]
 
-/** Renders compactly how a later revision of a change differs from an earlier one. */
 export function revisionDifferenceLines(
   { writes, rollbackWrites, terms }: RevisionDifference,
   style: Style,

@@ -1,4 +1,3 @@
-/** Renders the health problems of nodes, and what happens next. */
 import type { NodeHealthView, PeerStatusView, StatusView } from '../../client/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { lengthText } from '../../base/time-text.js'
@@ -51,7 +50,6 @@ function setBackLines(setBack: readonly string[], voters: readonly string[]): re
   ]
 }
 
-/** Explains why the leader has not promoted a learner to voter yet. */
 export function promotionText(peer: PeerStatusView): string | null {
   switch (peer.waitsFor) {
     case 'silent':

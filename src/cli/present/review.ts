@@ -1,4 +1,4 @@
-/** Renders the review shown before signing: everything that the signature will cover. */
+/** Renders everything that the signature will cover. */
 import {
   clockPath,
   isOpen,
@@ -76,7 +76,7 @@ export function termLines(reviewed: Reviewed): string[] {
   ]
 }
 
-/** Shows who signs for which cluster. `clusterName` is undefined if only the cluster id is known. */
+/** `clusterName` is undefined if only the cluster id is known. */
 export function signatoryLines(
   signatory: ShownSignatory,
   clusterName: string | undefined,
@@ -188,7 +188,6 @@ function rationaleLines({ body, rationale }: Reviewed): string[] {
 /** A fact with an empty name continues the previous one. */
 type Fact = readonly [name: string, value: string]
 
-/** Lists the signed fields of a code deployment, and its risk. */
 function deploymentFacts(deploy: ProposeBody['deploy'], risk: Deployment['risk']): readonly Fact[] {
   if (deploy === undefined) return []
   const { repository, from, to, artifact } = deploy

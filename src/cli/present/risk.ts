@@ -1,4 +1,3 @@
-/** Renders a risk report: the tier, the findings with advice, and what a rollback would restore. */
 import { isOpen } from '../../approval/index.js'
 import { openReport } from '../../client/index.js'
 import { shownReport } from '../../client/review/index.js'
@@ -27,7 +26,6 @@ export function riskLines(change: ChangeView, style: Style): string[] {
   ]
 }
 
-/** Returns the risk report for `--json`, or null if there is none. */
 export function riskJson(change: ChangeView): Json {
   const view = shownReport(change)
   if (view === undefined) return null
@@ -43,13 +41,12 @@ export function previewLines(json: Json, style: Style): string[] {
   return [`Risk: ${tierText(report.tier, style)}`, ...reportLines(report, style)]
 }
 
-/** Returns the most severe finding in the change's current report. */
 export function worstFinding(change: ChangeView): Finding | undefined {
   const view = shownReport(change)
   return view === undefined ? undefined : worstIn(openReport(view).report)
 }
 
-/** Returns the most severe finding, which a report lists first. */
+/** A report lists its most severe finding first. */
 export function worstIn(json: Json | undefined): Finding | undefined {
   return readReport(json)?.findings[0]
 }

@@ -1,4 +1,3 @@
-/** The progress of a staged rollout, and the rollback that is approved with a change. */
 import { shortId } from '../../base/short-id.js'
 import { plainWords, stageText, whyNoRollback } from '../../client/review/index.js'
 import type {
@@ -109,7 +108,6 @@ function names(people: readonly string[]): string {
   return people.map(escapeLine).join(', ')
 }
 
-/** Renders the rollback that is approved with a change: what it does, who may use it, and until when. */
 export function rollbackLines(
   rollback: RollbackView | undefined,
   { style, nowMs, isStaged }: Options & { readonly isStaged: boolean },
@@ -150,7 +148,6 @@ export function rollbackLines(
   ]
 }
 
-/** Lists who must request the rollback. */
 export function rollbackRequirementLines({
   by,
   people,

@@ -1,4 +1,3 @@
-/** A named line in the description of a policy rule. */
 import type { Group, Line, Rule } from '../../approval/index.js'
 
 export type RuleFact = readonly [name: string, text: string]

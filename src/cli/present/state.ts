@@ -31,7 +31,6 @@ export function stateText(state: ChangeState, style: Style): string {
   }
 }
 
-/** Explains why a change is blocked or closed, who can help, and what happens next. */
 export function explanationLines(
   change: ChangeView,
   options: Options & { readonly closedText?: string },
@@ -111,7 +110,6 @@ const timedCodes: ReadonlySet<Refusal['code']> = new Set([
   'EXPIRED',
 ] as const)
 
-/** Says when an obstacle ends, or what to do about it. */
 function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options): string[] {
   const { code, details } = obstacle
   if (timedCodes.has(code)) {
@@ -179,7 +177,6 @@ const nextWords = {
   advances: 'Moves to its next stage',
 } as const
 
-/** Renders each approval requirement: how many it has, from whom, and who can give the rest. */
 function approvalLines(
   { seats, floor }: Pick<Explanation, 'seats' | 'floor'>,
   style: Style,
@@ -236,7 +233,6 @@ export function ratificationText(
   }
 }
 
-/** Shows whether an active emergency is ratified, who can ratify it, and by when. */
 export function ratificationLines({ changeId, review }: ChangeView, options: Options): string[] {
   if (review === undefined) return []
   const { state, why, floor } = review

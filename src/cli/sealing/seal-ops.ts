@@ -1,4 +1,3 @@
-/** `--seal` and `--for`: operations whose values are sealed on this machine. */
 import { decodeText, withoutLastBreak } from '../../base/text.js'
 import { recipientsOf, sealValue, type ProposedOp } from '../../client/index.js'
 import { readBytes, readTextFile } from '../../formats/index.js'
@@ -80,7 +79,6 @@ export function secretIn(bytes: Uint8Array): Uint8Array {
   return new TextEncoder().encode(withoutLastBreak(decoded.text))
 }
 
-/** Reads the identity file: `--identity`, or else $COUNTERSIGN_IDENTITY. */
 export async function readIdentities(
   { environment, resolve }: Session,
   option: string | undefined,

@@ -76,7 +76,6 @@ interface SealStatus {
   readonly changed: readonly string[]
 }
 
-/** Checks whether a value is sealed for the current recipients of its services. */
 function sealStatusOf(keyReference: string, recipients: ReadonlyMap<string, string>): SealStatus {
   const sealedFor = readSealedFor(keyReference)
   if (sealedFor === null) return { state: 'unknown', services: [], changed: [] }

@@ -270,7 +270,6 @@ function doneLines({ changes, withdrawn }: ImportProgress): readonly string[] {
 interface PreparedImport {
   readonly plan: ImportPlan
   readonly prepared: readonly PreparedChange[]
-  /** The differences that the prepared changes write. */
   readonly differences: readonly DiffView[]
   /** The number of changes in the whole import. Those beyond the quota are not prepared. */
   readonly needed: number
@@ -349,7 +348,6 @@ async function proposeAll(
   }
 }
 
-/** Returns the notes that are shown with the differences. */
 function planLines({
   overtaken,
   rivals,
@@ -387,7 +385,6 @@ function nameOf({ change: { changeId, title } }: EarlierChange): string {
   return `change ${shortId(changeId)} "${escapeLine(title)}"`
 }
 
-/** Withdraws a change of an earlier import that no longer matches the files. */
 async function withdrawOutdated(
   session: Session,
   client: CountersignClient,

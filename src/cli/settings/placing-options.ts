@@ -3,7 +3,6 @@ import { isPath } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Placing } from '../../client/import/index.js'
 
-/** The options with which `import` and `drift` map files to paths. */
 export interface PlacingOptions {
   readonly below: string
   readonly levels: number

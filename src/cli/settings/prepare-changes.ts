@@ -17,13 +17,11 @@ export interface PreparedChange extends PromptedChange {
   readonly paths: number
   /** Notes to show before the change is signed. */
   readonly remarks: readonly string[]
-  /** The nodes' risk report, or null if there is none. */
   readonly risk: Json
 }
 
 interface PrepareOptions {
   readonly title: string
-  /** The maximum number of changes to prepare. */
   readonly most: number
   readonly reason?: string
   readonly model?: string
@@ -109,7 +107,6 @@ export async function prepareChanges(
   return prepared
 }
 
-/** Splits the differences into one batch per change. */
 export function splitDifferences(
   differences: readonly DiffView[],
   perChange: number,
@@ -139,7 +136,6 @@ const detachedBytesMax = limits.commandBytesMax - limits.bodyBytesMax - 64 * 102
 /** Larger values are sent detached from the body, and count against `detachedBytesMax`. */
 const inlineBytesMax = 8 * 1024
 
-/** Splits ops into batches that each fit into one change. */
 export function batchesOf(
   ops: readonly ProposedOp[],
   opsMax: number,

@@ -38,7 +38,6 @@ export class ClusterWatch {
     readonly client: CountersignClient
     readonly nameOf: (address: string) => string
     readonly everyMs: number
-    /** Stops the polling. */
     readonly signal: AbortSignal
   }) {
     this.#client = options.client
@@ -139,7 +138,6 @@ export class ClusterWatch {
   }
 }
 
-/** One node as `top` shows it. */
 export interface PolledNode {
   /** The node's id, or its address if the id is not known. */
   readonly name: string
@@ -164,7 +162,6 @@ export interface ClusterSnapshot {
   readonly problem: string | null
 }
 
-/** Returns the status of the node with the highest applied index. */
 export function newestStatus({ nodes }: Pick<ClusterSnapshot, 'nodes'>): StatusView | undefined {
   const known = nodes.flatMap(({ status }) => status ?? [])
   return known.reduce<StatusView | undefined>(
@@ -251,7 +248,6 @@ interface Sample extends Counts {
 /** The averaging window. A rate over one second would be too jumpy. */
 const windowMs = 10_000
 
-/** Computes per-second rates from monotonic counters. */
 export class Rates {
   #samples: Sample[] = []
 

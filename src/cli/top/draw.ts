@@ -30,7 +30,7 @@ export function drawTop(snapshot: ClusterSnapshot, view: View, viewport: Viewpor
   return [...shown, cut(style.dim(keysText(view)), columns)]
 }
 
-/** Returns all lines without a height limit, for `--once` or a pipe. */
+/** Has no height limit, for `--once` or a pipe. */
 export function printedLines(
   snapshot: ClusterSnapshot,
   view: View,
@@ -39,7 +39,6 @@ export function printedLines(
   return clusterLines(snapshot, view, { ...viewport, rows: Infinity })
 }
 
-/** Returns the changes that match the filter, in screen order. */
 export function shownChanges(
   { changes }: ClusterSnapshot,
   { filter }: View,

@@ -18,7 +18,6 @@ export interface ScreenEvents {
   readonly pressed: (key: Key) => void
   /** Called when everything must be redrawn. */
   readonly cleared: () => void
-  /** Called on Ctrl-C. */
   readonly interrupted: () => void
 }
 

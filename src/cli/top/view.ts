@@ -1,4 +1,3 @@
-/** The view state of `top`, and how key presses change it. */
 
 export const sorts = ['name', 'lag', 'role'] as const
 export type Sort = (typeof sorts)[number]
@@ -37,7 +36,7 @@ export interface KeyResult {
   readonly action?: 'quit' | 'open'
 }
 
-/** Applies a key press. `ids` are the changes on the screen, and `pageRows` is the height of a page. */
+/** `ids` are the changes on the screen, and `pageRows` is the height of a page. */
 export function press(
   view: View,
   { name, text }: Key,
