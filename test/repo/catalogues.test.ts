@@ -6,7 +6,9 @@ import { metricCatalogue } from '../../src/server/admin/metric-catalogue.js'
 import { readRepositoryFile, repositoryFiles } from '../support/repository.js'
 
 const textOf = (files: readonly string[]): string => files.map(readRepositoryFile).join('\n')
-const source = repositoryFiles().filter((file) => /^(src|cluster)\/.*\.(tsx?|js)$/.test(file))
+const source = repositoryFiles().filter((file) =>
+  /^(src|cluster|scripts\/build)\/.*\.(tsx?|js)$/.test(file),
+)
 const isPage = (file: string) => /^(README\.md|docs\/[^/]+\.md|cluster\/.*\.(md|yml))$/.test(file)
 const pages = repositoryFiles()
   .filter(isPage)
