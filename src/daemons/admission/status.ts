@@ -1,7 +1,7 @@
 /** The probes and metrics are served over plain HTTP without a login, so they name no image or namespace. */
 import Fastify, { type FastifyInstance } from 'fastify'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
-import { CountersignError } from '../../base/errors.js'
+import type { CountersignError } from '../../base/errors.js'
 import { addStatusRoutes, type CopyStatus } from '../edge/index.js'
 import { collectProcessMetrics } from '../../server/admin/index.js'
 import { addFailures, securityHeaders, type RouteRow } from '../../server/http/index.js'

@@ -2,7 +2,7 @@
 import Fastify, { type FastifyInstance } from 'fastify'
 import { collectDefaultMetrics, Gauge, Registry } from 'prom-client'
 import { certificatesIn, dayMs, summaryOf, warnDays } from '../../base/certificates.js'
-import { CountersignError } from '../../base/errors.js'
+import type { CountersignError } from '../../base/errors.js'
 import type { ConfigCallers } from '../../node/config/index.js'
 import type { ConfigPort } from '../../node/ports/index.js'
 import type { Callers } from '../../server/access/index.js'

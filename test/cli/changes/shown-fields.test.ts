@@ -11,7 +11,6 @@ import { CountersignError } from '../../../src/base/errors.js'
 import { readChange, type OpenChange } from '../../../src/client/changes/read-change.js'
 import { changeOf } from '../../../src/daemons/mcp/views.js'
 import { decisionSheet } from '../../../src/cli/present/change-sheet.js'
-import type { Session } from '../../../src/cli/session.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { timeText } from '../../../src/base/time-text.js'
 import { openRevision, readClusterDirectory } from '../../../src/client/index.js'
@@ -46,8 +45,7 @@ await t.test('a proposal', async (t) => {
   const known = new Map<ProposeBody, OpenChange>()
   const opened = async (body: ProposeBody): Promise<OpenChange> => {
     served.set(body.changeId, viewOf(body))
-    const found =
-      known.get(body) ?? (await readChange(session as unknown as Session, client, body.changeId))
+    const found = known.get(body) ?? (await readChange(session, client, body.changeId))
     known.set(body, found)
     return found
   }

@@ -3,6 +3,7 @@ import { EventEmitter } from 'node:events'
 import { setTimeout as delay } from 'node:timers/promises'
 import t from 'tap'
 import stringWidth from 'string-width'
+import { isObject } from '../../../src/base/unknown-json.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { drawTop } from '../../../src/cli/top/draw.js'
 import { Rates, type ClusterSnapshot } from '../../../src/cli/top/cluster-watch.js'
@@ -23,7 +24,7 @@ function withoutDeadlines(
   stopped: ReadonlySet<unknown>,
 ): CountersignClient {
   const extended = (each: unknown): unknown =>
-    each instanceof Object && 'deadlineMs' in each ? { ...each, deadlineMs: plentyMs } : each
+    isObject(each) && 'deadlineMs' in each ? { ...each, deadlineMs: plentyMs } : each
   return new Proxy(client, {
     get(target, name): unknown {
       if (name === 'close') return () => undefined
