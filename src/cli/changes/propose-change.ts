@@ -3,6 +3,7 @@
  * one of its paths is written while the author reads, the change is composed and shown again.
  */
 import type { PathRevision, ProposeBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -14,11 +15,13 @@ import {
 import { compareRevisions, differenceText } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import {
+  composeChange,
   previewMessage,
   refuseUnchanged,
   verifiedSheet,
   isDrillFolder,
   refuseProductionChange,
+  type ChangeRequest,
   type ComposedChange,
   type Reviewed,
 } from '../../client/changes/index.js'
@@ -44,6 +47,27 @@ export async function proposeChange(
     .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
   await reportSubmitted(session, client, result, reviewed.contentDigest, more)
+}
+
+interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback'> {
+  readonly title: string
+  readonly reason: string | undefined
+}
+
+/** Proposes the writes that a command has planned. A function is called for each composition, to plan again. */
+export async function proposeOps(
+  session: Session,
+  plan: OpsRequest | (() => Promise<OpsRequest>),
+  json?: object,
+): Promise<void> {
+  const author = await session.author()
+  const client = await session.client()
+  const compose = async (): Promise<ComposedChange> => {
+    const { reason, ...planned } = typeof plan === 'function' ? await plan() : plan
+    const request = { ...planned, ...definedFields({ reason }), asserts: [], dependsOn: [] }
+    return composeChange(client, request, author)
+  }
+  await proposeChange(session, compose, definedFields({ json }))
 }
 
 async function confirmUnchanged(

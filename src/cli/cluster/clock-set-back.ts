@@ -1,11 +1,9 @@
 import type { Command } from 'commander'
 import { clockPath, features, hasFeature } from '../../approval/index.js'
-import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
-import { composeChange } from '../../client/changes/index.js'
 import { momentText } from '../../formats/index.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 import { aheadText, clockList, readClocks, timeToSet } from '../nodes/read-clocks.js'
 import { readFreezes } from '../governed-documents.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
@@ -19,7 +17,7 @@ export function define(command: Command, open: OpenSession): void {
     .action(async ({ title, reason }: TextOptions) => {
       const session = open()
       const { output, environment } = session
-      const author = await session.author()
+      await session.signer() // Report a missing key first.
       const client = await session.client()
       const clocks = await readClocks(client, session.eachNodeMs)
       const { logTime, featureLevel } = clocks
@@ -39,13 +37,9 @@ export function define(command: Command, open: OpenSession): void {
       const request = {
         ops: [{ action: 'put', path: clockPath, value: backTo } as const],
         title: title ?? `Set the cluster's time back by ${aheadText(logTime, backTo)}`,
-        ...definedFields({ reason }),
-        asserts: [],
-        dependsOn: [],
+        reason,
       }
-      await proposeChange(session, () => composeChange(client, request, author), {
-        json: { backTo, logTime },
-      })
+      await proposeOps(session, request, { backTo, logTime })
     })
 }
 

@@ -10,9 +10,8 @@ import {
 } from '../../client/deployments/index.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { ChangeView, EntryView } from '../../state-machine/index.js'
-import { composeChange } from '../../client/changes/index.js'
 import { decide } from '../changes/decide.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 import type { OpenSession } from '../command-module.js'
 import { readArtifact, readTarget, targetOption } from './artifact.js'
 import { titleFor } from './propose-deployment.js'
@@ -47,14 +46,12 @@ export function define(command: Command, open: OpenSession): void {
       const request = {
         ops: [{ action: 'delete', path: entry.path } as const],
         title: title ?? titleFor('Revoke', deployment),
-        asserts: [],
-        dependsOn: [],
-        ...(reason !== undefined && { reason }),
+        reason,
         ...(isRollback && { target: { changeId, contentDigest } }),
         // Otherwise the few people who may roll back could approve the digest again.
         rollback: { plan: 'none' } as const,
       }
-      await proposeChange(session, () => composeChange(client, request, author))
+      await proposeOps(session, request)
     })
 }
 

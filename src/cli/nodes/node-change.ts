@@ -9,7 +9,6 @@ import { textIn } from '../../base/text.js'
 import type { ClusterFile, ClusterNode, CountersignClient, ProposedOp } from '../../client/index.js'
 import { nodeCode } from '../../client/review/index.js'
 import { shortCode, type Json } from '../../signing/index.js'
-import { composeChange } from '../../client/changes/index.js'
 import { nodePath, openChangeOf, readNodes } from '../governed-documents.js'
 import { badInput, usage } from '../../base/failures.js'
 import {
@@ -25,7 +24,7 @@ import {
   type NodeEndpoints,
   type NodeRequest,
 } from '../../provisioning/index.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 import { replaceFile } from '../../base/replace-file.js'
 import type { Session } from '../session.js'
 import {
@@ -207,7 +206,7 @@ export async function proposeNodes(
   proposal: NodeProposal,
   options: TextOptions,
 ): Promise<void> {
-  const author = await session.author()
+  await session.signer() // Report a missing key first.
   const open = await openChangeOf(client, proposal.about)
   if (open !== undefined) {
     const { changeId, revision, state, contentDigest } = open
@@ -230,13 +229,9 @@ export async function proposeNodes(
   const request = {
     ops: proposal.ops,
     title: options.title ?? proposal.title,
-    ...definedFields({ reason: options.reason }),
-    asserts: [],
-    dependsOn: [],
+    reason: options.reason,
   }
-  await proposeChange(session, () => composeChange(client, request, author), {
-    json: proposal.json,
-  })
+  await proposeOps(session, request, proposal.json)
   session.output.note(...proposal.next)
 }
 

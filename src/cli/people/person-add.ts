@@ -5,7 +5,6 @@ import { shortId } from '../../base/short-id.js'
 import type { ProposedOp } from '../../client/index.js'
 import type { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
-import { composeChange } from '../../client/changes/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import { readGovernance } from '../governed-documents.js'
 import { accountOption } from './key-request-file.js'
@@ -14,7 +13,7 @@ import { countOption, gather, addTextOptions, type TextOptions } from '../shared
 import { groupNamed, putKey, putPerson, withMember } from './propose-identity.js'
 import { nameOf, refuseKnownKey } from './find-person.js'
 import { acknowledgeText, compareCodeText, readKeyRequest } from './new-key.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 
 interface Options extends TextOptions {
   readonly kind: string
@@ -52,7 +51,7 @@ export function define(command: Command, open: OpenSession): void {
     )
   addTextOptions(described).action(async (id: string, options: Options) => {
     const session = open()
-    const author = await session.author()
+    await session.signer() // Report a missing key first.
     const { genesis } = await session.cluster()
     const person = personOf(id, options)
     const request = await readKeyRequest(session, id, person.kind, options.keyFile)
@@ -65,7 +64,7 @@ export function define(command: Command, open: OpenSession): void {
     }
     if (!isOfNode(request, options)) session.output.note(compareCodeText(request), '')
     const joined = options.group === undefined ? '' : ` to ${options.group.join(', ')}`
-    await proposeChange(session, async () => {
+    await proposeOps(session, async () => {
       const found = await readGovernance(client, genesis)
       const known = found.governed.person(id)
       if (known !== undefined) throw alreadyExists(known, request)
@@ -75,17 +74,11 @@ export function define(command: Command, open: OpenSession): void {
         putKey(keyDocument(request)),
         ...(options.group ?? []).map((name) => withMember(groupNamed(found, name), id)),
       ]
-      return composeChange(
-        client,
-        {
-          ops,
-          title: options.title ?? `Add ${id} (${document.kind})${joined}`,
-          ...definedFields({ reason: options.reason }),
-          asserts: [],
-          dependsOn: [],
-        },
-        author,
-      )
+      return {
+        ops,
+        title: options.title ?? `Add ${id} (${document.kind})${joined}`,
+        reason: options.reason,
+      }
     })
     session.output.note(
       isOfNode(request, options)

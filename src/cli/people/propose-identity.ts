@@ -20,15 +20,13 @@ import {
   type Person,
   type PersonKey,
 } from '../../approval/index.js'
-import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { CountersignClient, ProposedOp } from '../../client/index.js'
 import { evaluateOpenChange, plainWords } from '../../client/review/index.js'
 import { nearest } from '../../base/nearest.js'
 import { findApprovalGaps as findingsOfGaps, type Finding } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
-import { composeChange } from '../../client/changes/index.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 import { readGovernance, type Governance } from '../governed-documents.js'
 import { badInput } from '../../base/failures.js'
 import type { Session } from '../session.js'
@@ -58,7 +56,7 @@ export async function proposeIdentity(
   plan: (found: Governance, genesis: Genesis) => IdentityPlan | Promise<IdentityPlan>,
   { title, reason }: TextOptions,
 ): Promise<void> {
-  const author = await session.author()
+  await session.signer() // Report a missing key first.
   const { genesis } = await session.cluster()
   const client = await session.client()
   const found = await readGovernance(client, genesis)
@@ -84,29 +82,17 @@ export async function proposeIdentity(
         ]),
   ]
   if (remarks.length > 0) output.note(...remarks, '')
-  await proposeChange(
+  await proposeOps(
     session,
     async () => {
       const { ops, title: usual } = await plan(await readGovernance(client, genesis), genesis)
-      return composeChange(
-        client,
-        {
-          ops,
-          title: title ?? usual,
-          ...definedFields({ reason }),
-          asserts: [],
-          dependsOn: [],
-        },
-        author,
-      )
+      return { ops, title: title ?? usual, reason }
     },
     {
-      json: {
-        ...first.json,
-        openChanges: openChanges.map(affectedJson),
-        approvals,
-        delay: delay ?? null,
-      },
+      ...first.json,
+      openChanges: openChanges.map(affectedJson),
+      approvals,
+      delay: delay ?? null,
     },
   )
   output.note(...(first.next ?? []))

@@ -12,12 +12,11 @@ import { listIn } from '../../base/text.js'
 import type { CountersignClient } from '../../client/index.js'
 import type { Json } from '../../signing/index.js'
 import type { OpenSession } from '../command-module.js'
-import { composeChange } from '../../client/changes/index.js'
 import { escapeLine } from '../terminal-text.js'
 import { badInput, usage } from '../../base/failures.js'
 import { momentText, parseMoment } from '../../formats/index.js'
 import { lengthText, parseTime } from '../../base/time-text.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 import { freezePrefix, readFreezes } from '../governed-documents.js'
 import type { Session } from '../session.js'
 
@@ -50,7 +49,7 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output } = session
       const freeze = freezeOf(session, paths, options)
-      const author = await session.author()
+      await session.signer() // Report a missing key first.
       const client = await session.client()
       const known = (await readFreezes(client)).map((each) => each.id)
       const name = nameFor(freeze, options.name, known)
@@ -78,12 +77,8 @@ export function define(command: Command, open: OpenSession): void {
         ],
         title: options.title ?? `Freeze ${freeze.paths.join(', ')}: ${freeze.reason}`.slice(0, 120),
         reason: freeze.reason,
-        asserts: [],
-        dependsOn: [],
       }
-      await proposeChange(session, () => composeChange(client, request, author), {
-        json: { freeze: name, ...freeze },
-      })
+      await proposeOps(session, request, { freeze: name, ...freeze })
       output.note(`To end it early: countersign freeze lift ${name}`)
     })
 }

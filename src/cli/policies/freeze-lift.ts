@@ -1,9 +1,7 @@
 import type { Command } from 'commander'
-import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
-import { composeChange } from '../../client/changes/index.js'
 import { badInput } from '../../base/failures.js'
-import { proposeChange } from '../changes/propose-change.js'
+import { proposeOps } from '../changes/propose-change.js'
 import { freezePrefix, readFreezes } from '../governed-documents.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 
@@ -17,7 +15,7 @@ export function define(command: Command, open: OpenSession): void {
       // Accept the path too, because `show` names a freeze by its path.
       const name = typed.startsWith(freezePrefix) ? typed.slice(freezePrefix.length) : typed
       const session = open()
-      const author = await session.author()
+      await session.signer() // Report a missing key first.
       const client = await session.client()
       const known = (await readFreezes(client)).map(({ id }) => id)
       if (!known.includes(name)) {
@@ -29,12 +27,8 @@ export function define(command: Command, open: OpenSession): void {
       const request = {
         ops: [{ action: 'delete', path: `${freezePrefix}${name}` } as const],
         title: title ?? `Lift the freeze ${name}`,
-        ...definedFields({ reason }),
-        asserts: [],
-        dependsOn: [],
+        reason,
       }
-      await proposeChange(session, () => composeChange(client, request, author), {
-        json: { freeze: name },
-      })
+      await proposeOps(session, request, { freeze: name })
     })
 }
