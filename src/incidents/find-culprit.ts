@@ -258,7 +258,7 @@ function vetoByBetterFit(
 }
 
 /** How often this cluster's blame was right. */
-interface BlameRecord {
+export interface BlameRecord {
   /** The number of blamed changes that people then rolled back. */
   readonly right: number
   /** The number of blamed changes that people left active. */

@@ -28,6 +28,7 @@ export {
   type BlameContext,
   type Culprit,
   type CandidateChange,
+  type BlameRecord,
 } from './find-culprit.js'
 export { blame, type SuspectVerdict } from './blame/blame.js'
 export {

@@ -29,6 +29,7 @@ export {
   writeClockAnchor,
   type EpochStart,
   type Successor,
+  type ClockAnchor,
 } from './data-directory.js'
 export {
   examineStores,
@@ -69,3 +70,4 @@ export {
   type PeerDiskRecord,
   type SetBackRecord,
 } from './peer-records.js'
+export type { SnapshotRecord } from './snapshots/snapshot-file.js'

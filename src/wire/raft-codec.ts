@@ -180,11 +180,9 @@ function lastOf(wire: countersign.peer.v1.PreVote.$Properties): {
   }
 }
 
-type WireRaftEntry = countersign.peer.v1.RaftEntry.$Properties
-
 const entryKindNumber = { noop: 1, command: 2, configuration: 3 } as const
 
-export function entryToWire(entry: Entry): WireRaftEntry {
+export function entryToWire(entry: Entry): WireEntry {
   return {
     index: entry.index,
     term: entry.term,
@@ -193,7 +191,7 @@ export function entryToWire(entry: Entry): WireRaftEntry {
   }
 }
 
-export function entryFromWire(wire: WireRaftEntry): Entry {
+export function entryFromWire(wire: WireEntry): Entry {
   return {
     index: indexFromWire(wire.index, 'entry.index'),
     term: termFromWire(wire.term, 'entry.term'),

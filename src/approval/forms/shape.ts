@@ -238,7 +238,7 @@ export const base64: Check = (value, at) =>
 export function text(bytesMax: number, { min = 0 } = {}): Check {
   return (value, at) => {
     if (typeof value !== 'string' || !isWellFormed(value)) return invalid(at, 'must be text')
-    const bytes = utf8Length(value)
+    const bytes = Buffer.byteLength(value)
     if (bytes < min) return invalid(at, 'must not be empty')
     return bytes <= bytesMax ? null : invalid(at, `must be at most ${bytesMax} bytes of UTF-8`)
   }
@@ -267,8 +267,4 @@ export function isLower(c: number): boolean {
 export function every(text: string, holds: (charCode: number) => boolean): boolean {
   for (let i = 0; i < text.length; i++) if (!holds(text.charCodeAt(i))) return false
   return true
-}
-
-function utf8Length(text: string): number {
-  return Buffer.byteLength(text)
 }

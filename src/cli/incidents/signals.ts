@@ -11,6 +11,7 @@ import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
+import type { Sample } from '../../incidents/index.js'
 
 interface NodeAnswer {
   readonly address: string
@@ -85,11 +86,6 @@ function verdictText(
     case 'no data':
       return style.yellow(units.with === 0 ? 'no known unit has the change' : 'not enough data yet')
   }
-}
-
-interface Sample {
-  readonly at: number
-  readonly value: number
 }
 
 /** Formats a value with four significant digits, which are easy to compare at a glance. */

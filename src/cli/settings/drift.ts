@@ -11,14 +11,15 @@ import {
   maskSecrets,
   readSettings,
   type LeftOut,
+  type Placing,
 } from '../../client/import/index.js'
-import { addPlacingOptions, placingOf, type PlacingOptions } from './placing-options.js'
+import { addPlacingOptions, placingOf } from './placing-options.js'
 
 export function define(command: Command, open: OpenSession): void {
   addPlacingOptions(command)
     .addOption(provenOption())
     .addHelpText('after', remarks)
-    .action(async (place: string, options: PlacingOptions & { readonly proven?: true }) => {
+    .action(async (place: string, options: Placing & { readonly proven?: true }) => {
       const { output, client, resolve } = open()
       const placing = placingOf(options)
       output.progress('reading the files and the active values ...')

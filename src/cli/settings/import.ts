@@ -37,6 +37,7 @@ import {
   type ImportPlan,
   type ImportRequest,
   type LeftOut,
+  type Placing,
 } from '../../client/import/index.js'
 import {
   quotaLines,
@@ -46,7 +47,7 @@ import {
   resumeNext,
   type Quota,
 } from './import-quota.js'
-import { addPlacingOptions, placingOf, type PlacingOptions } from './placing-options.js'
+import { addPlacingOptions, placingOf } from './placing-options.js'
 import {
   onBaseOf,
   prepareChanges,
@@ -57,7 +58,7 @@ import { escapeLine } from '../terminal-text.js'
 import { shortId } from '../../base/short-id.js'
 import { limitRemarks } from '../present/content.js'
 
-interface Options extends PlacingOptions {
+interface Options extends Placing {
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
   readonly perChange: number

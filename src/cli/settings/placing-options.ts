@@ -3,11 +3,6 @@ import { isPath } from '../../approval/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Placing } from '../../client/import/index.js'
 
-export interface PlacingOptions {
-  readonly below: string
-  readonly levels: number
-}
-
 /** The most segments that a path can have. */
 const everyLevel = 32
 
@@ -25,7 +20,7 @@ export function addPlacingOptions(command: Command): Command {
     )
 }
 
-export function placingOf({ below, levels }: PlacingOptions): Placing {
+export function placingOf({ below, levels }: Placing): Placing {
   const prefix = below.endsWith('/') ? below : `${below}/`
   if (prefix === '/' || isPath(prefix.slice(0, -1))) return { below: prefix, levels }
   throw badInput(`"${below}" is not a prefix.`, 'A prefix looks like /prod/shop/.')

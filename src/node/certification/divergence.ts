@@ -10,17 +10,15 @@ import { isSameBytes } from '../../base/bytes.js'
 import { CountersignError } from '../../base/errors.js'
 import type { NodeId } from '../../raft/index.js'
 import { fromHex, renderNote, toBase64 } from '../../signing/index.js'
-import type { AuditFacts, Machine, MachineEvent } from '../../state-machine/index.js'
-import type { AuditLogStore } from '../../storage/index.js'
+import type {
+  AuditFacts,
+  Machine,
+  MachineEvent,
+  CertifiedCheckpoint,
+} from '../../state-machine/index.js'
+import type { AuditLogStore, SignedTree } from '../../storage/index.js'
 import type { Clock, DifferingNode, Peers, SignedRoot } from '../ports/index.js'
 import { keysOf, ownRootAt, voterKeys } from './cosignatures.js'
-
-export interface MajorityTree {
-  readonly size: number
-  readonly root: Uint8Array
-  /** Signed note with the cosignatures. */
-  readonly note: string
-}
 
 interface DivergenceDetectorPorts {
   readonly nodeId: NodeId
@@ -34,7 +32,7 @@ interface DivergenceDetectorPorts {
    * Called when a majority has signed a different tree: this node is wrong, or the others were set back to older disks.
    * `before` is the last certified tree that matched this node's.
    */
-  readonly outvoted: (by: MajorityTree, before: MajorityTree | null) => void
+  readonly outvoted: (by: CertifiedCheckpoint, before: CertifiedCheckpoint | null) => void
 }
 
 export class DivergenceDetector {
@@ -42,8 +40,8 @@ export class DivergenceDetector {
   /** The latest signed root of each node whose root differs from this node's. */
   readonly #differing = new Map<NodeId, SignedRoot>()
   /** The latest certified tree, until it is compared. */
-  #certified: MajorityTree | null
-  #agreed: MajorityTree | null = null
+  #certified: CertifiedCheckpoint | null
+  #agreed: CertifiedCheckpoint | null = null
   #outvotedAt: number | null = null
 
   constructor(ports: DivergenceDetectorPorts) {
@@ -128,7 +126,7 @@ export class DivergenceDetector {
     this.#outvoted({ size, root, note: renderNote({ text, signatures }) })
   }
 
-  #outvoted(by: MajorityTree): void {
+  #outvoted(by: CertifiedCheckpoint): void {
     if (this.#outvotedAt !== null) return
     this.#outvotedAt = by.size
     this.#ports.outvoted(by, this.#agreed)
@@ -142,7 +140,7 @@ interface CertifiedInHex {
   readonly note: string
 }
 
-function treeOf({ size, root, note }: CertifiedInHex): MajorityTree {
+function treeOf({ size, root, note }: CertifiedInHex): CertifiedCheckpoint {
   return { size, root: fromHex(root) ?? new Uint8Array(), note }
 }
 
@@ -178,21 +176,16 @@ export interface Divergence {
   readonly before: { readonly size: number; readonly note: string } | null
 }
 
-interface CertifiedTree {
-  readonly size: number
-  readonly root: Uint8Array
-}
-
 /** The error that stops a node whose audit log differs from the majority's. It carries the evidence. */
 export class Diverged extends CountersignError {
-  readonly tree: CertifiedTree
+  readonly tree: SignedTree
   readonly divergence: Divergence
   /** If true, the node is not rebuilt until an operator has inspected it. */
   readonly mayBeOnlyCopy: boolean
   /** The message without its guess at the cause. */
   readonly finding: string
 
-  constructor(tree: CertifiedTree, divergence: Divergence) {
+  constructor(tree: SignedTree, divergence: Divergence) {
     const { size } = tree
     const leaf = divergence.leaf?.index ?? null
     const where = leaf === null ? '' : ` Leaf ${leaf} is the first that differs.`
@@ -210,7 +203,7 @@ export class Diverged extends CountersignError {
 }
 
 /** True if a majority has also signed this node's version of the differing leaf. */
-function differsInCertifiedPart({ size }: CertifiedTree, { before, leaf }: Divergence): boolean {
+function differsInCertifiedPart({ size }: SignedTree, { before, leaf }: Divergence): boolean {
   if (before === null) return false
   return before.size >= size || (leaf !== null && leaf.index < before.size)
 }

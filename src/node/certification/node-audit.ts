@@ -1,6 +1,6 @@
 /** Cosigns the audit log, collects checkpoints as leader, and stops the node if the others certify another log. */
 import { renderCheckpoint } from '../../audit/index.js'
-import type { Command, MachineEvent } from '../../state-machine/index.js'
+import type { Command, MachineEvent, CertifiedCheckpoint } from '../../state-machine/index.js'
 import type { NodeId } from '../../raft/index.js'
 import { renderNote } from '../../signing/index.js'
 import type { ClusterNodeOptions } from '../cluster-node-options.js'
@@ -9,7 +9,7 @@ import { Certifier } from './certifier.js'
 import { PreviousVoters } from './previous-voters.js'
 import { Cosignatures, Cosigner, keysOf } from './cosignatures.js'
 import { CosignedTrees } from './cosigned-trees.js'
-import { Diverged, divergenceFormat, DivergenceDetector, type MajorityTree } from './divergence.js'
+import { Diverged, divergenceFormat, DivergenceDetector } from './divergence.js'
 import { NoteRefresher } from './audit-view.js'
 import { CheckpointWait } from './checkpoint-wait.js'
 import { SnapshotConfirmation } from '../snapshots/snapshot-trust.js'
@@ -141,7 +141,7 @@ export class NodeAudit {
     }
   }
 
-  async #diverged(by: MajorityTree, before: MajorityTree | null): Promise<Diverged> {
+  async #diverged(by: CertifiedCheckpoint, before: CertifiedCheckpoint | null): Promise<Diverged> {
     const { identity, version, clock } = this.#parts.options
     return new Diverged(by, {
       format: divergenceFormat,

@@ -2,13 +2,7 @@
  * Builds receipts: the state's record of an activation, with its leaf and proofs from the audit log. A receipt waits
  * until enough nodes, or witnesses, have cosigned a tree that covers all of it.
  */
-import {
-  leafHash,
-  parseCheckpoint,
-  verifyInclusion,
-  type ParsedCheckpoint,
-  type ProofFile,
-} from '../../audit/index.js'
+import { leafHash, parseCheckpoint, verifyInclusion, type ProofFile } from '../../audit/index.js'
 import {
   receiptBytesMax,
   renderPromise,
@@ -26,7 +20,6 @@ import {
   parseNote,
   toHex,
   type JsonObject,
-  type Note,
   type Signer,
 } from '../../signing/index.js'
 import {
@@ -36,7 +29,7 @@ import {
   type ReceiptEvidence,
   type RestoredStateEvidence,
 } from '../../state-machine/index.js'
-import type { AuditLogStore } from '../../storage/index.js'
+import type { AuditLogStore, SignedCheckpoint } from '../../storage/index.js'
 import { promiseMs, receiptPollMs, receiptWaitMs } from '../limits.js'
 import type { Clock, NodePort, ReceiptLevel, Subscription } from '../ports/index.js'
 import type { CosignedTrees } from './cosigned-trees.js'
@@ -80,15 +73,10 @@ export function serveReceipts(parts: ServedReceiptParts): NodePort['receipt'] {
 
 type CosignedLevel = Exclude<ReceiptLevel, 'promised'>
 
-interface Signed {
-  readonly note: Note
-  readonly checkpoint: ParsedCheckpoint
-}
-
 export class Receipts {
   readonly #parts: ReceiptParts
   /** Caches the first checkpoint in the log that covers a leaf, by leaf index. */
-  readonly #covering = new Map<number, Signed>()
+  readonly #covering = new Map<number, SignedCheckpoint>()
 
   constructor(parts: ReceiptParts) {
     this.#parts = parts
@@ -130,7 +118,7 @@ export class Receipts {
    * Prefers the tree's last leaf if it names the same state (checkpoints do not change the state). The receipt then
    * shows that nothing happened up to the time of the cosignatures.
    */
-  async #lastWithState(index: number, { checkpoint }: Signed): Promise<number> {
+  async #lastWithState(index: number, { checkpoint }: SignedCheckpoint): Promise<number> {
     const last = Number(checkpoint.size) - 1
     if (last === index) return index
     const { auditLog } = this.#parts
@@ -165,7 +153,7 @@ export class Receipts {
   }
 
   /** Resolves with the latest checkpoint if it covers `size` leaves, else with the first tree that does. */
-  #covered(size: number, level: CosignedLevel): Promise<Signed> {
+  #covered(size: number, level: CosignedLevel): Promise<SignedCheckpoint> {
     const { clock, onStored, checkpoint, cosigned } = this.#parts
     const known = this.#usable(checkpoint(level), size)
     if (known !== null) return Promise.resolve(known)
@@ -198,7 +186,7 @@ export class Receipts {
   }
 
   /** Returns null unless the note's tree has at least `size` leaves and this node has all of them. */
-  #usable(note: string | null, size: number): Signed | null {
+  #usable(note: string | null, size: number): SignedCheckpoint | null {
     const signed = note === null ? null : signedIn(note)
     const covered = Number(signed?.checkpoint.size ?? 0n)
     return covered >= size && covered <= this.#parts.auditLog.size ? signed : null
@@ -216,7 +204,7 @@ export class Receipts {
 
   async #activation(
     { leaf: index, revision, parts }: ActivationEvidence,
-    signed: Signed,
+    signed: SignedCheckpoint,
   ): Promise<ProvenActivation> {
     const { leaf, path } = await this.#proven(index, signed)
     const proof: ProofFile = { index: BigInt(index), path, ...signed }
@@ -224,7 +212,7 @@ export class Receipts {
   }
 
   /** A verifier that knows the previous nodes needs the first checkpoint after the membership change. */
-  async #firstCovering(leaf: number): Promise<Signed> {
+  async #firstCovering(leaf: number): Promise<SignedCheckpoint> {
     const known = this.#covering.get(leaf)
     if (known !== undefined) return known
     const signed = signedIn((await firstCovering(this.#parts.auditLog, leaf)).note)
@@ -235,7 +223,7 @@ export class Receipts {
   /** Returns a leaf and its inclusion proof. The proof is verified first, because tiles may be damaged on disk. */
   async #proven(
     index: number,
-    { checkpoint }: Signed,
+    { checkpoint }: SignedCheckpoint,
   ): Promise<{ readonly leaf: JsonObject; readonly path: readonly Uint8Array[] }> {
     const { auditLog, turns } = this.#parts
     const { size, root } = checkpoint
@@ -254,7 +242,7 @@ export class Receipts {
   }
 }
 
-function signedIn(text: string): Signed {
+function signedIn(text: string): SignedCheckpoint {
   const note = parseNote(new TextEncoder().encode(text))
   invariant(note.kind === 'ok', 'A certified checkpoint is not a signed note.')
   const checkpoint = parseCheckpoint(note.value.text)

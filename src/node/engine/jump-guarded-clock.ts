@@ -14,16 +14,11 @@ import { uptime } from 'node:os'
 import type { Logger } from 'pino'
 import { inRounds, systemClock } from '../clock.js'
 import type { Clock, ClockTrust, OwnClockFacts } from '../ports/index.js'
+import type { ClockAnchor } from '../../storage/index.js'
 
 interface MachineClocks extends Clock {
   /** Time since boot, including sleep. It cannot be set. Each call reads a file. */
   uptimeMs(): number
-}
-
-/** An accepted time and the uptime at that moment. Valid only for the current boot. */
-export interface ClockAnchor {
-  readonly uptimeMs: number
-  readonly timeMs: number
 }
 
 export type ClockJumpEvent =

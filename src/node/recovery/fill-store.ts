@@ -2,10 +2,9 @@
 import { CountersignError } from '../../base/errors.js'
 import { noPauses, type Turns } from '../../base/turns.js'
 import { StateIndexer, type RecordSource } from '../../state-machine/index.js'
-import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.js'
+import type { AppliedPoint, StateStore, StateWrite, SnapshotRecord } from '../../storage/index.js'
 
-type StateRecord = readonly [key: string, value: Uint8Array]
-type Portions = AsyncIterable<readonly StateRecord[]> | Iterable<readonly StateRecord[]>
+type Portions = AsyncIterable<readonly SnapshotRecord[]> | Iterable<readonly SnapshotRecord[]>
 
 /**
  * Index pages are written after this many records. Records arrive in a different order than the pages, so a larger
@@ -42,7 +41,7 @@ export async function replaceStore(
 ): Promise<void> {
   await store.clear()
   const unfinished = { ...applied, digest: digestOfNothing }
-  async function* written(): AsyncGenerator<readonly StateRecord[]> {
+  async function* written(): AsyncGenerator<readonly SnapshotRecord[]> {
     for await (const portion of portions) {
       const writes = portion.map(([key, value]) => ({ key, value }))
       await store.write(writes, unfinished)
@@ -115,8 +114,10 @@ async function derive(
   }
 }
 
-async function* inPortions(records: AsyncIterable<StateRecord>): AsyncGenerator<StateRecord[]> {
-  let portion: StateRecord[] = []
+async function* inPortions(
+  records: AsyncIterable<SnapshotRecord>,
+): AsyncGenerator<SnapshotRecord[]> {
+  let portion: SnapshotRecord[] = []
   for await (const record of records) {
     if (portion.push(record) < recordsAtOnce) continue
     yield portion

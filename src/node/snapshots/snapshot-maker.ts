@@ -14,6 +14,7 @@ import type {
   SnapshotInfo,
   SnapshotStore,
   StateStore,
+  SnapshotRecord,
 } from '../../storage/index.js'
 import type { StoredBatch } from '../engine/state-writer.js'
 import type { FaultPoint } from '../engine/rare-sites.js'
@@ -140,8 +141,8 @@ export class SnapshotMaker {
 
   async #save(
     at: { readonly applied: AppliedPoint; readonly batch: StoredBatch },
-    first: IteratorResult<StateRecord>,
-    view: AsyncIterator<StateRecord>,
+    first: IteratorResult<SnapshotRecord>,
+    view: AsyncIterator<SnapshotRecord>,
   ): Promise<void> {
     const { clusterId, logStore, auditLog, snapshotStore, stateStore } = this.#ports
     const { rare, saved, olderRemoved, fed, failed } = this.#ports
@@ -174,9 +175,9 @@ export class SnapshotMaker {
 
   async *#checked(
     applied: AppliedPoint,
-    first: IteratorResult<StateRecord>,
-    view: AsyncIterator<StateRecord>,
-  ): AsyncGenerator<StateRecord> {
+    first: IteratorResult<SnapshotRecord>,
+    view: AsyncIterator<SnapshotRecord>,
+  ): AsyncGenerator<SnapshotRecord> {
     const digest = new MultisetDigest()
     for (let next = first; next.done !== true; next = await view.next()) {
       const [key, value] = next.value
@@ -201,8 +202,6 @@ export class SnapshotMaker {
     if (this.#interrupted) throw new Interrupted()
   }
 }
-
-type StateRecord = readonly [key: string, value: Uint8Array]
 
 /** Aborts an unfinished snapshot when the node stops or its state is replaced. */
 class Interrupted extends Error {}

@@ -35,6 +35,7 @@ import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
 import { changesPage, readInTurns } from '../reading/index.js'
 import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
+import type { SignedMessage } from '../../wire/index.js'
 
 /** A signed message in JSON form: `envelope` as DSSE JSON, and detached parts in base64. */
 type SignedJson<T> = Omit<T, 'envelope' | 'detached'> & {
@@ -213,9 +214,9 @@ function entryBefore(
 export interface MessagesPort {
   readonly callers: ConfigCallers
   /** Forwards the message to the leader. Rejects if the leader refuses it. */
-  readonly submit: (message: Message) => Promise<object>
+  readonly submit: (message: SignedMessage) => Promise<object>
   /** Returns how the leader would respond to the message, and its risk. `readToken` is the caller's token. */
-  readonly preview: (message: Message, readToken?: string) => Promise<Preview>
+  readonly preview: (message: SignedMessage, readToken?: string) => Promise<Preview>
   /** The rate limit on unauthenticated messages from one address. */
   readonly noise: { waitMs(address: string): number; charge(address: string): void }
 }
@@ -228,11 +229,6 @@ const acceptedTypes: readonly PayloadWord[] = [
 
 /** One part for each op's value, one for the reason, and one for the proof of origin. */
 const partsMax = limits.opsMax + 2
-
-interface Message {
-  readonly envelope: Envelope
-  readonly detached: readonly Uint8Array[]
-}
 
 /** There is no diff here, because the page computes it from the bytes that it signs. */
 export type PreviewAnswer = Pick<Preview, 'result' | 'rules' | 'explanation' | 'wayBack' | 'risk'>
@@ -315,7 +311,7 @@ function refuseOtherPages({ headers }: FastifyRequest): void {
   )
 }
 
-function messageIn(body: Body, accepted: readonly PayloadWord[]): Message {
+function messageIn(body: Body, accepted: readonly PayloadWord[]): SignedMessage {
   const decoded = envelopeFromJson(body.envelope)
   if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
   const { envelope } = decoded

@@ -16,6 +16,7 @@ import type { StageMove } from '../reads/views.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
 import { indexOfActivationRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
+import type { BlameRecord } from '../../incidents/index.js'
 
 export interface LiveChange {
   readonly changeId: Hex16
@@ -122,16 +123,12 @@ function isSettled({ state, reader }: ReadContext, { changeId, at }: WriteRow): 
   return change === undefined || at + reader.terms(change).weakeningDelayMs <= state.logTime
 }
 
-/** How often people agreed with the detectors. A rollback by detectors alone proves nothing. */
-export interface BlameRecord {
-  /** Blamed changes that people rolled back. */
-  readonly right: number
-  /** Blamed changes that were still active when their bake ended. */
-  readonly wrong: number
-}
-
 const countedMax = 1000
 
+/**
+ * Counts how often people agreed with the detectors. A rollback by detectors alone proves nothing. Blame counts as
+ * wrong if the change was still active when its bake ended.
+ */
 export function blameRecord(context: ReadContext): BlameRecord {
   const { state } = context
   const record = { right: 0, wrong: 0 }

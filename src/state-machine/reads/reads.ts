@@ -29,7 +29,6 @@ import {
   blameRecord,
   liveChanges,
   settledServices,
-  type BlameRecord,
   type LiveChange,
 } from '../incidents/suspects.js'
 import type { IncidentSummary, IncidentView } from '../incidents/incident-view.js'
@@ -57,6 +56,7 @@ import type {
   Restricted,
   Viewer,
 } from './views.js'
+import type { BlameRecord } from '../../incidents/index.js'
 
 export interface ScannedPaths {
   /** In code-unit order. A short or empty page does not mean the end; only `next` does. */

@@ -2,12 +2,10 @@
 import { pino } from 'pino'
 import t from 'tap'
 import { cosign, cosignerName, renderCheckpoint } from '../../../src/audit/index.js'
-import {
-  DivergenceDetector,
-  type MajorityTree,
-} from '../../../src/node/certification/divergence.js'
+import { DivergenceDetector } from '../../../src/node/certification/divergence.js'
 import { toHex } from '../../../src/signing/index.js'
 import { factsOf, keysOfNodes, origin, rootAt } from './facts.js'
+import type { CertifiedCheckpoint } from '../../../src/state-machine/index.js'
 
 const ids = ['a', 'b', 'c', 'd', 'e']
 const keys = keysOfNodes(ids)
@@ -24,7 +22,7 @@ function signedBy(node: string, root: Uint8Array) {
 function nodeA(own = (at: number) => Promise.resolve(rootAt(at))) {
   const asked: string[] = []
   const told: string[] = []
-  const outvoted: MajorityTree[] = []
+  const outvoted: CertifiedCheckpoint[] = []
   const trees = new DivergenceDetector({
     nodeId: 'a',
     machine: {

@@ -2,9 +2,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import {
   JumpGuardedClock,
-  type ClockAnchor,
   type ClockJumpEvent,
 } from '../../../src/node/engine/jump-guarded-clock.js'
+import type { ClockAnchor } from '../../../src/storage/index.js'
 
 const second = 1000
 const minute = 60 * second
