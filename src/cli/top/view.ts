@@ -1,4 +1,3 @@
-
 export const sorts = ['name', 'lag', 'role'] as const
 export type Sort = (typeof sorts)[number]
 
