@@ -158,7 +158,7 @@ class CallStream {
   retire(): void {
     this.#state = 'retired'
     clearTimeout(this.#quiet)
-    // `end` would wait for a node that may never answer.
+    // Cancel the stream, because a graceful `end` would wait for a node that may never answer.
     if (this.#pending.size === 0) this.#call.cancel()
   }
 

@@ -54,7 +54,7 @@ export async function callUntilAnswered<Request, Response>(
 ): Promise<Response> {
   const bytes = toBuffer(method.request.encode(request))
   const endAtMs = performance.now() + plan.deadlineMs
-  // Reserve time for further attempts only if other nodes may be tried.
+  // Each attempt gets only part of the deadline, unless the call is pinned to one node.
   let attemptMs = isPinned(plan)
     ? plan.deadlineMs
     : Math.min(Math.max(plan.deadlineMs / 3, 500), 5_000)
@@ -121,7 +121,7 @@ export async function callUntilAnswered<Request, Response>(
       await pause(Math.min(waitOf(error.error), leftAfterMs), plan.signal)
       continue
     } else if (isClockSkew(error.error)) {
-      // Other nodes will show whose clock is wrong. The next token for this node may be adjusted to its clock.
+      // Try the other nodes to learn whose clock is wrong. This node's next token may be adjusted to its clock.
       const why = connections.clockSkew(address)
       if (why !== null) clockSkew.set(address, why)
       const isAll = search.addresses.every((each) => clockSkew.has(each))
@@ -221,8 +221,8 @@ export class FailureLog {
     } else {
       this.#lost = error
     }
-    // Forget the answer of a node that can no longer be reached. Keep that of a node that only timed out, as happens at
-    // the end of the deadline.
+    // Forget the error answer of a node that can no longer be reached. Keep it if the node only timed out, which is
+    // normal for the last attempt before the deadline.
     if (!failure.wasSent && this.#answer?.address === address) this.#answer = null
   }
 

@@ -203,7 +203,7 @@ export function connect(options: ConnectOptions): CountersignClient {
       }),
 
     watch(watchOptions) {
-      // A service that names no process counts as one unit, as it does on the nodes.
+      // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
       const { consumer, reader = options.reader ?? (consumer ? { unit: consumer } : undefined) } =
         watchOptions
       return watch({

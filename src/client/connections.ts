@@ -20,7 +20,7 @@ import { Caller } from './call-stream.js'
 import { isClockSkew, ReadTokens, TokenClocks } from './read-token.js'
 import type { ConnectOptions } from './types.js'
 
-/** Fits 16 revisions with 1 MiB of detached parts each, and as much again for decisions. */
+/** Fits a change's 16 revisions with 1 MiB of detached content each, and as much again for decisions. */
 const receiveBytesMax = 64 * 1024 * 1024
 
 /** The TLS server name sent in place of an IP address, which RFC 6066 does not allow there. */
@@ -29,7 +29,7 @@ const greetingName = 'countersign.invalid'
 const channelOptions: ClientOptions = {
   'grpc.max_receive_message_length': receiveBytesMax,
   // A channel in backoff repeats its last error without dialling, so a restarted node still looks down. Failed channels
-  // are therefore dropped, and with a pool of its own the next one dials at once.
+  // are therefore dropped. The new channel dials at once only if it does not share the subchannel pool.
   'grpc.use_local_subchannel_pool': 1,
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1000,

@@ -64,13 +64,13 @@ interface Signatory {
   readonly person: Id
   readonly keyId: Hex32
   /**
-   * The message is refused once log time has passed this. At most 30 days ahead. Default: a day from now by the local
-   * clock. `client.notAfter()` also takes the cluster's time into account.
+   * The message is refused once the cluster's time has passed this. At most 30 days ahead. Default: a day from now by
+   * the local clock. `client.notAfter()` also takes the cluster's time into account.
    */
   readonly notAfter?: Ms
 }
 
-/** One write of a proposal. The value is sent as a detached part if `detach` is set or the value is large. */
+/** One write of a proposal. With `detach`, or if large, the value is detached: the body has only its digest. */
 export type ProposedOp =
   | { readonly action: 'put'; readonly path: Path; readonly value: Json; readonly detach?: boolean }
   | {
@@ -86,7 +86,7 @@ export interface ProposeInput extends Signatory {
   readonly title: string
   /** The writes, in any order, at most one per path. */
   readonly ops: readonly ProposedOp[]
-  /** The current revision of each path in `ops`, in any order, and of the epoch if there is one. See `readCurrent`. */
+  /** The current revision of each path in `ops`, and of the restore epoch if any, in any order. See `readCurrent`. */
   readonly base: readonly PathRevision[]
   /** Default: derived from the paths. */
   readonly kind?: ChangeKind

@@ -1,6 +1,6 @@
 /**
- * Verifies the old values of a diff against the signed base of the change. A diff omits what equals the old value, so a
- * node that could choose the old value could hide any part of the new one.
+ * Verifies the old values of a diff at the revisions that the author signed as its base. A diff omits what equals the
+ * old value, so a node that could choose the old value could hide any part of the new one.
  */
 import type { Path } from '../approval/index.js'
 import { CountersignError, errorTable } from '../base/errors.js'

@@ -31,8 +31,8 @@ const width = BigInt(tileWidthMax)
 const latestMs = 8.64e15
 
 /**
- * Yields the leaves from index `from`, one bundle at a time. For earlier bundles only the hashes are read. Throws
- * CHECKPOINT_INVALID after the last leaf if the leaves do not hash to the signed root.
+ * Yields the leaves from index `from`, one bundle (256 leaves) at a time. Of earlier bundles only the hashes are read.
+ * Throws CHECKPOINT_INVALID after the last leaf if the leaves do not hash to the signed root.
  */
 export async function* exportedLeaves(
   source: LogSource,

@@ -33,8 +33,8 @@ interface FollowOptions {
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>
   readonly wallMs: () => number
   /**
-   * The size that the log is known to have reached. A server with a smaller tree is merely behind, unless the mirror
-   * holds more than this. If absent, a shrinking log always raises an alarm.
+   * A size that the log is known to have reached. A server with a smaller tree then counts as lagging, unless the
+   * mirror is already larger than this. If absent, a shrinking log always raises an alarm.
    */
   readonly reached?: bigint
   readonly onFetched: (entries: bigint, size: bigint) => void
@@ -58,7 +58,7 @@ export async function followOnce(options: FollowOptions): Promise<Round> {
   const from = mirror.held?.checkpoint.size ?? 0n
   const { size } = seen.checkpoint
   if (mirror.held !== null && size === from) return { from, checkpoint: seen.checkpoint }
-  // Do not overwrite a pending checkpoint: the new entries still have to be checked against it.
+  // Keep a pending checkpoint (seen earlier, entries not yet fetched): the new entries are checked against it.
   const before = mirror.pending
   if (before === null) await mirror.expect(seen)
   await grow(options, seen, before)
@@ -183,7 +183,7 @@ async function fill(
     }
     const fresh = bundle.value.slice(known.length)
     await options.mirror.keepParts(await fetchParts(options.client, fresh))
-    // A pending checkpoint was seen earlier but never fetched. Its tree must be a prefix of the new one.
+    // The pending checkpoint's tree must be a prefix of the new one, so compare the roots at its size.
     const stop = Number((pending?.checkpoint.size ?? 0n) - store.head.size)
     if (pending !== null && stop > 0 && stop <= fresh.length) {
       await store.append(fresh.splice(0, stop))

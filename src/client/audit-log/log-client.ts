@@ -85,7 +85,7 @@ export class LogClient {
     throw unavailable(`${this.#options.url}/${path}`, 'this tile is missing or incomplete')
   }
 
-  /** Fetches a detached part of a command, or null if the server does not have it. Throws LOG_UNAVAILABLE. */
+  /** Fetches a detached part (a value or text kept outside the log), or null if absent. Throws LOG_UNAVAILABLE. */
   async part(digest: string): Promise<Uint8Array | null> {
     const answer = await this.#get(`parts/${digest}`, documentBytesMax, false)
     return answer.kind === 'bytes' ? answer.bytes : null

@@ -1,4 +1,4 @@
-/** Feeds a log to {@link LogReplay}, a bundle at a time, with the detached parts that it needs. */
+/** Feeds a log to {@link LogReplay} in bundles, with the detached parts (content kept outside the leaves). */
 import { decodeGenesis, isPath } from '../../approval/index.js'
 import { renderProofFile, tileWidthMax } from '../../audit/index.js'
 import { CountersignError } from '../../base/errors.js'

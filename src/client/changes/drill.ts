@@ -1,6 +1,4 @@
-/**
- * A restore drill has production's cluster id and keys, so its folder may sign only what cannot count in production.
- */
+/** A drill is a practice restore with production's cluster id and keys. Its signatures must not count in production. */
 import { isDrillName, isOfDrill, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -15,8 +13,8 @@ export function isDrillFolder({ restores }: Folder): boolean {
 }
 
 /**
- * Throws EPOCH_ENDED unless the proposal asserts a drill's epoch. A decision names its proposal by digest, so that
- * assertion decides where the signature counts, whatever a node claims.
+ * Throws EPOCH_ENDED unless the proposal asserts a drill's epoch (each restore starts a new epoch). A decision names
+ * its proposal by digest, so the signature then counts only in the drill, whatever a node claims.
  */
 export function refuseProductionChange(proposal: Proposal): void {
   if (isOfDrill(proposal)) return

@@ -89,9 +89,7 @@ export async function readChange(
   }
 }
 
-/**
- * Returns the title of the change that a rollback undoes, unless the node sends different content than `target` names.
- */
+/** Returns the title of the change that a rollback undoes, if the node's copy has the digest in `target`. */
 async function targetOf(
   client: CountersignClient,
   { target, clusterId }: ProposeBody,

@@ -56,7 +56,7 @@ export async function verifiedDiff(
   })
 }
 
-/** Verifies the diff of a new proposal. If `isRead` is false, the diff is not shown and no proof is fetched. */
+/** Verifies the diff of a new proposal. Pass `isRead` false if the diff is not shown: no proof is then fetched. */
 export async function verifiedSheet(
   access: ClusterAccess,
   reviewed: Reviewed,
@@ -88,6 +88,6 @@ export interface Reviewed {
   readonly targetTitle?: string
   /** The risk of the code that the change deploys, if the Git clone is available. */
   readonly deploymentRisk?: NonNullable<Deployment['risk']>
-  /** Digests of the detached values that the node did not send. */
+  /** Digests of the detached values (kept outside the signed body) that the node did not send. */
   readonly missing: readonly string[]
 }

@@ -59,7 +59,7 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
     )
   }
   const { trust, ...place } = await placeOf(options)
-  // A service that names no process counts as one unit, as it does on the nodes.
+  // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   const client = connect({
     ...place,

@@ -64,7 +64,7 @@ export interface DeploymentApproval {
   readonly signed: {
     readonly author: Id
     readonly approvers: readonly Id[]
-    /** Log time at which the change took effect. */
+    /** The time at which the change took effect, as recorded in the log. */
     readonly at: Ms
     /** Absent unless it was an emergency. */
     readonly emergency?: { readonly ratifiedBy: readonly Id[] }

@@ -1,6 +1,6 @@
 /**
- * Proposes another cluster's changes in the local one. The courier decides nothing: the nodes verify the proof, and
- * people approve. In this folder, `here` is the local cluster and `there` the followed one.
+ * The courier copies a followed cluster's changes into the local one as proposals. It decides nothing: the nodes verify
+ * the proof, and people approve. In this folder, `here` is the local cluster and `there` the followed one.
  */
 import {
   durationText,

@@ -19,7 +19,7 @@ export interface Surveyed {
   /** The local proposals to roll the change back. */
   readonly back: Proposals
   readonly next: NextStep
-  /** The earliest time for the `propose` step. It can be later if the change is rolled out in stages there. */
+  /** The earliest time for the `propose` step. A staged rollout in the followed cluster can delay it further. */
   readonly dueAt?: number
 }
 
@@ -137,7 +137,7 @@ export function nextStep({ there, here, back }: ChangeStates): NextStep {
   return here === 'ACTIVE' && mayProposeAgain(back) ? 'take-back' : 'none'
 }
 
-/** A followed cluster, with clients for it and for the local cluster. */
+/** The clients for a followed cluster and for the local cluster. */
 export interface Route {
   /** The name of the followed cluster's federation document. */
   readonly name: string
@@ -168,7 +168,7 @@ export async function readFollowed({ here, name }: Route): Promise<Followed> {
 
 /** Only this many of the newest changes under a prefix are carried. Older ones must be proposed by hand. */
 const changesMax = 200
-/** The most proposals for one change, when each goes stale or expires before people decide. */
+/** The most proposals for one change. A new one is made each time the last goes stale or expires. */
 const proposalsMax = 20
 /** The wait before a failed step is retried. */
 export const retryAfterMs = 10 * 60 * 1000

@@ -140,5 +140,7 @@ const wellKnown = [
   /\beyJ[\w-]{10,}\.eyJ[\w-]{10,}\./,
 ]
 
-/** In base64 and with its header, a secret has to fit a signed body of 40 KiB beside the rest of the change. */
+/**
+ * The largest secret to seal. In base64 and with its header, it must fit the 40 KiB body with the rest of the change.
+ */
 export const secretBytesMax = 24 * 1024
