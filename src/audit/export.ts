@@ -218,8 +218,8 @@ function oneLine(text: string): string {
 export interface ExportFormat {
   readonly line: (leaf: ExportedLeaf, productVersion: string) => string
   /**
-   * Extracts the leaf's index from a line, so that an export can resume after it. A value cannot fake a match, because
-   * each format escapes a character of its pattern.
+   * Extracts the leaf's index from a line, so that an export can resume after it. User text cannot match, because each
+   * format escapes at least one character of the pattern in values.
    */
   readonly index: RegExp
 }

@@ -1,4 +1,4 @@
-/** The Merkle audit log and its C2SP formats. This folder is pure. */
+/** The Merkle audit log and its C2SP formats. This folder does no I/O. */
 
 export {
   checkCheckpoint,

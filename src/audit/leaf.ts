@@ -63,7 +63,7 @@ export interface LeafFields {
   /** The number of leaves of that entry. */
   readonly n: number
   readonly type: LeafType
-  /** Log time in milliseconds. */
+  /** Log time in milliseconds: the cluster's clock, as recorded in the Raft log. */
   readonly ts: number
   /** The person or node that acted, or `cluster` for automatic events. */
   readonly actor: string
@@ -79,7 +79,7 @@ export interface LeafFields {
   readonly sigs: readonly { readonly keyId: string; readonly sig: string }[]
   /** Digest of the rules that were applied, or `none`. */
   readonly rulesDigest: string
-  /** Root of the state map after the entry. */
+  /** Root of the state map (the Merkle map of all records) after the entry. */
   readonly post: string
   readonly body: JsonObject
 }
@@ -196,7 +196,7 @@ export function decodeLeaf(bytes: Uint8Array, forms?: SignatureForms): Parsed<Le
 
 const typesInReceipts: readonly string[] = ['activated', 'rolled_back', 'epoch_start', 'stood']
 
-/** Reports whether a receipt may need this leaf. Such a leaf is kept after its bundle is deleted. */
+/** Reports whether a receipt may need this leaf. Such leaves are kept when old leaves are deleted. */
 export function isInReceipts(bytes: Uint8Array): boolean {
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   if (!typesInReceipts.some((type) => text.includes(`"type":"${type}"`))) return false
@@ -206,7 +206,7 @@ export function isInReceipts(bytes: Uint8Array): boolean {
 
 const mark = Buffer.from('"parts":["')
 
-/** Returns the digests of a leaf's detached parts, or none for an entry that is not a Countersign leaf. */
+/** Returns the digests of the leaf's detached parts (data stored outside it). Empty for an invalid leaf. */
 export function partsInLeaf(bytes: Uint8Array): readonly string[] {
   // Most leaves have no parts, and searching is cheaper than decoding.
   if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes(mark)) return []

@@ -6,7 +6,7 @@ export const inclusionPathMax = 64
 export const consistencyPathMax = 63
 /** The largest size that an entry bundle's two-byte length prefix can express (C2SP tlog-tiles). */
 export const entryBytesMax = 65_535
-/** Size of a Countersign leaf. A signed body of 40 KiB takes 54,616 of these bytes in base64. */
+/** Maximum size of our leaves. A signed body of 40 KiB takes 54,616 of these bytes in base64. */
 export const leafBytesMax = 60_000
 /** A bundle has 256 entries, each with its length prefix. */
 export const bundleBytesMax = 256 * (2 + entryBytesMax)

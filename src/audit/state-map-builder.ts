@@ -22,7 +22,7 @@ interface Part {
 /** Single use: call either `root` or `batches`, once. */
 export class MapBuilder {
   readonly #parts = new Map<number, Part>()
-  /** A byte is two nibbles, so parts share only the root and one more level. */
+  /** Parts differ in the first byte (two nibbles), so they share only the root and the level below it. */
   readonly #tree = new MapTree(null, { keptLevels: 1, nodesMax: Infinity })
 
   /** `recordHash` has 32 bytes. */
@@ -45,9 +45,7 @@ export class MapBuilder {
     return copyOf(this.#tree.root())
   }
 
-  /**
-   * Yields batches to be written in order. The last one has the head, which makes the map visible to `StateMap.open`.
-   */
+  /** Yields batches to be written in order. The last has the `head` record, which `StateMap.open` needs. */
   *batches(mark: string): Generator<readonly MapWrite[]> {
     yield* this.#build()
     yield [...this.#tree.takePages(), headOf(this.#tree, mark)]

@@ -70,7 +70,7 @@ export class StateMap {
     this.#redoMax = limits.redoMax
   }
 
-  /** Opens the map stored with the state of this mark. Returns null if it is missing or damaged. */
+  /** Opens the map that was stored for the state identified by `mark`. Returns null if missing or damaged. */
   static open(read: ReadPage, mark: string, limits = usualLimits): StateMap | null {
     const map = new StateMap(read, limits)
     try {
@@ -135,8 +135,8 @@ export class StateMap {
   }
 
   /**
-   * Returns the writes that must go into one atomic batch with the state of this mark. Batches must be written in
-   * order. `isLast` forces the pages out, so that the next startup replays nothing.
+   * Returns the writes that must go into one atomic batch with the state identified by `mark`. Batches must be written
+   * in order. `isLast` forces the pages out, so that the next startup replays nothing.
    */
   takeWrites(mark: string, { isLast = false } = {}): MapBatch {
     const changes = this.#changes
@@ -154,7 +154,7 @@ export class StateMap {
     return { writes: [{ key, value }], stored: nothingToKeep }
   }
 
-  /** Old redo steps are overwritten and never deleted, because a replay stops at its mark. */
+  /** Old redo steps are overwritten, never deleted: a replay stops at the step with the requested mark. */
   #takePages(mark: string): MapBatch {
     const pages = this.#tree.takePages()
     for (const page of pages) this.#pendingPages.set(page.key, page)

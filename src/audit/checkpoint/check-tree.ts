@@ -27,7 +27,7 @@ interface SizedRoot {
 
 /** The tree size and roots computed from a state's records. */
 export interface StatedTree extends SizedRoot {
-  /** Root of the state map. */
+  /** Root of the state map, the Merkle map of all the state's records. */
   readonly post: Uint8Array
 }
 

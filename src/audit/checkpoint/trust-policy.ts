@@ -50,7 +50,7 @@ export interface TrustPolicy {
   readonly quorum: string | null
   /** Names of the trusted restores. The `restore` line is our extension of the C2SP format. */
   readonly restores?: readonly string[]
-  /** Receipts must prove keys and rules from genesis. The line `require lineage` is also our extension. */
+  /** If set, receipts must prove keys and rules from genesis. The `require lineage` line is our extension too. */
   readonly requiresLineage?: true
 }
 
@@ -224,7 +224,7 @@ function thresholdOf(thresholdText: string, members: number): number | null {
   return threshold !== null && threshold <= members ? threshold : null
 }
 
-/** The URL's meaning is up to the application. Any other word here is probably a comment or a typo. */
+/** Any URL scheme is accepted. A word that is not a URL is probably a trailing comment or a typo. */
 function isUrl(word: string | undefined): boolean {
   return word === undefined || /^[A-Za-z][A-Za-z0-9+.-]*:\/\/./.test(word)
 }

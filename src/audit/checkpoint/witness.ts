@@ -150,8 +150,8 @@ function refused(status: 400 | 403 | 404 | 422, why: string): WitnessAnswer {
 }
 
 /**
- * The request that a log sends to a witness. Two replies point to a problem with the log itself: a size that the log
- * does not have, and a tree that does not extend the cosigned one.
+ * The request that a log sends to a witness. Two replies mean that the log itself is at fault: the witness has cosigned
+ * a size that the log never reached, or a tree that this one does not extend.
  */
 export interface WitnessRequest {
   /** The size that the witness is assumed to have cosigned last. */

@@ -31,7 +31,7 @@ export function readFrontier(size: bigint, read: HashReader): Frontier {
   return { size, hashes: subtreesOf(0n, size).map(({ level, index }) => read(level, index)) }
 }
 
-/** Appends a leaf hash. The amortized cost is two hashes per leaf. */
+/** Appends a leaf hash. The amortized cost is one node hash per leaf. */
 export function appendLeaf({ size, hashes }: Frontier, leaf: Uint8Array): Frontier {
   if (!isHash(leaf)) throw new RangeError('a leaf hash has 32 bytes')
   if (size === uint64Max) throw new RangeError('a tree has at most 2^64-1 leaves')

@@ -1,4 +1,4 @@
-/** Uses the genesis in a file to check that it belongs to the expected cluster, and finds that log's first nodes. */
+/** Checks, by the genesis in a file, that the file is from the expected cluster, and finds its first nodes. */
 import {
   decodeGenesis,
   checkRecoveryByGenesis,
@@ -53,7 +53,7 @@ export interface Cluster {
   readonly restore: RecoverBody | null
   /** The root of the state that this restore started from. */
   readonly restoredRoot: Hex32 | null
-  /** Set if the trust policy lists a restored log but not its restore document. It tells the user what to add. */
+  /** Advice for the user. Set if the trust policy lists a restored log but does not name its restore. */
   readonly unnamed?: string
 }
 
@@ -67,15 +67,15 @@ const lastRestore = new LastCheck<Trust, Parsed<RestoreDocument>>()
 const lastGenesisCheck = new LastCheck<Trust, ClusterCheck>()
 
 /**
- * The cluster id is the hash of genesis, so the id is enough to verify genesis. A later epoch is accepted if the
- * verifier trusts its restore, or if the trust policy lists the keys of its log.
+ * The cluster id is the hash of genesis, so the id is enough to verify genesis. A log begun by a restore is accepted if
+ * the verifier trusts that restore, or if the trust policy lists the log's keys.
  */
 export function checkCluster({ genesis, epoch }: ClusterDocuments, trust: Trust): ClusterCheck {
   const epochText = JSON.stringify(epoch)
   const read = epoch && lastRestore.of(trust, epochText, () => readRestore(epoch))
   if (read?.kind === 'refused') return refused(bad('cluster', `the restore document: ${read.why}`))
   const restore = read?.value ?? null
-  // This is not cached, because an edge's knowledge of the signers changes.
+  // Not cached, because the answer of `trust.accepts` changes as an edge cache learns of new keys.
   const isTrusted =
     restore !== null &&
     (trustsRestore(trust, restore) ||

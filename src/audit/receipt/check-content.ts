@@ -90,7 +90,7 @@ export function checkContent(
   return { finding: good('content', found), content: { facts, body, written } }
 }
 
-/** Decodes the detached values by digest. Returns null if a part is malformed or belongs to no op. */
+/** Decodes the values that ops name only by digest. Returns null if a part is malformed or unused. */
 function valuesOf(
   ops: readonly Op[],
   parts: readonly Uint8Array[],
@@ -133,12 +133,12 @@ export interface ActivationFacts {
   readonly riskDigest: Hex32 | 'none'
   /** `none` if no rule depends on the risk. */
   readonly tier: Tier | 'none'
-  /** Log index and log time of the activation. */
+  /** Log index and log time (the cluster's clock, in ms) of the activation. */
   readonly index: number
   readonly at: number
   readonly counted: readonly CountedApproval[]
   readonly written: readonly { readonly path: Path; readonly modRevision: number }[]
-  /** Digest of all nodes after the change, if it changed them. */
+  /** Digest of the cluster's membership after the change, if the change altered it. */
   readonly nodes?: Hex32
 }
 
@@ -204,9 +204,9 @@ export type RollbackCheck =
   | { readonly kind: 'not'; readonly finding: ReceiptFinding }
 
 /**
- * Checks that the rollback was approved in advance with the change, or undid an unratified emergency, and finds the
- * restored values. The requester is not verified, because a rollback can only write the earlier values or those that
- * the change itself names.
+ * Checks that the rollback was approved in advance with the change, or undid an emergency change that was never
+ * ratified (approved afterwards), and finds the restored values. The requester is not verified: a rollback can only
+ * write the earlier values or those that the change itself names.
  *
  * The caller has already verified `rules` (the effective ones) and the receipt's records.
  */

@@ -28,7 +28,7 @@ import { LineageState, Unproven } from './lineage-state.js'
 import { emptyLineage, stepJson, type ChangeStep, type LineageStep } from './lineage.js'
 import type { Receipt } from './receipt.js'
 
-/** The source that is trusted for the people, keys, groups and rules of a valid file. */
+/** What the verifier relied on for the people, keys, groups and rules in a valid file. */
 export type KeysFrom = 'genesis' | 'nodes' | 'restore'
 
 /** The results of the earlier steps, which were all valid. */
@@ -103,7 +103,7 @@ function faultOf(receipt: Receipt, claims: Claims, cluster: Cluster): ReceiptFin
 
 class BrokenStep extends Unproven {}
 
-/** A cache. The receipts of a watch or an edge repeat a few lineages, one per set of approvers. */
+/** Caches the state after each lineage. Successive receipts repeat a few, one per set of approvers. */
 const knownStates = new WeakMap<Genesis, Map<string, LineageState>>()
 const knownStatesMax = 64
 
@@ -165,8 +165,8 @@ function proposalIn({ revision }: ChangeStep, cluster: Cluster): Proposal {
 }
 
 /**
- * Rejects changes approved in a restore drill. Their signatures are real, but their proposal asserts an epoch that this
- * log has not reached.
+ * Rejects changes approved in a restore drill (a rehearsal on a copy). Their signatures are real, but their proposal
+ * names a restore that this log has not been through.
  */
 function checkEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster): void {
   const signedIn = asserts?.find(({ path }) => path === epochPath)?.modRevision ?? 0
@@ -175,7 +175,7 @@ function checkEpoch({ asserts }: Proposal['body'], { restore, unnamed }: Cluster
   }
 }
 
-/** Detectors write freezes themselves, so a rollback may restore one that no person signed. */
+/** Anomaly detectors write change freezes themselves, so a rollback may restore one that no person signed. */
 const freezesPrefix = '/sys/freezes/'
 
 /** Checks that every restored value was signed, so that nodes cannot invent values by claiming a rollback. */

@@ -63,7 +63,7 @@ export function checkPeople(input: PeopleInput): readonly ReceiptFinding[] {
   return [finding, checkRules(input, rules)]
 }
 
-/** Returns the authors and their sponsors, who may not approve. Fails if one of them is not in the receipt. */
+/** Returns the authors and their sponsors (people responsible for agents). None of them may approve. */
 function authorsOf(
   recorded: readonly Id[],
   { person, sponsor }: ProposeBody,

@@ -68,15 +68,15 @@ export interface ProvenChange {
   readonly title: string
   readonly author: Id
   readonly approvers: readonly Id[]
-  /** Log index and log time of the activation. */
+  /** Log index and log time (the cluster's clock, in ms) of the activation. */
   readonly index: number
   readonly at: number
   readonly written: readonly WrittenValue[]
   /** For a staged rollout, the start of each stage after the first. */
   readonly laterStages?: readonly StageBegun[]
-  /** Set for an emergency change. `ratifiedBy` is empty until enough people have ratified it. */
+  /** Set for an emergency change. `ratifiedBy` is empty until enough people have approved it afterwards. */
   readonly emergency?: { readonly ratifiedBy: readonly Id[] }
-  /** Set if the change was rolled back, as approved in advance. */
+  /** Set if the change was rolled back as approved in advance, or as an unratified emergency. */
   readonly takenBack?: ProvenRollback
   /** Set if another change rolled it back. That change's receipt has the restored values. */
   readonly undoneBy?: UndoingChange
@@ -90,7 +90,7 @@ export interface ReceiptReport {
   /** `level` and `change` are null unless the verdict is `valid`. */
   readonly level: ProvenLevel | null
   readonly change: ProvenChange | null
-  /** Null unless the verdict is `valid`. Also null for a promise. */
+  /** Null unless the verdict is `valid`. Also null if the file is only one node's promise of a receipt. */
   readonly keysFrom: KeysFrom | null
   /** True if the verdict is `undecided` only because external cosignatures are missing. */
   readonly isUnwitnessed: boolean
@@ -185,7 +185,7 @@ function checkRollbackOf(
   return checkRollback(receipt, takenBack, content, rulesIn(rules) ?? [])
 }
 
-/** Checks a rollback by another change: the record says ROLLED_BACK, but there is no rollback leaf. Otherwise null. */
+/** Checks a rollback made by another change (ROLLED_BACK, but no rollback leaf). Null if there was none. */
 function checkUndoing(
   receipt: Receipt,
   content: ProvenContent,
@@ -338,9 +338,7 @@ export function checkReceiptFile(
   }
 }
 
-/**
- * Restored values have no checkpoint to cosign. If the policy requires witnesses, the trusted restore replaces them.
- */
+/** Restored values have no checkpoint to cosign, so a trusted restore counts in place of the witnesses. */
 function requiresWitnesses(file: RestoredStateProof, trust: Trust): boolean {
   const { cluster } = checkCluster(file, trust)
   return (
@@ -386,7 +384,7 @@ function followMembers(
     if (proven.verdict !== 'valid') return stopped(proven.verdict, fault?.found ?? '')
     if (step.proof.index <= last) return stopped('invalid', 'it is older than the previous step')
     last = step.proof.index
-    // A leaf names the nodes after its whole entry, which may have activated the next step too.
+    // A leaf has the membership after its whole Raft entry, which may have activated the next step too.
     if (content.facts.nodes === nodesDigest(nodes.values())) before = [...nodes.values()]
     else if (members[at + 1]?.leaf['ri'] !== step.leaf['ri']) {
       return stopped('undecided', 'an earlier change of the nodes is not in the receipt')

@@ -61,8 +61,8 @@ export function decodeReceiptFile(bytes: Uint8Array): Parsed<ReceiptFile> {
 }
 
 /**
- * Returns the paths of the earlier changes that a receipt reveals. The bytes must be the node's own, or verified. Only
- * the lineage of a rollback has changes outside /sys/, so other receipts are not decoded.
+ * Returns the paths written by the earlier changes in a receipt's lineage. The bytes must be trusted. Only a rollback's
+ * lineage has changes outside /sys/, so other receipts are not decoded.
  */
 export function pathsInLineage(bytes: Uint8Array): readonly Path[] {
   if (!Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).includes('"takenBack"')) return []

@@ -1,4 +1,4 @@
-/** Receipts prove an activation offline. This folder encodes and verifies them, and is pure. */
+/** Encodes and verifies receipts, which prove offline that a change took effect. This folder does no I/O. */
 export { renderReceipt, type ProvenActivation, type Receipt } from './receipt.js'
 export { decodeExcerpt, excerptOf, renderExcerpt, type ReceiptExcerpt } from './excerpt.js'
 export {

@@ -1,4 +1,4 @@
-/** Caches the last result for each reader. The receipts of one watch repeat the same genesis and membership. */
+/** Caches the last result per verifier object. The receipts of one watch repeat genesis and membership. */
 export class LastCheck<Reader extends object, Outcome> {
   readonly #last = new WeakMap<Reader, { readonly text: string; readonly outcome: Outcome }>()
 

@@ -39,7 +39,7 @@ export interface Proposal {
 export interface Authority {
   readonly governed: Governed
   readonly floor: Genesis['floor']
-  /** The signatures are already verified. A key id is the key's digest, so only the key's owner is left to check. */
+  /** True if the signatures are already verified. A key id is the key's digest, so only its owner is checked. */
   readonly isVerified: boolean
 }
 
@@ -57,7 +57,7 @@ export function proveApproved(
   const author = governed.person(body.person)
   if (author?.status !== 'active') throw new Unproven(`${body.person} is not an active person`)
   const rules = rulesOf(body, governed)
-  // Nodes hold their detectors' keys. If a detector could be the author, dishonest nodes would need one person less.
+  // Nodes hold the anomaly detectors' keys. If a detector could be the author, nodes could forge that role.
   const refused = checkAuthor({
     rules,
     paths,
@@ -90,7 +90,7 @@ export function proveRatified(
   return decisions.map(({ person }) => person)
 }
 
-/** Emergencies and changes from another cluster need fewer approvals, so they may not write governing documents. */
+/** Emergencies and changes from another cluster need fewer approvals, so they may not alter who approves. */
 function checkKind({ kind, ops, origin }: ProposeBody): void {
   const mayGovern = ['identity', 'policy', 'rollback'].includes(kind) && origin === undefined
   const isOutside = kind === 'config' || kind === 'emergency'

@@ -1,4 +1,4 @@
-/** The people, keys, groups and policies that follow from genesis and the steps of a lineage so far. */
+/** The people, keys, groups and policies ("governing documents") after replaying approved changes on genesis. */
 import {
   decodeDocument,
   genesisDocuments,
@@ -28,7 +28,7 @@ interface PathState {
   readonly op: Op
   /** The change that wrote the value. Null for genesis and for a rollback, which cannot be rolled back. */
   readonly writer: Hex16 | null
-  /** The highest base revision that a step has named for the path. */
+  /** The highest base revision (the path's revision that a change was proposed against) in any step. */
   readonly base: number
 }
 
@@ -88,11 +88,11 @@ export class LineageState {
     for (const op of governing) {
       const { op: current, base: last } = this.#stateAt(op.path)
       const named = bases.get(op.path) ?? 0
-      // The signed base orders the changes of a path, so no node can replay an older one after a newer one.
+      // The signed base revision orders a path's changes, so no node can replay an older one after a newer one.
       if (named === 0 ? current.action !== 'delete' : named <= last) {
         throw new Unproven(`the change is out of order at ${op.path}`)
       }
-      // A rollback may be approved by other people than governing changes are, so it must not introduce new values.
+      // A rollback may have different approvers than a governing change, so it must not introduce new values.
       if (body.kind === 'rollback' && !this.#existedBefore(op)) {
         throw new Unproven(`the rollback writes what never stood at ${op.path}`)
       }
@@ -145,7 +145,7 @@ export class LineageState {
   }
 }
 
-/** Checks those of the state machine's document transition rules that still hold when steps are omitted. */
+/** Checks the state machine's rules for updating a person or key, as far as they hold with steps omitted. */
 function mayFollow(document: GovernedDocument, before: Governed): boolean {
   if (document.kind === 'key') {
     const { person, status } = before.key(document.name) ?? document.value

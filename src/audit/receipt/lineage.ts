@@ -26,7 +26,7 @@ export interface Lineage {
   /** The steps between an emergency change and its ratification. */
   readonly after: readonly LineageStep[]
   readonly ratifications: readonly Envelope[]
-  /** The salts of the detached values that a rollback restored, by digest. */
+  /** The salts of the restored values that changes name only by a salted digest, keyed by that digest. */
   readonly salts: Readonly<Record<Hex32, string>>
 }
 

@@ -10,14 +10,14 @@ import {
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 
-/** The times that the cluster records for a key, in milliseconds of log time. */
+/** The times that the cluster records for a key, in ms of log time (the cluster's clock). */
 interface KeyTimes {
   readonly registeredAt?: number
   readonly acknowledgedAt?: number
   readonly revokedAt?: number
 }
 
-/** The log index and log time at which a stage began. */
+/** The log index and log time at which a stage of a rollout began. */
 export interface StageBegun {
   readonly index: number
   readonly at: number

@@ -25,7 +25,7 @@ export const promiseFormat = 'countersign.promise.v1'
 export interface NodePromise extends ClusterDocuments {
   /** The activation's leaf. */
   readonly leaf: JsonObject
-  /** Signed with the node key, which also signs time stamps. The log's keys are never used for this. */
+  /** Signed with the node key, which also signs the node's timestamps. The log's keys are never used for this. */
   readonly promise: Envelope
 }
 

@@ -16,7 +16,7 @@ import { lineageJson, type Lineage } from './lineage.js'
 
 export const receiptFormat = 'countersign.receipt.v1'
 
-/** The signed revision, with the detached values that it names by digest. */
+/** The signed revision, with its detached parts: the values that it names only by digest. */
 interface SignedContent {
   readonly revision: Envelope
   readonly parts: readonly Uint8Array[]
@@ -40,11 +40,11 @@ export interface IncludedLeaf {
 export interface StateExtract extends IncludedLeaf {
   /** The stored records, by key. */
   readonly records: JsonObject
-  /** The state map's nodes on the paths to the records. */
+  /** The nodes of the state map (a Merkle trie) on the paths to the records. */
   readonly nodes: readonly Uint8Array[]
 }
 
-/** `genesis` has the immutable settings: name, minimum approvals and cool-off. Its digest is the cluster id. */
+/** `genesis` has the immutable settings, such as name and minimum approvals. Its digest is the cluster id. */
 export interface Receipt extends ProvenActivation, ClusterDocuments {
   /** The approvals that were counted. */
   readonly approvals: readonly Envelope[]
@@ -58,7 +58,7 @@ export interface Receipt extends ProvenActivation, ClusterDocuments {
   readonly takenBack: IncludedLeaf | null
   /** Changes of the nodes since the log began, in order, each certified by the nodes before it. */
   readonly members: readonly ProvenActivation[]
-  /** Absent if genesis is enough, or if the cluster is older and the caller did not request it. */
+  /** Absent if genesis alone proves the keys. Older clusters include it only on request. */
   readonly lineage?: Lineage
 }
 

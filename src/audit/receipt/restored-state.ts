@@ -15,7 +15,7 @@ export const restoredStateFormat = 'countersign.stood.v1'
 export interface RestoredStateProof extends ClusterDocuments {
   /** The stored records of the configuration tree, by key. */
   readonly records: JsonObject
-  /** The state map's nodes on the paths to the records. */
+  /** The nodes of the state map (a Merkle trie) on the paths to the records. */
   readonly nodes: readonly Uint8Array[]
 }
 

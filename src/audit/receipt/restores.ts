@@ -21,7 +21,7 @@ export interface RestoreDocument {
 export interface RestoreTrust {
   /** Names of the restores that the verifier's operator has confirmed. */
   readonly restores?: readonly string[]
-  /** Lets a verifier with a verified copy of `/sys/` accept a restore by that copy. Never called for a drill. */
+  /** Lets a verifier accept a restore based on its own verified copy of `/sys/`. Never called for a drill. */
   readonly accepts?: (restore: RestoreDocument) => boolean
   /** Where the error message tells the operator to add the restore's name. The default is `file`. */
   readonly namedIn?: keyof typeof additions
@@ -49,7 +49,7 @@ export function trustsRestore(trust: RestoreTrust, restore: RestoreDocument): bo
   return !isDrillName(name) && trust.accepts?.(restore) === true
 }
 
-/** The message for a drill suggests no line to add, because an operator might add it in production. */
+/** For a drill (a rehearsed restore) it suggests no line to add: an operator might add it in production. */
 export function whyNotTrusted(name: string, namedIn: RestoreTrust['namedIn'] = 'file'): string {
   return isDrillName(name)
     ? 'it comes from a restore drill, which counts only in the folder of that drill'
