@@ -51,7 +51,7 @@ interface ProvenWrite extends Pick<WrittenPath, 'content' | 'previousModRevision
 
 /** Further facts that the receipt of a watch batch proves. */
 export interface ProvenBatch extends Pick<ProvenWrites, 'mayOverwriteRollout'> {
-  /** Paths of the change that the batch omitted. An emergency change must have overwritten them since. */
+  /** Paths of the change that the batch omitted. That is valid only if an emergency change has overwritten them. */
   readonly left: readonly Path[]
 }
 
@@ -243,7 +243,7 @@ function writesIn({
     written: new Map(
       after.map(({ path, after: content = { kind: 'deleted' } }) => [
         path,
-        // The change took effect on exactly this base; otherwise it would have been stale.
+        // The signed base is the previous revision, because a change whose base is outdated cannot take effect.
         { content, previousModRevision: before.get(path) ?? 0 },
       ]),
     ),

@@ -52,7 +52,7 @@ export interface OpenedRevision {
   readonly missing: readonly Hex32[]
 }
 
-/** The current entries at some paths, and the base for a change to them. */
+/** The current entries at some paths, and their revisions, which a change to them signs as its base. */
 export interface CurrentEntries {
   readonly entries: ReadonlyMap<Path, EntryView>
   readonly base: readonly PathRevision[]
@@ -238,7 +238,7 @@ export function diffWayBack({
 
 /**
  * Reads the latest write of each path, even if it is not fully rolled out. In a restored cluster `base` also has the
- * epoch, which every proposal asserts.
+ * epoch document, which identifies the restore and which every proposal asserts.
  */
 export async function readCurrent(
   client: Pick<CountersignClient, 'get'>,

@@ -78,8 +78,8 @@ function tokenOf({ signer }: ReadAs<AsyncSigner>, body: Uint8Array, signature: U
 }
 
 /**
- * Caches a reader's tokens and renews them at half their life. Servers whose clocks agree share a token, since each
- * signature may need a touch of a security key.
+ * Caches a reader's tokens and renews them at half their life. One token is used for all servers whose clocks agree,
+ * since each signature may need a touch of a security key.
  */
 export class ReadTokens {
   readonly readAs: ReadAs<AsyncSigner>
@@ -107,8 +107,8 @@ export class ReadTokens {
 }
 
 /**
- * The most that a token is dated forward. A server that claims a future time obtains a token that is valid then,
- * whereas a token for the past is harmless.
+ * The most that a token is dated forward. A server that falsely claims a future time would obtain a token that is valid
+ * at that time. A token for the past is harmless.
  */
 const forwardMsMax = 24 * 60 * 60 * 1000
 /** A retry is worthwhile only if the new token's offset differs by at least this much. */

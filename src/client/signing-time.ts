@@ -1,6 +1,6 @@
 /**
- * The expiry of signed messages. Nodes check it against log time, which comes from the clocks of a majority. If those
- * were ahead, a message dated only by its signer's clock would be expired before it is sent.
+ * The expiry of signed messages. Nodes check it against log time, the cluster's clock, which follows a majority of the
+ * nodes. If that is ahead, a message dated only by its signer's clock could be expired before it is sent.
  */
 import type { Ms } from '../approval/index.js'
 import type { CallOptions, CountersignClient } from './types.js'

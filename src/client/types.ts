@@ -115,7 +115,7 @@ export interface PreviewOptions extends CallOptions {
   readonly readToken?: string
 }
 
-/** A signed message with the detached parts that it names. Every write sends one. */
+/** A signed message with its detached parts: content that it names only by digest. Every write sends one. */
 export interface SignedMessage {
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]

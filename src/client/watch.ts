@@ -40,7 +40,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
     plan.signal === undefined ? plan.closed : AbortSignal.any([plan.closed, plan.signal])
   // Start at a random node to spread the load. Any node can serve any watch.
   let turn = Math.floor(Math.random() * addresses.length)
-  /** Addresses with a wrong certificate or hopeless clock skew. A watch gives up instead of retrying them for ever. */
+  /** Addresses with a wrong certificate or uncorrectable clock skew. A watch does not retry them for ever. */
   const mismatches = new Set<string>()
   /** Addresses whose data failed verification since the last verified batch. */
   const unverified = new Set<string>()

@@ -73,9 +73,7 @@ export function evaluateFlag(
   return of(otherwise, 'DEFAULT')
 }
 
-/**
- * The variant whose share contains a user, and the user's depth in that share. A smaller share keeps the lowest depths.
- */
+/** A user's variant and position (depth) in its share. When the share shrinks, users with the lowest depths stay. */
 interface Assignment {
   readonly variant: string | null
   /** In percent, multiplied by {@link wholeHash}. */

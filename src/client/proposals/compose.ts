@@ -115,8 +115,8 @@ async function assertsOf(
 }
 
 /**
- * Disables rollback for a change that revokes a deployment. Otherwise the few people who may roll back could approve
- * the digest again. With the feature `safeguards` the nodes enforce this themselves.
+ * Disables rollback for a change that revokes a deployment. Otherwise a rollback, which needs fewer people, could
+ * approve the digest again. With the feature `safeguards` the nodes enforce this themselves.
  */
 async function planOfRevocation(
   client: ProposalSource,

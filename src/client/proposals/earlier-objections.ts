@@ -64,7 +64,7 @@ async function objectionsAt(
   const objections = writes.filter((write) => approvedBy(write) === null).map(revocationIn)
   for (const changeId of new Set(others.map((each) => each.changeId))) {
     const found = await source.getChange(changeId, read).catch((thrown: unknown) => {
-      // One person can bloat a change below feature level 11. That must not keep others from approving.
+      // Below feature level 11 one person can make a change too large to read. That must not block approvals.
       if (thrown instanceof CountersignError && thrown.code === 'TOO_LARGE') return null
       throw thrown
     })

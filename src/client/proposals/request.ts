@@ -57,7 +57,7 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
     ops: opsAreReplaced ? [] : opsOfRevision(body, values),
     title: body.title,
     ...definedFields({ reason: rationale }),
-    // Drop the asserted revisions, to look them up for the new base. The epoch is asserted anyway after a restore.
+    // Drop the asserted revisions, so that they are read again. The restore epoch is asserted automatically.
     asserts: (body.asserts ?? []).flatMap(({ path }) => (path === epochPath ? [] : { path })),
     dependsOn: body.dependsOn ?? [],
     ...(body.deploy !== undefined && { deployment: { body: body.deploy } }),

@@ -1,4 +1,4 @@
-/** Required approvals, grouped by rule and line, and which of them are missing. */
+/** Required approvals, grouped by rule and by its lines (such as "2 of sre"), and which are missing. */
 import { linesAt, type Line, type Quorum, type Rule, type Tier } from '../../approval/index.js'
 import type { SeatView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'

@@ -261,7 +261,7 @@ function ofSteering(asked: Signing, action: 'pause' | 'resume'): Consequence {
     : consequence('resumes', 'The rollout goes on by itself, stage by stage.')
 }
 
-/** Describes the requests still needed to satisfy one line of each rule. Returns null if this person's is the last. */
+/** Describes the requests still needed to satisfy one quorum of each rule. Null if this person's is the last. */
 function lackingForGrant(asked: Signing, others: readonly Id[]): string | null {
   const askers = [...others, asked.person]
   const open = (asked.change.wayBack?.by ?? []).filter(({ lines }) =>
@@ -271,7 +271,7 @@ function lackingForGrant(asked: Signing, others: readonly Id[]): string | null {
   return open.map(({ lines }) => lacking(asked, lines, askers, 'request')).join(', and ')
 }
 
-/** Describes alternative lines, any one of which is enough: `1 more request from oncall or 2 from leads`. */
+/** Describes alternative quorums, any one of which is enough: `1 more request from oncall or 2 from leads`. */
 function lacking(
   asked: Signing,
   lines: readonly Line[],

@@ -25,7 +25,7 @@ const keysPrefix = '/sys/keys/'
 
 interface ShownKey {
   readonly owner: string
-  /** Computed from the public key, so that a key request swapped in transit has a different code. */
+  /** A short code for people to compare. It is computed from the public key, so a swapped key is noticed. */
   readonly code: string
   readonly uses: readonly string[]
   readonly description: KeyDescription
@@ -36,7 +36,7 @@ function keyIn(path: string, content: WrittenContent | undefined): ShownKey | un
   if (!path.startsWith(keysPrefix) || content === undefined || !('value' in content))
     return undefined
   const document = membersOf(content.value) as Readonly<Record<string, Json>>
-  // The code covers the public key and its id. The proof is a signature, which the nodes check.
+  // The short code covers the public key and its id. The proof is a signature, which the nodes check.
   const {
     person,
     publicKey,
@@ -65,7 +65,7 @@ export function keyKindText({
   return `${kind}, ${authenticator.deviceBound === 'yes' ? 'device-bound' : 'can be copied'}`
 }
 
-/** Leaves out a passkey's credential id, which means nothing to a reader and is covered by the code. */
+/** Leaves out a passkey's credential id, which means nothing to a reader and is covered by the short code. */
 function authenticatorFacts(description: KeyDescription): readonly Fact[] {
   if (description.authenticator === undefined) return []
   const { rpId, origins } = description.authenticator
@@ -107,7 +107,7 @@ export function newKeyCheck(
   if (key === undefined) return undefined
   const { owner, code, uses, description } = key
   const { origins, deviceBound } = description.authenticator ?? {}
-  // A node creates the key of its own service without `key new`.
+  // A key that can neither approve nor propose may be a node's service key, which `key new` does not create.
   const mayBeOfNode = !uses.includes('approve') && !uses.includes('propose')
   const check = mayBeOfNode
     ? 'If `key new` created it, check that it showed the same.'

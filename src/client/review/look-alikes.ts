@@ -160,7 +160,7 @@ interface Context {
 function contextOf(text: string, isAddress = false): Context {
   const letters = [...new Set(text.match(/\p{L}/gu))]
   const plain = letters.filter((letter) => !latinOf.has(letter))
-  // In an address, one label does not excuse look-alikes in another.
+  // In an address, letters of a script in one label do not justify look-alikes in another label.
   const kept = plain.map(scriptOf).filter((script) => !isAddress || script === 'unspaced')
   return { scripts: new Set(kept), isAddress }
 }

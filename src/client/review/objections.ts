@@ -1,4 +1,4 @@
-/** Rejections, withdrawals and revocations of a deployment. The gate stops when it finds one. */
+/** Rejections, withdrawals and revocations of a deployment. `countersign gate` stops when it finds one. */
 import type { Hex16, Hex32, Path } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import type {
@@ -16,7 +16,7 @@ export interface Objection {
   readonly text: string
 }
 
-/** A rejection that was no veto counts too, since a new change would hide it from the approvers. */
+/** A rejection that was no veto is reported too. Otherwise proposing again would hide it from the approvers. */
 export function objectionIn(change: ChangeView): Objection | null {
   const { changeId, decisions, actions, activation } = change
   if (activation !== undefined) return null
@@ -38,9 +38,7 @@ export function objectionIn(change: ChangeView): Objection | null {
   return { kind: 'withdrawn', changeId, text: `Change ${id} was withdrawn by ${by.join(', ')}.` }
 }
 
-/**
- * Reports whether this change was closed by the veto of another change for the same deployment, which has the reasons.
- */
+/** Reports whether this change was closed because another change for the same deployment was vetoed. */
 export function isClosedAsTwin({ closed }: ChangeView): boolean {
   return closed?.reason?.details?.['rejectedIn'] !== undefined
 }

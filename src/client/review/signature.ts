@@ -12,7 +12,7 @@ import { escapeLine } from './escape.js'
 
 export type Signatory = Pick<ReadTokenBody, 'clusterId' | 'person' | 'keyId' | 'notAfter'>
 
-/** A signatory with the asserts of the proposal in question, which show whether it belongs to a drill. */
+/** A signatory with the proposal's asserts, which show whether it belongs to a drill (a practice restore). */
 export type ShownSignatory = Signatory & Pick<ProposeBody, 'asserts'>
 
 /** Returns `bob, with key 1a2b3c4d, for cluster production (5e6f7a8b); the signature expires ...`. */
@@ -22,7 +22,7 @@ export function signatoryText(
   timeText: TimeText,
 ): string {
   const { clusterId, person, keyId, notAfter } = signatory
-  // The operator of a drill chooses the cluster's name. So DRILL comes first, and the name is shown in lower case.
+  // A drill's operator chooses the cluster name, so DRILL comes first and the name is lower-cased: it cannot mislead.
   const drill = isOfDrill(signatory) ? 'DRILL participant ' : ''
   const id = shortId(clusterId)
   const cluster =

@@ -1,6 +1,6 @@
 /**
- * Decides one review. The decision is a synchronous function of the review and the local copy, so it never waits for
- * the network. A dry run gets the same answer, because deciding has no side effects.
+ * Decides one Kubernetes admission review, synchronously, from the review and the local copy of the approvals. It never
+ * waits for the network. A dry run gets the same answer, because deciding has no side effects.
  */
 import { membersOf } from '../../base/unknown-json.js'
 import { escapeLine, escapeSentence } from '../../client/review/index.js'
