@@ -179,7 +179,7 @@ export class ReloadingIdentity implements LiveIdentity {
     this.#timer = null
   }
 
-  /** Reloads the files now. The caller knows that all of them are completely written. */
+  /** Reloads the files now. Call it only when all of them are completely written. */
   reload(): Promise<ReloadResult> {
     return this.#enqueueReload(true)
   }
@@ -280,8 +280,8 @@ export interface KnownCertificate extends CertificateSummary {
 }
 
 /**
- * Adds to each certificate an expiry warning with the command to run, or null. If two CAs are trusted, the older one
- * may expire. A certificate that expires with its CA cannot be renewed first, so only the CA gets a warning.
+ * Adds to each certificate an expiry warning with the command to run, or null. A CA gets no warning if a longer-lived
+ * CA is trusted too. If a certificate expires with its CA, only the CA gets the warning.
  */
 export function checkExpiry<Known extends KnownCertificate>(
   certificates: readonly Known[],

@@ -3,8 +3,8 @@ type Defined<Source, Key extends keyof Source> = {
 }
 
 /**
- * Copies the fields that are not undefined: all of them, or those named in `keys`. An optional field has to be
- * absent and not undefined: a spread would otherwise overwrite a default with it.
+ * Copies the fields that are not undefined: all, or those named in `keys`. Use it before a spread, where a field set to
+ * undefined would overwrite a default.
  */
 export function definedFields<const Source extends object, Key extends keyof Source = keyof Source>(
   source: Source,

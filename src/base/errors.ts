@@ -44,7 +44,7 @@ export interface ErrorRow {
   readonly grpc: GrpcStatusName
   readonly http: number
   readonly exit: keyof typeof exitCodes
-  /** The same bytes may be sent again without another decision by a person. */
+  /** The same request may be sent again, without a person having to sign again. */
   readonly retryable: boolean
   /**
    * One sentence on what is wrong, then what to do. The command line prints all but the first sentence as the next
@@ -1319,7 +1319,7 @@ export function isErrorCode(text: string): text is ErrorCode {
 
 export type ErrorDetails = Readonly<Record<string, unknown>>
 
-/** An expected failure of the state machine. Pure folders return it as data and never throw it. */
+/** An expected failure of the state machine. Code without I/O returns it as data and never throws it. */
 export interface Refusal {
   readonly code: ErrorCode
   /** One sentence with the specifics, such as the field, the path, or the people who can help. */
@@ -1328,9 +1328,9 @@ export interface Refusal {
 }
 
 /**
- * The wording of a refusal that `apply` of the state machine can reach is frozen. Message and details go into audit
- * leaves and the state digest byte for byte, so an old log would no longer replay if one letter changed. To make such a
- * message easier to read, move it into a table in base/refusals/.
+ * Never reword a refusal that the state machine's `apply` can return. Message and details go into audit leaves and the
+ * state digest byte for byte, so an old log would no longer replay if one letter changed. To show a clearer message,
+ * add both wordings to a table in base/refusals/.
  */
 export function refusal(code: ErrorCode, message: string, details?: ErrorDetails): Refusal {
   return details === undefined ? { code, message } : { code, message, details }

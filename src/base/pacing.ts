@@ -20,7 +20,7 @@ class AttemptAborted extends Error {}
 /** Set only during an attempt, which is synchronous. */
 let current: Job | null = null
 
-/** `work` must have no side effects when it throws, and must rethrow errors that it does not know. */
+/** Runs `work` in attempts. It must have no side effects when it throws, and must rethrow unknown errors. */
 export function* paced<T>(work: () => T): Steps<T> {
   const job: Job = { left: 0, paid: new Set(), kept: new Map() }
   for (;;) {
@@ -40,8 +40,8 @@ export function unpaced<T>(work: () => T): T {
 }
 
 /**
- * Charges an expensive operation that just finished, and aborts the attempt if its budget is used up. The caller has
- * cached the result, or passes it for {@link keptResult}. Outside paced work this does nothing.
+ * Charges a finished read or computation to the budget, and aborts the attempt if that is used up. Cache the result
+ * first, or pass it here for {@link keptResult}. Outside paced work this does nothing.
  */
 export function spend(thing: string, bytes: number, result?: unknown): void {
   if (current === null) return

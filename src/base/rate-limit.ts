@@ -36,7 +36,7 @@ export class RateLimit {
     if (this.#buckets.size > bucketsMax) this.#forgetOldest()
   }
 
-  /** Returns tokens that were taken in advance and were not needed. */
+  /** Puts back tokens that were taken in advance and were not needed. */
   refund(name: string, count = 1): void {
     const bucket = this.#buckets.get(name)
     if (bucket !== undefined) bucket.tokens = Math.min(this.#allowance.burst, bucket.tokens + count)

@@ -1,4 +1,4 @@
-/** The texts of approval/, each as `[recorded, shown]`. Never edit a recorded text. */
+/** The refusal texts of approval/, as `[recorded, shown]`. Never edit a recorded text: it is hashed. */
 import { defineTexts } from './define-texts.js'
 
 /** Whole messages, and reasons that other messages embed as `{why}`. */

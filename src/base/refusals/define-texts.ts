@@ -7,7 +7,7 @@
  */
 
 /**
- * A name in braces is a placeholder, and decides what it matches when a text is reworded:
+ * A name in braces is a placeholder. Its name decides what it matches in a recorded text:
  *
  * - `id`, `ourId`, `ids`: hashes, shown with eight digits
  * - `list`, `at`, `text`, `rest`: any text

@@ -135,7 +135,7 @@ export class Callers {
     const { person, keyId, notAfter } = body
     const verified = { person, keyId, notAfter }
     const document = valueAt(this.#present, `/sys/keys/${keyId}`) as PersonKey | undefined
-    // An unregistered key cannot be verified. Its claim grants no access and is not cached.
+    // An unregistered key's signature cannot be verified. Its token grants no access and is not cached.
     if (document === undefined) return verified
     if (document.person !== person) throw refused(`its key does not belong to ${person}`)
     const key = decodePersonKey(document)

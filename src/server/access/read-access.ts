@@ -1,4 +1,4 @@
-/** A node or an edge as one reader may see it. Handlers get only this view, so no route can bypass access control. */
+/** A node or an edge cache as one reader may see it. Handlers get only this view, so none can bypass the checks. */
 import {
   restoreId,
   restoreProofId,
@@ -81,13 +81,13 @@ export function configFor(port: ConfigPort, reader: ReaderIdentity): ReaderPort 
     },
     async receipt(changeId, options) {
       const receipt = await port.receipt(changeId, options)
-      // A receipt contains every value that the change wrote. The proof of a restore contains other values than a
-      // change with the same id, so its own paths are checked.
+      // A receipt contains every value that the change wrote. For a restore the file is a proof of restored values
+      // instead, so the paths in that proof are checked.
       const restored =
         changeId === restoreId || changeId === restoreProofId ? restoredPaths(receipt) : null
       if (restored === null) admitChange(changeId)
       else permissions().admitChange(changeId, restored)
-      // The lineage contains, in full, each change that proves a value which the rollback restored.
+      // A rollback's receipt also contains, in full, the earlier changes that wrote the restored values.
       const seen = permissions()
       if (!seen.seesAll) seen.admitChange(changeId, pathsInLineage(receipt))
       return receipt
@@ -238,8 +238,8 @@ function rootOf(prefix: string): readonly string[] {
 const scanBatchMin = 256
 
 /**
- * Collects `limit` visible items, because callers take a shorter page for the last one. The page is longer if more
- * items share the cursor of its last item, since the next page starts after that cursor.
+ * Collects `limit` visible items, because callers treat a shorter page as the last. The page is longer if more items
+ * share the cursor of its last item, since the next page starts after that cursor.
  */
 function fullPage<Item, Cursor>(
   limit: number,

@@ -43,7 +43,7 @@ export interface ChangeRow {
   readonly paths: readonly string[]
   /** The total number of paths. `paths` lists only the first few. */
   readonly pathCount: number
-  /** Log time. */
+  /** Log time: the cluster's clock, as recorded in the Raft log. */
   readonly openedAtMs: number
   readonly openedIndex: number
   /** The log index of the last event on this change. A client keeps the row with the higher index. */
@@ -58,7 +58,7 @@ export interface ChangeRow {
   readonly rejectedBy: readonly string[]
   /** The approvals that an open change still needs, and the people who could give each. */
   readonly missing: readonly { readonly group: string; readonly candidates: readonly string[] }[]
-  /** Set for an activated emergency change: the people who have ratified it, and the ratifications still needed. */
+  /** Set for an active emergency change: who has ratified it (approved it afterwards), and what is missing. */
   readonly ratification: {
     readonly by: readonly string[]
     readonly missing: ChangeRow['missing']

@@ -1,4 +1,7 @@
-/** One incident: its change's approvals, what followed, and the evidence. Signed messages are in the audit log. */
+/**
+ * One incident, a change that was blamed for a bad metric or rolled back: its approvals, timeline and evidence. The
+ * signed messages are left out; they are in the audit log.
+ */
 import { havingOf } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { medianOf } from '../../incidents/index.js'
@@ -71,9 +74,9 @@ function evidenceIn([part]: DetectionView['detached']): Json | null {
 }
 
 /**
- * This node's data from around an incident: raw samples, units with and without the change, and other changes activated
- * at the time. Samples are kept only in memory, for about an hour. The evidence that detectors signed stays with the
- * incident.
+ * This node's data from around an incident: raw samples, units (the instances that report them) with and without the
+ * change, and other changes activated then. Samples are kept only in memory, for about an hour. The evidence that
+ * detectors signed stays with the incident.
  */
 export interface IncidentSignals {
   /** The node that collected the samples. */
@@ -149,7 +152,7 @@ export function* signalsAround(
   return { ...window, signals: shown, wentLive: yield* activationsIn(now, incident, window) }
 }
 
-/** The window spans from before the activation (or a much later first bad sample) to just after the incident. */
+/** Starts just before the activation (later, if the trouble began long after) and ends just after the incident. */
 function windowOf(incident: IncidentView, nowMs: number): Window {
   const { activatedAt, firstBadAt, detectedAt, endedAt } = incident
   const began = firstBadAt ?? detectedAt

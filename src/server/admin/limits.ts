@@ -30,7 +30,7 @@ export const searchLengthMax = 200
 export const rollbackNoticeMs = 6 * 3_600_000
 export const rollbacksShownMax = 20
 
-/** Changes in one event of the live view, and the size of a decision sent over HTTP, including its comment. */
+/** Maximum changes in one live event. Maximum size of a decision sent over HTTP, including its comment. */
 export const changesInEventMax = 100
 export const messageBytesMax = 96 * 1024
 /** The largest command that nodes accept, encoded in base64. */

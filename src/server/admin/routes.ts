@@ -24,16 +24,16 @@ import { statusView, type ViewClock } from './status-view.js'
 const prefix = '/tlog/'
 const witnessedPrefix = '/tlog/witnessed/'
 
-/** Cache lifetimes in seconds. That of a checkpoint is short, because the cluster soon certifies the next one. */
+/** Cache lifetimes in seconds. A checkpoint's is short, because the cluster soon certifies the next one. */
 const checkpointAge = 5
 const partialAge = 3600
 /** Full tiles and parts named by their digest never change, so they are cached for a year. */
 const immutable = 'public, max-age=31536000, immutable'
 
 /**
- * Serves the audit log under `/tlog` in the layout of C2SP tlog-tiles: the latest certified checkpoint, the tiles and
- * entry bundles of its tree, and detached parts by digest. `/tlog/witnessed` serves the same log up to the checkpoint
- * that external witnesses have cosigned, for clients that require those cosignatures.
+ * Serves the audit log under `/tlog` as C2SP tlog-tiles: the latest certified checkpoint, its tiles and entry bundles,
+ * and detached parts (data that leaves name by digest). `/tlog/witnessed` serves the same log up to the checkpoint that
+ * external witnesses have cosigned, for clients that require that.
  */
 function addAuditLogRoutes(server: FastifyInstance, audit: AuditPort): void {
   server.get(`${prefix}checkpoint`, async (_request, reply) => {

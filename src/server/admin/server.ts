@@ -44,7 +44,7 @@ export interface StatusOptions {
   readonly node: NodePort
   /** The page uses this document to verify the values that genesis wrote. */
   readonly genesis?: Genesis
-  /** Absent if the node collects no signals. */
+  /** Absent if the node collects no signals (metrics of the services that use the configuration). */
   readonly signals?: SignalsPort
   readonly response?: ResponsePort
   readonly webhooks?: () => readonly WebhookFacts[]
