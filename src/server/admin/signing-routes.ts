@@ -37,7 +37,7 @@ import { messageBytesMax, proposalBytesMax } from './limits.js'
 import type { ReaderOf } from './page-reader.js'
 import type { SignedMessage } from '../../wire/index.js'
 
-/** A signed message in JSON form: `envelope` as DSSE JSON, and detached parts in base64. */
+/** A signed message as JSON: `envelope` in DSSE form, and the parts that it names by digest in base64. */
 type SignedJson<T> = Omit<T, 'envelope' | 'detached'> & {
   readonly envelope: Json
   readonly detached: readonly string[]
@@ -227,7 +227,7 @@ const acceptedTypes: readonly PayloadWord[] = [
   ...(['activate', 'rollback', 'stage', 'ack'] as const),
 ]
 
-/** One part for each op's value, one for the reason, and one for the proof of origin. */
+/** Detached parts: one per op's value, one for the reason, and one for a proof from another cluster. */
 const partsMax = limits.opsMax + 2
 
 /** There is no diff here, because the page computes it from the bytes that it signs. */
@@ -287,7 +287,7 @@ export function addMessageRoutes(
   })
 }
 
-/** Parsing a body of a megabyte, decoding it and passing it on each take a good part of a turn. */
+/** Runs `work` in its own event-loop turn. Parsing, decoding and forwarding a megabyte are each slow. */
 async function inOwnTurn<T>(work: () => T): Promise<T> {
   await turns.next()
   const result = work()

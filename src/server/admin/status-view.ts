@@ -29,9 +29,7 @@ export interface StatusView {
     /** True if this node votes and stores entries, but serves no clients. */
     readonly isolated: boolean
     readonly clientAddress: string
-    /**
-     * Milliseconds since the Unix epoch, by this node's wall clock, or by the majority's while this node's is wrong.
-     */
+    /** In ms since the Unix epoch, by this node's clock, or by the majority's clock while this node's is wrong. */
     readonly startedAtMs: number
     readonly nowMs: number
   }
@@ -66,7 +64,7 @@ export interface StatusView {
   readonly witnesses: readonly WitnessFacts[]
   /** The signals that this node collects, ordered by name. */
   readonly signals: readonly SignalFacts[]
-  /** Null if this node has no detector. */
+  /** The state of automatic incident response. Null if this node runs no anomaly detector. */
   readonly response: ResponseFacts | null
   /** The health of the members, as this node sees it. */
   readonly health: NodeStatus['health']
@@ -90,7 +88,7 @@ export interface StatusView {
   readonly certificates: NodeStatus['certificates']
   /** Equal on every node at an equal applied index. */
   readonly stateDigest: string
-  /** Log time, milliseconds since the Unix epoch. */
+  /** Log time (the cluster's clock, as recorded in the Raft log), in milliseconds since the Unix epoch. */
   readonly logTimeMs: number
   readonly peers: readonly PeerView[]
   readonly changes: { readonly open: number; readonly byState: Readonly<Record<string, number>> }
@@ -100,7 +98,7 @@ export interface StatusView {
   readonly rollouts: NodeStatus['machine']['rollouts']
   readonly refusals: number
   readonly noise: number
-  /** The index that `/sys/cluster/noiseAcknowledged` has to name. */
+  /** Index of the last forged log entry. To acknowledge it, write it to `/sys/cluster/noiseAcknowledged`. */
   readonly lastNoiseIndex: number
   /** True if the log contains forged entries and people have acknowledged all of them. */
   readonly noiseAcknowledged: boolean

@@ -11,7 +11,7 @@ export interface Due {
 export interface Ranked {
   readonly change: WaitingChange
   readonly due: Due | null
-  /** True for an emergency change that is not active yet, and if a deadline is less than an hour away. */
+  /** True for an emergency change that is not active yet, and for any change due within an hour. */
   readonly isUrgent: boolean
 }
 
@@ -33,7 +33,7 @@ export function byUrgency(changes: readonly WaitingChange[], nowMs: number): rea
     .map(({ change, due, isUrgent }) => ({ change, due, isUrgent }))
 }
 
-/** A missed ratification rolls production back, while a missed approval only has to be asked for again. */
+/** Ratification ranks above approval: missing it rolls production back, while an approval can be redone. */
 const ranks = { emergency: 0, endsSoon: 1, ratification: 2, people: 3, time: 4 } as const
 
 function rankOf(change: WaitingChange, nowMs: number): number {

@@ -134,7 +134,7 @@ export function addValueRoutes(
   )
 }
 
-/** Reads as of the first step's revision, since past writes never change. */
+/** Past writes never change, so the result is consistent with the revision at which the read began. */
 function* history(
   now: () => ConfigReads,
   path: string,

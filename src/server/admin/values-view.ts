@@ -50,7 +50,7 @@ type Listing = Omit<ValuesAnswer, 'revision'>
 
 type Now = () => ConfigReads
 
-/** Lists values without subfolders if they all fit on one page, to save clicks. `/sys/` always stays folded. */
+/** Lists a folder. If everything under it fits on one page, subfolders are expanded, except `/sys/`. */
 export function* browse(now: Now, page: Page): Steps<Listing> {
   const whole = page.after === undefined ? yield* walk(now, page, (name) => name === '/sys/') : null
   const { folders, paths, next } = whole?.next === null ? whole : yield* walk(now, page, () => true)

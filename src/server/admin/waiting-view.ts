@@ -1,4 +1,4 @@
-/** The top of the overview page: all waiting changes, split into those that need one person and the rest. */
+/** The top of the overview page: all waiting changes, split into those that need the given person and the rest. */
 import { setTimeout } from 'node:timers/promises'
 import type { Steps } from '../../base/steps.js'
 import type { ConfigReads } from '../../node/ports/index.js'
@@ -12,7 +12,7 @@ export interface WaitingAnswer {
   /** Empty if the request names no person. */
   readonly own: WaitingList
   readonly others: WaitingList
-  /** The person's keys that need an acknowledgement or are in their cool-off period. */
+  /** The person's keys that cannot approve yet: they must acknowledge the log first, or are too new. */
   readonly keys: ReturnType<ConfigReads['keysOf']>
   readonly revision: number
 }
@@ -32,7 +32,7 @@ export interface WaitingRow extends ChangeRow {
 const changesInStep = 2
 /** Scans of the waiting changes take at most this share of the node's time, however many pages are open. */
 const timeShare = 0.2
-/** Idle time is credited up to this limit, so that a newly opened page does not have to wait. */
+/** Unused scan time is saved up to this limit, so that a newly opened page does not have to wait. */
 const savedMsMax = 10_000
 
 export class WaitingChanges {
@@ -84,7 +84,7 @@ export class WaitingChanges {
       return this.#scan(node)
     })
     this.#queued.set(token, scan)
-    // The requests that wait for this scan get its error.
+    // Keep the queue going after a failure. Only the requests that wait for this scan get its error.
     this.#latest = scan.catch(() => undefined)
     return scan
   }

@@ -90,7 +90,7 @@ class CallStream {
     this.#call = call
     this.#parts = parts
     this.#peer = call.getPeer()
-    // A stream declines large answers, so none waits here to be sent.
+    // Large answers are never sent on this stream, so `whenOver` has nothing to wait for.
     this.#caller = {
       peer: this.#peer,
       isOver: () => this.#state === 'over',

@@ -18,7 +18,7 @@ import type { ApiLimits } from './limits.js'
 import { toGrpcStatus } from './to-grpc-status.js'
 
 const logFullEveryMs = 60_000
-/** This many connections above the limit are accepted only to be redirected to another node. Any more are closed. */
+/** This many connections above the limit are accepted only to be answered with BUSY. Any more are closed. */
 const surplusMax = 16
 /** A new connection is not evicted for this long, or a burst of clients would evict each other mid-handshake. */
 const handshakeMs = 1000
@@ -189,9 +189,7 @@ export class UnfinishedRequests {
   /** Oldest first. */
   readonly #requests = new Set<Unfinished>()
   readonly #streams = new Set<Unfinished>()
-  /**
-   * Counted separately, because clients open these automatically and must not crowd out streams that a program opens.
-   */
+  /** Streams of the `Calls` service. Clients open them automatically, so they must not crowd out the others. */
   readonly #callStreams = new Set<Unfinished>()
   /** Null while no request is incomplete. */
   #timer: NodeJS.Timeout | null = null

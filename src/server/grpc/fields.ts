@@ -37,7 +37,7 @@ export function optionalId(text: string, field: string): string | undefined {
   throw invalid(field, 'is not an id: a to z, 0 to 9 and "-", at most 63 characters')
 }
 
-/** Returns undefined for an unnamed reader. A service that names no unit counts as a single unit. */
+/** Returns undefined for an unnamed reader. Without a unit (process or host), the service is one unit. */
 export function reader(given: Reader | undefined, service?: string): Reader | undefined {
   if (given === undefined) return service === undefined ? undefined : { unit: service }
   const { unit, labels = [] } = given
@@ -75,7 +75,7 @@ export function receiptLevel(text: string): ReceiptLevel {
   throw invalid('level', 'is not promised, certified or witnessed')
 }
 
-/** `promised` is not allowed, because it would prove nothing in a watch. */
+/** `promised` (one node's unconfirmed statement) is not allowed, because it would prove nothing in a watch. */
 export function watchReceipts(text: string | undefined): Exclude<ReceiptLevel, 'promised'> | null {
   if (text === undefined) return null
   if (text === 'certified' || text === 'witnessed') return text

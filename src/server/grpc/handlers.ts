@@ -251,7 +251,7 @@ export class Gate {
     }
   }
 
-  /** Checks admission without counting a call in flight. Streams use this, since their messages pass one by one. */
+  /** Checks admission without counting a call in flight. For streams, whose messages each go through `pass`. */
   admit(peer: string): void {
     if (this.#isStopping) {
       throw new CountersignError('NODE_STOPPING', 'This node is shutting down. Try another node.')

@@ -82,12 +82,12 @@ export const receiveBytesMax = 1.5 * 1024 * 1024
 
 /** The sizes of a signed body, and of a command with its detached parts. */
 export const { bodyBytesMax, commandBytesMax } = limits
-/** One part for each of 256 ops, one for the reason, and one more. */
+/** One part for each of 256 ops, one for the reason, and one for a proof from another cluster. */
 export const detachedPartsMax = 258
 export const payloadTypeBytesMax = 128
 export const keyIdLength = 64
 
-/** The number of a reader's labels, and the length of its unit and of each label's name and value. */
+/** Maximum labels of a reader, and maximum length of its unit (process or host), label names and values. */
 export const readerLabelsMax = 32
 export const readerTextMax = 128
 

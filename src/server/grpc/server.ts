@@ -131,7 +131,7 @@ export function startApi(options: ApiOptions): Promise<Api> {
 /** Status requests are always answered, even by a node that refuses other calls. */
 const neverRefuse = (): void => undefined
 
-/** Starts a port with only the `Config` and `Audit` services, as an edge needs. Throws like `startApi`. */
+/** Starts a port with only the `Config` and `Audit` services, for an edge cache. Throws like `startApi`. */
 export function startConfigApi(
   options: PortOptions & { readonly source: ConfigPort },
 ): Promise<Api> {

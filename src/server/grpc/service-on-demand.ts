@@ -43,7 +43,7 @@ export function addOnDemand(
       path,
       requestStream: isTwoWay,
       responseStream: kind !== 'unary',
-      // A stream waits for its handler, but a single request arrives before the library loads and is decoded later.
+      // A stream is read only after the library has loaded. A single request comes earlier, so it is decoded later.
       requestDeserialize: (bytes: Buffer) =>
         isTwoWay ? loaded().definition.requestDeserialize(bytes) : bytes,
       responseSerialize: (answer: unknown) => loaded().definition.responseSerialize(answer),

@@ -33,7 +33,7 @@ export function addHealth(
     /** Fully qualified service names. */
     readonly services: readonly string[]
     readonly isReady: () => boolean
-    /** Absent on an edge, which never leads. */
+    /** Absent on an edge cache, which never leads. */
     readonly isLeader?: () => boolean
   },
 ): Health {
@@ -73,7 +73,7 @@ export function addHealth(
   }
 }
 
-/** Loads the .proto parser and its user in separate turns of the event loop: together they take too long for one. */
+/** Loads the .proto parser and the health library in separate turns: together they block for too long. */
 async function loadHealthLibrary(): Promise<{ HealthImplementation: typeof HealthImplementation }> {
   await import('@grpc/proto-loader')
   await nextTurn()

@@ -145,7 +145,7 @@ export class WatchOutbox {
       const response = { ...batch, receipt }
       const proven = { response, bytes: encoded(response) }
       this.#awaitsReceipt = false
-      // A keep-alive message may be being written.
+      // A keep-alive write may still be in progress.
       if (this.#isWriting) this.#enqueueFirst(proven)
       else this.#write(proven)
     } catch (thrown) {

@@ -124,7 +124,7 @@ function notReady(): CountersignError {
 
 /** The time that a stalled watcher gets to read its final status before its connection is closed. */
 const finalStatusMs = 5_000
-/** Progress ticks that a watch may skip while it catches up. Clients give up after five silent ticks. */
+/** Progress intervals that a watch may skip while it catches up. Clients give up after five silent ones. */
 const silentTicksMax = 2
 
 /**
@@ -363,14 +363,14 @@ class WatchStream {
   }
 }
 
-/** A restore ends the watch, because an edge reports it as one batch of unbounded size that has no receipt. */
+/** A restore from backup ends the watch: an edge cache reports it as one unbounded batch without a receipt. */
 function restored(goesOnAt: number): CountersignError {
   const message =
     'The cluster was restored. List the current values, then watch from their revision.'
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
 }
 
-/** On a node, a restore is an epoch's first revision. The id proves nothing: an ordinary change may use it too. */
+/** A restore starts an epoch, so it has the epoch's first revision. Its change id is not reserved for it. */
 function isRestore(batch: WatchBatch): boolean {
   return batch.isRestore === true || batch.revision === beginningOf(batch.revision)
 }

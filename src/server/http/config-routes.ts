@@ -1,6 +1,6 @@
 /**
  * Serves the configuration over HTTP, for services without a client library: a value, a list, a long poll and a stream
- * of changes (docs/reading-configuration.md#http). Nodes and edges use the same routes.
+ * of changes (docs/reading-configuration.md#http). Nodes and edge caches use the same routes.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { configFor, type Callers } from '../access/index.js'
@@ -287,7 +287,7 @@ function parseRequest({ url, query }: Request): Omit<ConfigRequest, 'source'> {
   return { prefix, ...(consumer !== undefined && { consumer }), ...(reader && { reader }) }
 }
 
-/** A service that names no unit counts as a single unit. Throws INPUT_INVALID. */
+/** Without a unit (a process or host), the service counts as one unit. Throws INPUT_INVALID. */
 function readerIn({ consumer, unit = consumer, label = [] }: Query): Reader | undefined {
   if (unit === undefined) {
     if (label.length === 0) return undefined

@@ -13,9 +13,7 @@ import type { EntryView, WrittenPath } from '../../state-machine/index.js'
 import type { ReaderPort } from '../access/index.js'
 import { eventTextBytesMax, eventTextsMax, type ConfigHttpLimits } from './limits.js'
 
-/**
- * A position in the stream: after all earlier revisions and `taken` activations of `revision`, which may have several.
- */
+/** A stream position: after all earlier revisions, and after the first `taken` changes of `revision`. */
 export interface StreamPosition {
   readonly revision: number
   readonly taken: number

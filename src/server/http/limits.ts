@@ -30,8 +30,6 @@ export const listBytesMax = 4 * 1024 * 1024
 /** The cache of encoded events, which readers of the same prefix share. */
 export const eventTextsMax = 64
 export const eventTextBytesMax = 16 * 1024 * 1024
-/**
- * The number of a reader's labels, and the length of its unit and of each label's name and value, as in the gRPC API.
- */
+/** Maximum labels of a reader, and maximum length of its unit (process or host), label names and values. */
 export const readerLabelsMax = 32
 export const readerTextMax = 128

@@ -13,8 +13,8 @@ import {
 import type { Caller } from '../reading/index.js'
 
 /**
- * Throws CALLER_REFUSED unless `callers` admits the request. The error names the configuration key `setting`. A program
- * without that key passes its own `remedy`.
+ * Throws CALLER_REFUSED unless `callers` admits the request. The error tells the operator to change the configuration
+ * key `setting`. A program that has no such key passes its own advice in `remedy`.
  */
 export function admit(
   request: FastifyRequest,

@@ -107,7 +107,7 @@ export function* rowsOf<Row>(
   return items
 }
 
-/** Reads one entry at the first revision. A large value is encoded in its own turn and counts as a large response. */
+/** Reads one entry, in the first step. A large value is encoded in a later step and counts as a large response. */
 export function* valueAt(
   now: () => EntryReads,
   path: string,
@@ -118,7 +118,7 @@ export function* valueAt(
   return entry
 }
 
-/** Reads newest first, at the first revision. The page exceeds `limit` if more incidents share its last log index. */
+/** Reads incidents newest first. The page exceeds `limit` if more incidents share its last log index. */
 export function* incidentsPage(
   now: () => Pick<ConfigReads, 'incidents'>,
   { limit, before }: { readonly limit: number; readonly before?: number },

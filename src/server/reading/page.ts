@@ -1,6 +1,6 @@
 /**
- * Collects a page of a list over several turns of the event loop. The page is consistent with the last revision,
- * because items that were written in the meantime are read again at the end.
+ * Collects a page of a list over several turns of the event loop. The page is consistent with the state at its last
+ * step, because items that were written in the meantime are read again.
  */
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
@@ -23,7 +23,7 @@ export interface PagePlan<Position extends string | number, Value, Item> {
   }
   /** Returns the position of an item that was written during the read, or undefined if it is not in the list. */
   positionOf(name: string): Position | undefined
-  /** Returns undefined if the item is not in the list. The call is paced, so it may be aborted and repeated. */
+  /** Returns undefined if the item is not in the list. May be aborted and repeated (base/pacing.ts). */
   read(name: string): Value | undefined
   /** Runs as a separate step, because encoding a large value costs as much as reading it. */
   finish(value: Value): Finished<Item>
