@@ -20,7 +20,7 @@ import type { ChangeSummary, EntryView, KeyStanding } from '../state-machine/ind
 export interface Governance {
   readonly people: readonly Person[]
   readonly keys: readonly PersonKey[]
-  /** Keyed by key id. Empty if the node's version does not report them. */
+  /** The state of each key and from when it counts, by key id. Empty if the node's version does not report this. */
   readonly standings: ReadonlyMap<string, KeyStanding>
   readonly groups: readonly Group[]
   readonly governed: Governed

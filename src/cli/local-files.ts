@@ -68,7 +68,7 @@ function nextWithoutKey(environment: CliEnvironment, person: string, file: strin
   return known === '' ? make : `There are keys for ${escapeLine(known)}. ${make}`
 }
 
-/** Returns advice for an unknown signer. A single key in the working directory probably just needs moving. */
+/** Returns advice for a missing `--as`. A single key in the working directory probably just needs moving. */
 export function nextWithoutPerson(environment: CliEnvironment, directory: string): string {
   const name = 'Add `--as <person>`, or set COUNTERSIGN_AS.'
   const folder = path.join(directory, 'people')

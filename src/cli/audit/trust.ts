@@ -1,4 +1,4 @@
-/** The audit commands' defaults from the cluster folder. A note tells the user what they trust. */
+/** What the audit commands trust: their options, or else the cluster folder. A note names any default used. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { epochPath, originOf } from '../../approval/index.js'
@@ -137,7 +137,7 @@ export async function readTrustPolicy(file: string): Promise<TrustPolicy> {
   throw new CountersignError('TRUST_POLICY_INVALID', `${file}: ${policy.why}.`)
 }
 
-/** The required cosignatures: those of the current nodes, verified from genesis. */
+/** The cosignatures that a checkpoint needs: a majority of the current nodes, verified from genesis. */
 export interface TrustedLog {
   readonly policy: TrustPolicy
   /** 0 in a cluster that was never restored. */

@@ -106,7 +106,7 @@ export async function dialNode(
 }
 
 interface NodeConnection {
-  /** Resolves to null if the peer is not certified as exactly one node. */
+  /** Resolves to null unless the peer's TLS certificates name exactly one node. */
   readonly ask: () => Promise<NodeAnswer | null>
   readonly close: () => void
 }

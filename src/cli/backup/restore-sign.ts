@@ -92,8 +92,8 @@ export function define(command: Command, open: OpenSession): void {
 }
 
 /**
- * Refuses a restore dated in the future. A future `logTime` would end the cool-off of new keys early, and a future `at`
- * would make edges treat the restore as fresh for longer.
+ * Refuses a restore dated in the future. A future `logTime` would shorten the wait before new keys count, and a future
+ * `at` would make edges (read-only replicas) treat the restore as fresh for longer.
  */
 function refuseFuture({ at, logTime }: RecoverBody, nowMs: number): void {
   const latest = Math.max(at, logTime)
@@ -144,7 +144,7 @@ async function verifyState(
   }
   const { replayedMs } = ended
   invariant(replayedMs !== null, 'A verified source was not replayed.')
-  // A survivor's stored log time is not covered by the state root, and advances even while nothing is logged.
+  // A surviving node's stored log time (the cluster's clock) is not in the state root, and advances without new leaves.
   const stored = restoreMachine(ended.genesis, ended.clusterId, ended.records).status().logTime
   const logTime = Math.max(stored, replayedMs)
   const lines = [

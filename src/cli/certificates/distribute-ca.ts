@@ -34,7 +34,7 @@ export async function distributeCa(
   for (const { ca } of places.values()) {
     if (ca !== null) await replaceKeepingOld(ca, trusted)
   }
-  // Write the cluster folder's ca.pem last, so that clients change only after the nodes can.
+  // Write the cluster folder's ca.pem last: clients read it, and must not get the new CAs before the nodes.
   await replaceKeepingOld(file, trusted)
   session.output.progress('waiting for the nodes to load ca.pem ...')
   // Do not wait if all nodes are on other machines, where the operator has to copy the file first.

@@ -246,7 +246,7 @@ async function confirmUnchanged(
       return shown.map((each, at) => ({ ...each, change: now[at]?.change ?? each.change }))
     }
     for (const { found, moves } of moved) {
-      // Nodes that do not support previews have not refused a closed change in `checkAll`.
+      // `checkAll` misses a closed change if the nodes do not support previews, so refuse it here.
       const closed = moves.find(({ what }) => what === 'state')
       if (closed !== undefined) throw new CountersignError('NOT_OPEN', closed.text)
       output.note('')
@@ -297,7 +297,7 @@ async function checkOne(
   { client, word, author, signer }: Decider,
   found: OpenChange,
 ): Promise<CountersignError | null> {
-  // A preview would need a second touch of the key, and the nodes refuse the real decision anyway.
+  // A preview would need a second touch of a hardware key, and the nodes check the real decision anyway.
   if (signer.mayAskOwner === true) return null
   const notAfter = await client.notAfter()
   const input = { ...author, notAfter, change: found.change }

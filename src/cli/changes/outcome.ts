@@ -68,7 +68,7 @@ function submittedJson(result: SubmitResult, contentDigest: string): object {
   }
 }
 
-/** Reads the change for the notes. Errors are ignored, so that an election cannot turn a success into a failure. */
+/** Reads the change for the closing notes. Errors are ignored, so that an election cannot make a success fail. */
 async function changeAfter(
   client: CountersignClient,
   result: SubmitResult,
@@ -166,7 +166,7 @@ export async function explainRefused(
   })
 }
 
-/** Explains a closed change in the error's next step. The message is recorded in the log, so it cannot change. */
+/** Adds advice to a NOT_OPEN error, in `details.next`. The message is recorded in the log, so it must not change. */
 export function explainClosed(
   word: DecisionWord,
   found: OpenChange,

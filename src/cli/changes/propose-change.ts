@@ -54,7 +54,7 @@ interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback'> 
   readonly reason: string | undefined
 }
 
-/** Proposes the writes that a command has planned. A function is called for each composition, to plan again. */
+/** Proposes the writes that a command has planned. A `plan` function runs again each time they are composed. */
 export async function proposeOps(
   session: Session,
   plan: OpsRequest | (() => Promise<OpsRequest>),
@@ -83,7 +83,7 @@ async function confirmUnchanged(
   for (;;) {
     const reviewed = await verifiedSheet(session, shown.reviewed, !output.json)
     refuseUnchanged(reviewed.diff)
-    // Skip the preview if it would go unread: with --json, or with --yes if it would cost a touch of the key.
+    // Skip the preview if it would go unread: with --json, or with --yes if it needs a touch of a hardware key.
     const needsTouch = signer.description !== undefined
     const isUnread = output.json || (needsTouch && !asks)
     if (needsTouch && !isUnread)
@@ -153,7 +153,7 @@ async function throwConflict(
   })
 }
 
-/** Describes the writes to the change's base since it was shown. Returns no lines if it can be signed as it is. */
+/** Describes the writes to the change's paths since it was shown. Returns no lines if it can be signed as is. */
 async function movedLines(
   client: CountersignClient,
   shown: ComposedChange,

@@ -31,7 +31,7 @@ export function requestersOf({ environment }: Session, given?: readonly string[]
 }
 
 export interface Requesters {
-  /** The accounts to put into the proposal. Empty below the feature level that has this field. */
+  /** The accounts to put into the proposal. Empty if the cluster's feature level is too low for this field. */
   readonly requestedBy: readonly string[]
   /** The owners of these accounts. */
   readonly people: readonly string[]

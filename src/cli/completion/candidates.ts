@@ -5,7 +5,7 @@ import type { ChangeState } from '../../approval/index.js'
 import { defineCommand } from '../command-module.js'
 import type { Session } from '../session.js'
 
-/** A copy of approval's list, because importing that folder would slow down every completion. */
+/** A copy of the list in src/approval, because importing that folder would slow down every completion. */
 const openStates: readonly ChangeState[] = ['OPEN', 'APPROVED']
 
 /** What the last word can be: one of a fixed list, or the value of an argument or option. */

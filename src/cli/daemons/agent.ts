@@ -134,8 +134,8 @@ class Installer {
 }
 
 /**
- * The configuration is remembered even if the reload fails. A signal waits for the reload, or for the restore of the
- * previous files. A second signal ends the agent at once, and the next start restores them.
+ * Writes the files and reloads, and remembers the configuration even if that fails. On a signal the agent first
+ * finishes the reload, or restores the previous files. A second signal ends it at once; the next start restores them.
  */
 async function install(
   { plan, memory, run }: InstallOptions,

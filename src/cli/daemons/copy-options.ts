@@ -1,4 +1,4 @@
-/** The options of the commands that keep a verified copy and serve from it: `edge` and `admission`. */
+/** The options of `edge` and `admission`, which keep a verified copy of the cluster's values and serve from it. */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import type { Command } from 'commander'

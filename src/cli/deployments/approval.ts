@@ -18,7 +18,7 @@ export const policyOption = [
   'trust the logs and witnesses of this trust policy, instead of genesis.json',
 ] as const
 
-/** Offers no level below `certified`: the promise of a single node is never enough to deploy. */
+/** Offers no level below `certified`: the signature of a single node is never enough to deploy. */
 export function provenLevelOption(): Option {
   return new Option('--level <level>', 'signed by a majority of the nodes, or also by witnesses')
     .choices(['certified', 'witnessed'])
@@ -34,7 +34,7 @@ export interface VerifiedApproval extends DeploymentApproval {
   readonly keysFrom: KeysFrom | null
 }
 
-/** Returns the receipt's verified approval. Throws its error, DEPLOYMENT_REVOKED or DEPLOYMENT_NOT_APPROVED. */
+/** Returns the approval that a receipt proves. Throws if the receipt is invalid, or shows no valid approval. */
 export function approvalIn(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,

@@ -122,7 +122,7 @@ async function askOnce(
   }
 }
 
-/** Returns the voters that signatures prove. `receipt` must already be verified against `trust`. Throws UNPROVEN. */
+/** Returns the voters, as proven by signatures. `receipt` must already be verified against `trust`. Throws UNPROVEN. */
 export async function votersOf(
   client: CountersignClient,
   receipt: Uint8Array,
@@ -130,8 +130,8 @@ export async function votersOf(
   trust: Trust,
 ): Promise<readonly string[]> {
   let file = fileOf(receipt)
-  // The proof of a value from before a restore lacks later membership changes. The receipt of the last such change has
-  // them.
+  // The proof of a value from before a restore does not list later membership changes. Use the receipt of the last
+  // membership change, which lists them.
   if (file !== null && !('members' in file)) {
     const query = { prefix: '/sys/nodes/', states: ['ACTIVE'], limit: 1 } as const
     const [last] = (await client.listChanges(query)).value

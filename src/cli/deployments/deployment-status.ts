@@ -26,7 +26,7 @@ export type DeploymentStatus =
 
 export interface Unrequested {
   readonly kind: 'unasked'
-  /** The latest objection. It applies until `--again` names its change. */
+  /** The latest rejection, withdrawal or revocation. It blocks new proposals until `--again` names its change. */
   readonly objection: Objection | null
   /** The newest change on the path, in any state. */
   readonly newest: Hex16 | null
@@ -93,7 +93,7 @@ export function objectionFor({ person }: GateIdentity, change: ChangeView): Obje
   return objection?.kind === 'withdrawn' && isOthers ? null : objection
 }
 
-/** Returns the vetoed change that this approval bypassed. Below feature level 11 a veto leaves duplicates open. */
+/** Returns the vetoed change that this approval bypassed. Below feature level 11, identical changes survive a veto. */
 async function vetoAgainst(
   write: HistoryView,
   summaries: readonly ChangeSummary[],

@@ -41,14 +41,14 @@ export function define(command: Command, open: OpenSession): void {
         await decide(session, 'rollback', [changeId], reason === undefined ? {} : { reason })
         return
       }
-      // A rollback is not delayed by the bake time or by a freeze of ordinary changes.
+      // A rollback is not delayed by the bake time (observation after a change) or by a freeze of ordinary changes.
       const isRollback = isUndoable && hasFeature(await client.status(), 'rollback')
       const request = {
         ops: [{ action: 'delete', path: entry.path } as const],
         title: title ?? titleFor('Revoke', deployment),
         reason,
         ...(isRollback && { target: { changeId, contentDigest } }),
-        // Otherwise the few people who may roll back could approve the digest again.
+        // Allow no rollback of the revocation: that would let a few people approve the digest again.
         rollback: { plan: 'none' } as const,
       }
       await proposeOps(session, request)

@@ -1,4 +1,4 @@
-/** The gate: find or propose the change for a deployment, wait for it, and verify its receipt. */
+/** The gate of a CI pipeline: finds or proposes a deployment's change, waits for approval, verifies the receipt. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { isOpen, type Hex16 } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'

@@ -103,7 +103,7 @@ async function importChanges(
       } catch (thrown) {
         const error = CountersignError.from(thrown)
         if (errorTable[error.code].retryable) retryAt.delete(step)
-        // Idle nodes cosign their state only every two minutes.
+        // The proof is not recent enough yet. Retry later: idle nodes cosign their state only every two minutes.
         if (error.code === 'ORIGIN_TOO_EARLY') retryAt.set(step, nowMs + soonMs)
         else report.refused(route.name, there, error)
       }

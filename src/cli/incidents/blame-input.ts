@@ -93,7 +93,7 @@ function readOneSeries(fields: Fields, signal: string): Series {
   return series
 }
 
-/** Converts a Unix time in any unit from seconds to nanoseconds. */
+/** Converts a Unix time to milliseconds. Its unit can be anything from seconds to nanoseconds. */
 function millisOf(time: number): number {
   const text = String(time)
   return looksLikeTime(text) ? (readTimes({ cells: [text], placeOf: () => text })[0] ?? time) : time

@@ -88,7 +88,7 @@ function verdictText(
   }
 }
 
-/** Formats a value with four significant digits, which are easy to compare at a glance. */
+/** Formats a value with four significant digits, for easy comparison. From 10,000 on, it is a whole number. */
 export function valueText(value: number, unit: string): string {
   const text = Math.abs(value) >= 10_000 ? String(Math.round(value)) : value.toPrecision(4)
   const plain = text.includes('e') ? text : String(Number(text))

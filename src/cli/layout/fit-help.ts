@@ -28,7 +28,7 @@ export function helpLayout(stdout: TextSink): {
     formatItem: (term, termWidth, description) =>
       itemLines(term, termWidth, description, columns).join('\n'),
   }
-  // In a pipe Commander does the wrapping, but by default not beside an option as long as `init --node`.
+  // In a pipe Commander does the wrapping. Its default minimum width would turn that off for `init`'s long options.
   return { output, help: stdout.isTerminal ? help : { minWidthToWrap: descriptionColumnsMin } }
 }
 

@@ -21,7 +21,7 @@ import path from 'node:path'
 import { crc32 } from 'node:zlib'
 
 export interface Compiled {
-  /** The jobs whose functions `data` contains. */
+  /** The jobs (kinds of run, such as one command) whose compiled functions `data` contains. */
   readonly jobs: readonly string[]
   readonly data: Buffer
 }

@@ -17,7 +17,7 @@ interface Chunk {
   readonly script: Script
   readonly checksum: number
   readonly variant: string
-  /** The jobs whose functions are in the cache. */
+  /** The jobs (kinds of run, such as one command) whose compiled functions are in the cache. */
   jobs: readonly string[]
 }
 
@@ -29,7 +29,7 @@ type ChunkCode = (
   folder: string,
 ) => void
 
-/** Pass `job` if loading the program does all its work. Other programs report their jobs with `workDone`. */
+/** Pass `job`, the name of this kind of run, if loading does all the work. Other programs call `workDone`. */
 export function loadBundle(file: string, job?: string): void {
   if (!isCacheWanted()) {
     createRequire(file)(file)

@@ -1,4 +1,4 @@
-/** `key ack --node`: on the machine of a node, checks its enrolment against its own keys, and completes its folder. */
+/** `key ack --node`: checks a node's enrolment (certificate and genesis) against its keys, and completes its folder. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { decodeGenesis, type Genesis, type GenesisNode } from '../../approval/index.js'
@@ -118,7 +118,7 @@ export async function acceptEnrolment(
   )
 }
 
-/** Reads the request of a node that is not enrolled yet. A node that got empty data again could vote twice. */
+/** Reads the request of a node that is not enrolled yet. Enrolling twice could give it empty data and a second vote. */
 async function waitingRequest(folder: string, id: string): Promise<NodeRequest> {
   const file = path.join(folder, `${id}${nodeRequestSuffix}`)
   if (!(await exists(file))) {

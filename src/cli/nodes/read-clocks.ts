@@ -22,7 +22,7 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
   const [voters = []] = statuses
     .map((status) => status.voters)
     .toSorted((a, b) => b.length - a.length)
-  // Log time depends only on the voters' clocks.
+  // Log time, the cluster's replicated clock, depends only on the voters' clocks.
   const byNode = new Map(
     statuses.flatMap(({ nodeId, wallTime }) =>
       wallTime === undefined || !voters.includes(nodeId) ? [] : [[nodeId, { nodeId, wallTime }]],
@@ -45,7 +45,7 @@ export async function readClocks(client: CountersignClient, eachNodeMs: number):
 
 /**
  * Returns the time to set log time back to. The local clock and a majority of the nodes must agree on it, or the next
- * Tick would move log time ahead again.
+ * Tick (the log entry that advances log time) would move it ahead again.
  */
 export function timeToSet(clocks: Clocks, ownMs: number): number {
   const { nodes, majority, logTime } = clocks

@@ -152,7 +152,7 @@ async function nextSteps(
   const withKey =
     keyFile === usualFile || (isInAgent && !existsSync(usualFile)) ? '' : ` --key ${key}`
   const isKnown = material === undefined ? undefined : await isPerson(session, material, person)
-  // A colleague receives the file under its base name. The owner can propose another key with the local path.
+  // The command for a colleague uses the file's base name. The commands that the owner can run use its local path.
   const sent = shellWord(path.basename(requestFile))
   const here = shellWord(shortPath(session.environment, requestFile))
   const add = `  countersign person add ${person} ${kindOf(uses)} --key-file ${sent}`

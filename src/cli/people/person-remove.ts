@@ -52,8 +52,8 @@ function planOf(
   const groups = found.groups.filter(({ members }) => members.includes(id))
   const leaving = [putPerson({ ...person, status: 'removed' }), ...keys.map(revokeKey)]
   const whole = [...leaving, ...groups.map((group) => withoutMember(group, id))]
-  // Removing a member from a group with a veto counts as a weakening, which would delay the whole change. A removed
-  // person cannot use the veto, so they can stay listed.
+  // Removing a member from a group with a veto loosens the rules, and such changes are delayed. A removed person cannot
+  // use the veto, so they can stay listed.
   const isAtOnce = delayOf(found, documentsOf(whole), genesis) === undefined
   const kept = isAtOnce
     ? []

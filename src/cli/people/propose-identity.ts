@@ -111,7 +111,7 @@ function approvalsAfter(
     after: overlay(governed, documents),
     registeredAt: (keyId) => {
       const standing = standings.get(keyId)
-      // Nodes with an older version do not report key standings.
+      // Nodes with an older version do not report the state of keys.
       if (standing === undefined) return governed.key(keyId) === undefined ? undefined : 0
       // A genesis key has no registration time, and counts from the start.
       return standing.registeredAt ?? (standing.state === 'active' ? 0 : undefined)
@@ -122,7 +122,7 @@ function approvalsAfter(
   return findingsOfGaps({ approvals: { gaps, coolOff }, now })
 }
 
-/** Returns the weakening delay after approval. Undefined if the change only removes rights, or if no rule delays it. */
+/** Returns how long the change waits after approval because it loosens the rules. Undefined if it is not delayed. */
 export function delayOf(
   { governed }: Governance,
   documents: readonly GovernedDocument[],

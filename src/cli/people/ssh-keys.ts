@@ -57,8 +57,8 @@ export async function keysInAgentIfAny(terminal: Terminal): Promise<readonly Age
 export const isSameKey = (a: SshKey, b: SshKey): boolean => toHex(a.blob) === toHex(b.blob)
 
 /**
- * Returns at least one key. `wanted` is a public key, a comment, a fingerprint prefix, or empty for all. Otherwise
- * throws SSH_AGENT, listing the agent's keys.
+ * Returns the agent's keys that match `wanted`: a public key, a comment, a fingerprint prefix, or empty for all. If
+ * none matches or can sign, throws SSH_AGENT.
  */
 export async function keysInAgent(
   terminal: Terminal,

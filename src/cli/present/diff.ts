@@ -88,7 +88,7 @@ function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style):
   return [...differenceLines(style.yellow(`~ ${escapeLine(path)}`), whole, style), warning]
 }
 
-/** Compares keys by their readable summary, unless they differ only in something that it omits. */
+/** Compares two key documents by their readable summaries, unless they differ only in something that these omit. */
 function differenceOf(path: string, before: Content, after: Content): ContentDifference {
   const [was, is] = [keyLines(path, before), keyLines(path, after)]
   return was === undefined || is === undefined || was.join('\n') === is.join('\n')

@@ -31,7 +31,7 @@ export function identityLines(
   ]
 }
 
-/** Replacing a minority loses nothing. If a majority was set back, the remaining nodes may hold the only good copy. */
+/** Advice for nodes on older disks. Replacing a minority loses nothing. Else the others may hold the only good copy. */
 function setBackLines(setBack: readonly string[], voters: readonly string[]): readonly string[] {
   const others = voters.filter((id) => !setBack.includes(id))
   if (others.length * 2 >= voters.length) {

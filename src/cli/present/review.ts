@@ -122,7 +122,7 @@ function targetLines({ body: { target }, targetTitle }: Reviewed): string[] {
   return fact('rolls back', `change ${target.changeId}${title}`)
 }
 
-/** The origin is shown as verified because the nodes check its proof when the change is proposed. */
+/** The origin (a change in another cluster) is shown as verified, because the nodes check its proof on proposal. */
 function originLines({ origin }: ProposeBody): string[] {
   if (origin === undefined) return []
   const { from, changeId, stood } = origin

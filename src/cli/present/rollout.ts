@@ -15,7 +15,7 @@ interface Options {
   readonly nowMs: number
 }
 
-/** Returns a predicate such as "has reached all units", to follow the name of the change. */
+/** Returns a phrase such as "has reached all units", to follow the name of the change. */
 export function rolloutText(
   rollout: RolloutSummary & { readonly until?: number },
   options: Options,

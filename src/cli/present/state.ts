@@ -135,7 +135,7 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
 function endWords({ code, message }: Refusal): string {
   if (code === 'FROZEN') return 'The freeze ends'
   if (code === 'OVERLAPS_BAKE') return 'The bake time ends'
-  // A schedule and a weakening delay have the same code. The message is recorded, so it never changes.
+  // Windows, schedules and delays share one code, so go by the message. It is recorded, so it never changes.
   return message.startsWith('No window') ? 'The next window opens' : 'The wait ends'
 }
 
@@ -215,7 +215,7 @@ interface Options {
   readonly nowMs: number
 }
 
-/** Returns a predicate such as "must be ratified by ...", to follow the name of the change. */
+/** Returns a phrase such as "must be ratified by ...", to follow the name of the change. */
 export function ratificationText(
   { state, until }: ReviewSummary,
   { style, nowMs }: Options,

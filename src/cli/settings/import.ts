@@ -215,7 +215,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
   const [first] = prepared
   if (first !== undefined) {
     const { name } = await session.cluster()
-    // One signatory line is shown for all changes, so they must all be for the drill.
+    // Only the first change's signer line is shown. If that one is for a restore drill, all others must be too.
     if (isOfDrill(first.message.body))
       for (const { message } of prepared) refuseProductionChange(message.body)
     output.note(...sheet(output.remarkStyle), '', ...signatoryLines(first.message.body, name), '')

@@ -235,7 +235,7 @@ export function snapshotJson(snapshot: ClusterSnapshot): object {
 }
 
 interface Counts {
-  /** Committed log entries, including Ticks. */
+  /** Committed log entries, including those that only advance the cluster's clock. */
   readonly entries: number
   /** All changes ever proposed. */
   readonly changes: number

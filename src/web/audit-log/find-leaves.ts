@@ -1,6 +1,6 @@
 /**
- * Finds leaves of the certified tree, newest first, and verifies each against the root. The browser searches whole
- * verified bundles itself, because a node that did the search could omit leaves.
+ * Finds leaves of the cosigned tree, newest first, and verifies each against the root. The browser searches whole
+ * bundles (the leaves of one tile) itself, because a node that did the search could omit leaves.
  */
 import {
   concatenated,

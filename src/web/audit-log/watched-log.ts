@@ -132,7 +132,7 @@ async function checkOnce(): Promise<void> {
   log.set({ ...stored, check: answer, seenBeforeMs: isFirst ? null : (before.seen?.atMs ?? null) })
 }
 
-/** Null removes the trust policy. */
+/** Stores the file that the user trusts (a genesis or a trust policy) in this browser. Null removes it. */
 export function pin(pinned: Pinned | null): Promise<void> {
   return change({ ...readStored(), pinned })
 }

@@ -55,7 +55,7 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
   useEffect(() => dialog.current?.showModal(), [])
   const now =
     read !== null && read.change.updatedIndex >= latest.change.updatedIndex ? read : latest
-  // The user's own signature updates the change too.
+  // Ignore updates while sending, because the user's own signature causes one.
   const moves = isSending ? [] : movedSince(shown, now, action, momentText)
   const predicted = useRef(consequenceOf(action, shown, signer.person, momentText))
   const first = useRef(predicted.current.effect)

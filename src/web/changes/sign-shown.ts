@@ -63,7 +63,7 @@ export async function signShown(signing: Signing, node: NodeCalls = thisNode): P
   const { nextSeq } = now.value.change
   const sent = await submit(signing, nextSeq, node)
   if (sent.kind === 'ready') return { kind: 'signed', result: sent.value }
-  // If the change moved between the two calls, that explains more than the refusal.
+  // If the change was modified between the two calls, report that: it explains more than the refusal.
   const after = await readNow(signing, node)
   return after.kind === 'ready' && isMoved(signing, after.value)
     ? { kind: 'moved', now: after.value }

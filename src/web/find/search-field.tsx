@@ -21,7 +21,7 @@ export function SearchField({
   const input = useRef<HTMLInputElement>(null)
   const written = useRef<string | null>(null)
   const timer = useRef(0)
-  // A later effect would show an empty field for a frame, and overwrite what is typed in it.
+  // A layout effect, because `useEffect` would show an empty field for a frame, and overwrite what is typed in it.
   useLayoutEffect(() => {
     // Do not copy our own text back from the URL: the user may have typed more since.
     if (input.current !== null && text !== written.current) input.current.value = text

@@ -62,7 +62,7 @@ export function useSteps<S extends Step>(
   }, [path, first])
 
   const shown = useRef<readonly S[]>([])
-  // After a refresh, keep the earlier steps, which are consistent, until the second new one arrives.
+  // After a refresh, keep the old steps until the second new one arrives. Do not mix old and new steps.
   const held = later?.path === path && first && missingAfter([first]) > 0 ? later : undefined
   if (answer.kind !== 'waiting' || path === null)
     shown.current = held?.steps ?? (first ? [first] : [])

@@ -89,7 +89,7 @@ function NewKey({
   )
 }
 
-/** The label of each need: first if the user can meet it, then if only others can. */
+/** Two labels for each thing that a change needs: one if the user can do it, one if only others can. */
 const asks = {
   approval: ['Approve', null],
   activation: ['Activate', 'to be activated'],
