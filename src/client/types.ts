@@ -50,7 +50,7 @@ export interface ConnectOptions {
   readonly plaintext?: boolean
   /** Time for one call, retries included, in ms. Default 10 000. */
   readonly deadlineMs?: number
-  /** Backoff between attempts, in ms; jittered and doubled each time. Default 10 to 1 000. */
+  /** Backoff between attempts, in ms; jittered, and doubled after each round of addresses. Default 10 to 1 000. */
   readonly backoffMs?: { readonly min: number; readonly max: number }
   /** A watch switches to another node after this much silence, in ms. Default 15 000. */
   readonly watchSilenceMs?: number

@@ -28,8 +28,8 @@ export interface ClockVerdict {
 }
 
 /**
- * This is far more than time services and VM pauses cause, and far less than does harm: a follower distrusts the
- * leader's log time from 30 seconds on, tokens live for 5 minutes, and webhook receivers tolerate as much.
+ * The limit is far above the offsets of time services and VM pauses, and far below harmful ones: a follower distrusts
+ * the leader's clock from 30 s on, tokens live for 5 minutes, and webhook receivers tolerate as much.
  */
 export const clockWrongAfterMs = 10_000
 

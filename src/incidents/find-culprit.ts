@@ -108,14 +108,14 @@ function rank(
 export interface CandidateChange {
   readonly changeId: string
   readonly at: number
-  /** The services that read what the change wrote. Empty if none is described. */
+  /** The services that read what the change wrote. Empty if none is known. */
   readonly services: readonly string[]
   /** The signals that can currently trigger its rollback. */
   readonly triggers: readonly string[]
 }
 
 interface SignalContext {
-  /** The signal that raised the alert, and its service. The service is empty if none is described. */
+  /** The signal that raised the alert, and its service. The service is empty if it is not known. */
   readonly signal: { readonly name: string }
   readonly service: string
   /** All signals that this node receives. */
@@ -140,8 +140,8 @@ const togetherMs = 5 * 60_000
 
 /**
  * Rules out changes. A bad change degrades the services that read it and their callers. So a change is ruled out if it
- * does not explain a bad signal, or if its own services are healthy. Where services are not described, a change is
- * assumed to affect the signals that watch it.
+ * does not explain a bad signal, or if its own services are healthy. Where the services are not known, a change is
+ * assumed to affect the signals that can trigger its rollback.
  */
 function evaluateSuspects(
   alert: SignalAlert,
@@ -226,7 +226,7 @@ function vetoOf(
     : `${services.join(' and ')} ${services.length === 1 ? 'is' : 'are'} healthy`
 }
 
-/** Rules out a change that took effect after the second bad sample of any signal. A single bad sample may be chance. */
+/** Rules out a change that took effect after two bad samples, counted across signals. One may be chance. */
 function vetoByTime(
   change: CandidateChange,
   bad: readonly BadSignal[],
@@ -240,7 +240,7 @@ function vetoByTime(
   return change.at > second ? 'the symptom began before it' : undefined
 }
 
-/** Rules out a change that has a healthy signal, if another change is watched by all of its bad signals and by more. */
+/** Rules out a change with a healthy trigger signal, if another change has all of its bad triggers and more. */
 function vetoByBetterFit(
   change: CandidateChange,
   others: readonly CandidateChange[],

@@ -38,7 +38,7 @@ export interface SignalAlert {
 
 /**
  * Returns null if the signal is healthy, or if only one of several reporting sources shows the symptom. The state
- * machine requires two sources across all nodes, and a premature statement cannot be repeated immediately.
+ * machine requires two sources across all nodes, and a detector that reports too early cannot report again at once.
  */
 export function alertOf(sources: readonly WatchedSource[]): SignalAlert | null {
   const reporting = sources.filter(({ isHeard }) => isHeard)
@@ -103,7 +103,7 @@ export interface HealthProblem {
 
 export interface SignalState {
   readonly name: string
-  /** The service that the signal measures. Empty if none is described. */
+  /** The service that the signal measures. Empty if it is not known. */
   readonly service: string
   /** Null while the signal is healthy. */
   readonly problem: HealthProblem | null

@@ -1,7 +1,7 @@
 /**
- * Tests whether a signal is worse in the units that have a change than in the others. Units always differ, and all of
- * them move with the load. So the test takes the gap between the two groups in each interval, and compares it with the
- * gap between the same units before the change.
+ * Tests whether a signal is worse in the units (processes or hosts) that have a change than in the others. Units always
+ * differ, and all move with the load. So the test takes the gap between the two groups in each interval, and compares
+ * it with the gap between the same units before the change.
  */
 import {
   isUnusual,

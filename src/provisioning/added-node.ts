@@ -87,7 +87,7 @@ export async function addedNode(request: AddedNodeRequest): Promise<GenesisNode>
   return document
 }
 
-/** Writes the enrolment for a node that made its own keys, and returns the node's document. */
+/** Writes the enrolment file (genesis, CA, certificate) for a node that made its own keys. Returns its document. */
 export async function enrolledNode(
   request: Omit<AddedNodeRequest, 'place' | 'folder' | 'listen' | 'nowMs'>,
   handed: NodeRequest,

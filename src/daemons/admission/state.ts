@@ -27,7 +27,7 @@ export interface AdmissionState {
   readonly state: PolicyState
   readonly nowMs: number
   readonly ageMs: number
-  /** This process has waited in vain for a newer checkpoint, so no restart or wrong clock explains the age. */
+  /** True if this process has long waited for a newer checkpoint. No restart or wrong clock then explains the age. */
   readonly isCutOff: boolean
   approvalOf(key: DeploymentKey): Approval
 }
@@ -102,7 +102,7 @@ export class CopyReader {
     return found.kind === 'approved' ? { kind: 'approved', changeId: entry?.changeId ?? '' } : found
   }
 
-  /** The copy keeps values from before a path was restricted but gets no later revocation, so they must not be used. */
+  /** The copy keeps values from before a path was restricted, but misses later revocations. Do not use them. */
   #mayRead(path: Path): boolean {
     const { copy, reader } = this.#sources
     this.#isOpen ??= pathsOpenTo(copy.replica.view, reader)

@@ -26,7 +26,7 @@ export interface CopyOptions {
   readonly genesis: Uint8Array
   /** A trust policy, which replaces the nodes in genesis as the trusted signers. */
   readonly policy?: Uint8Array
-  /** Names of restores to accept even if the copy does not know their signers' keys as current. */
+  /** Names of cluster restores to accept even if they are not signed by keys that the copy knows as current. */
   readonly restores?: readonly string[]
   readonly level: ProvenLevel
   /** The data directory. It is created if it is missing. */

@@ -1,4 +1,4 @@
-/** A copy accepts two restores without an operator naming them: its own, and a later one signed by current keys. */
+/** Restores of the cluster that a copy accepts unnamed: the one it holds, and a later one signed by current keys. */
 import {
   beginningOf,
   checkRecovery,
@@ -65,7 +65,7 @@ export function isSignedByCurrentKeys(
   { genesis, clusterId }: { readonly genesis: Genesis; readonly clusterId: string },
   { signed, body }: RestoreDocument,
 ): boolean {
-  // A document that does not mention the old cluster comes from a build that did not mark drills, so it could be one.
+  // A document without a statement on the old cluster comes from an older build, and could be an unmarked drill.
   if (readOldCluster(body.reason).old === null) return false
   if (body.index <= beginningOf(view.revision)) return false
   const governed = governedIn(view)

@@ -22,7 +22,7 @@ export interface Certified {
   readonly tree: SizedTree
   /** The checkpoint as a signed note. */
   readonly text: string
-  /** The time at which each cosigner signed this tree as its largest, in seconds. */
+  /** When each cosigner signed this tree as the largest that it knew, in seconds. */
   readonly seenAt: ReadonlyMap<string, number>
 }
 
@@ -51,8 +51,8 @@ export class KnownLog {
 
   /**
    * Adds a checkpoint. `isKept` means that an activation's receipt uses this tree, so it may be an old one. Throws
-   * LOG_CONTRADICTED if the tree has a different history or its cosigners have gone back, and UNPROVEN if no upstream
-   * supplies a proof.
+   * LOG_CONTRADICTED if the tree has a different history or its cosigners had signed a larger one before, and UNPROVEN
+   * if no upstream supplies a proof.
    */
   async take(seen: Certified, isKept: boolean, proofs: Proofs): Promise<TreeChange> {
     const tip = this.#tip

@@ -7,7 +7,7 @@ export const answerMs = 5_000
 /** Idle nodes cosign a checkpoint every 90 s. If the view is older than this, the edge tries another upstream. */
 export const staleMs = 150_000
 
-/** A copy that refuses all answers for this long per upstream (counting at most three) is not ready. */
+/** A copy becomes unready after refusing all answers for this long, times the upstreams (at most three). */
 export const refusedForMs = 5_000
 /** A refusal is forgotten after this long without another one. The upstream then counts as down. */
 export const refusalKeptMs = 30_000

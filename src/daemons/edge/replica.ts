@@ -107,7 +107,7 @@ export class Replica {
   #next: Confirmed | null = null
   /** The revision up to which the upstream says it has sent everything. */
   #sentUpTo = 0
-  /** Accepted steps of the log that are not on disk yet, for example because their activation was refused. */
+  /** Accepted tree sizes and their proofs that are not on disk yet, as when their activation was refused. */
   #unwritten: EdgeRecord[] = []
   #last: Promise<unknown> = Promise.resolve()
 
@@ -353,7 +353,9 @@ async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   return before
 }
 
-/** Returns the name of the stored copy's restore. The copy of a drill is deleted unless the operator names it. */
+/**
+ * Returns the name of the stored copy's restore. A copy of a drill (practice restore) is deleted unless it is named.
+ */
 async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
   const key = keys.receipt(restoreProofId)
   const own = await store.get(key)

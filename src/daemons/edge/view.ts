@@ -23,7 +23,7 @@ export interface Restored {
 }
 
 export class View {
-  /** Replaced by a restore, which may change every path. */
+  /** The recently written paths. A restore replaces this object, because it may change every path. */
   touches = new Touches()
   readonly #entries = new Map<Path, EntryView>()
   /** The revision of each path's last write, including deletions. */

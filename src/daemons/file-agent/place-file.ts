@@ -26,7 +26,7 @@ export async function placeFile(file: string, content: Uint8Array, mode?: number
 
 /**
  * Errors that allow overwriting in place: a mount point, another file system, a folder or file of another user, or a
- * folder with the draft's name. A full disk may have no room for a second file but enough to overwrite this one.
+ * folder named like the temporary file. A full disk may lack room for a second file but not for overwriting this one.
  */
 const cannotReplace: ReadonlySet<string> = new Set([
   ...['EBUSY', 'EXDEV', 'EACCES', 'EPERM', 'EROFS', 'EISDIR', 'ERR_FS_EISDIR', 'ENOSPC', 'EDQUOT'],

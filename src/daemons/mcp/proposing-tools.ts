@@ -242,7 +242,7 @@ function requestOf(
   }
 }
 
-/** The `tool` field of a provenance has room for 200 bytes. */
+/** Characters kept of the caller's name, so that the `tool` field of a provenance fits its 200 bytes. */
 const callerMax = 40
 
 /** The person of kind `agent` in whose name a model proposes. */

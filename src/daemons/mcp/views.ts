@@ -68,7 +68,7 @@ export function diffOf(diff: readonly ShownDiff[]): readonly Json[] {
   }))
 }
 
-/** For a closed change, the current value is not the value before it. */
+/** Drops `before`: it is the current value, which for a closed change is not the value that preceded it. */
 function withoutBefore({ before: _now, ...written }: DiffView): DiffView {
   return written
 }

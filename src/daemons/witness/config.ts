@@ -14,7 +14,7 @@ import { logsMax } from './limits.js'
 export interface WitnessConfig {
   /** The name of the witness's cosigning key. */
   readonly name: string
-  /** An absolute path, like `data`. */
+  /** `keyFile` and `data` are absolute paths. */
   readonly keyFile: string
   readonly data: string
   /** `host:port`. Port 0 picks a free port. */

@@ -2,7 +2,7 @@ import { readFile, stat } from 'node:fs/promises'
 import { decodeText, jsonBytes } from '../../base/text.js'
 import { badInput, readFailure } from '../../base/failures.js'
 
-/** A change has at most 1 MiB including its detached parts, so no larger file is useful. */
+/** A change has at most 1 MiB with all its values, so no larger file is useful. */
 export const documentBytesMax = 1024 * 1024
 
 /** The deepest nesting of a signed value (canonical JSON). */

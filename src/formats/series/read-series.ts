@@ -152,7 +152,7 @@ function refuseMixed(
   )
 }
 
-/** Most files are sorted, which answers the question without building a set of all times. */
+/** Reports whether a time occurs twice. Strictly ordered times, the usual case, need no set to find out. */
 function hasRepeated(times: readonly number[]): boolean {
   const isOrdered = [1, -1].some((way) =>
     times.every((at, row) => row === 0 || way * (at - (times[row - 1] ?? at)) > 0),

@@ -100,7 +100,7 @@ function decimalOf(
   if (open === undefined) return usual ?? '.'
   const { sign, row } = open
   if (sign === usual) return sign
-  // Fixed decimals would appear in every cell, and trimmed ones never end in zero, so this separates thousands.
+  // Fixed decimals would be in every cell, and trimmed ones never end in 0, so this is a thousands separator.
   if (hasPlain && endsWithZero) return sign === ',' ? '.' : ','
   const cell = cells[row] ?? ''
   throw badInput(

@@ -14,7 +14,7 @@ type Scalar = string | number | boolean | null
 /** An unquoted scalar. */
 export class Plain {
   readonly text: string
-  /** The value by that rule, used when nothing else is known. */
+  /** The value by the shared rule above, used when the path's active value does not decide the type. */
   readonly value: Scalar
   /**
    * The value by the file format's own rules. Documents use it, because their fields expect numbers however written.
@@ -71,7 +71,9 @@ export function valueAt(path: string, written: RawValue, inEffect?: Json): Json 
   return path.startsWith('/sys/') ? inFormat(written) : valueFor(written, inEffect)
 }
 
-/** An active string stays a string. An active number implies nothing: 1.10 after 1.9 is a version. */
+/**
+ * If the active value is a string, so is the new one. An active number implies nothing: 1.10 after 1.9 is a version.
+ */
 function valueFor(written: RawValue, inEffect?: Json): Json {
   if (written instanceof Plain) {
     if (written.value === null) return null

@@ -131,7 +131,7 @@ function unquoted(rest: string, end: number): EnvValue {
     : { text, isQuoted: false, rest: comment === -1 ? '' : rest.slice(comment), end }
 }
 
-/** A single ' is an apostrophe, not a quote. */
+/** An unpaired ' is an apostrophe, not a quote. */
 const innerQuotes = /"[^"]*(?:"|$)|'[^']*'|`[^`]*`/g
 
 const wholeQuoted = (text: string): string =>

@@ -37,7 +37,7 @@ interface Rarity {
 }
 
 const rare: Rarity = { alerted: 0.05, others: 0.05 }
-/** A less rare symptom needs clearer evidence of its origin. */
+/** The fallback if no rare symptom is found: a more common one, which needs clearer evidence of its origin. */
 const ordinary: Rarity = { alerted: 0.2, others: 0.02 }
 
 /**

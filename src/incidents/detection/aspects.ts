@@ -50,7 +50,7 @@ export class SampleWindow {
     this.#missing = missing
   }
 
-  /** The level of the samples so far. Undefined while there are too few. */
+  /** The level: the trimmed mean of the latest samples. Undefined while there are too few. */
   get level(): number | undefined {
     return this.#levels.at(-1)
   }
