@@ -1,7 +1,7 @@
 /**
- * The checks on opening a Raft store: its identity, the guard file, every entry after the anchor, and the log's end
- * against the hard state and the guard. Any failure is damage. Nothing is truncated, because once records are gone,
- * corruption in the middle looks the same as a torn tail.
+ * The checks on opening a Raft store: its identity, the guard file (a second copy of term, vote and log end), and every
+ * entry after the anchor (the last compacted index). Any failure is damage. Nothing is truncated, because once records
+ * are gone, corruption in the middle looks the same as a torn tail.
  */
 import { CountersignError } from '../base/errors.js'
 import type { Entry } from '../raft/index.js'

@@ -24,14 +24,12 @@ export interface SoundEntry {
   readonly chain: Buffer
 }
 
-/** The intact parts of a damaged log, and the end that a repair has to reach. */
+/** The intact parts of a damaged log, and the log end that a repair has to restore. */
 export interface LogRemains {
   /** Null if the anchor is lost. */
   readonly anchor: Anchor | null
   readonly entries: ReadonlyMap<number, SoundEntry>
-  /**
-   * The last end of the log that this node may have acknowledged, from the guard or from a newer, intact hard state.
-   */
+  /** The last log end that this node may have acknowledged, from the guard file or a newer, intact hard state. */
   readonly end: ChainPoint
   /** A lower bound on this node's commit index. Entries up to it are the same on all nodes. */
   readonly commit: number
@@ -64,7 +62,7 @@ export function soundEntry(report: DamageReport, index: LogIndex): Entry | null 
   return isSound ? (report.remains.entries.get(index)?.entry ?? null) : null
 }
 
-/** A damaged node does not answer `never`, because it may have lost that entry. */
+/** Tells a peer whether this node holds an entry. It never denies it, because the entry may have been lost. */
 export function holdingWithDamage(
   report: DamageReport,
   index: LogIndex,

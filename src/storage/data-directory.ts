@@ -1,4 +1,4 @@
-/** A node never creates its own data directory, because it would then forget its votes after a loss. */
+/** Creates data directories. A node never does so itself: after losing one, it would forget its votes. */
 import { mkdir, mkdtemp, open, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { uptime } from 'node:os'
 import { basename, dirname, join } from 'node:path'
@@ -269,7 +269,7 @@ const uptimes = () => ({
 
 /** Returns Linux's boot id. On other systems it returns null, and no anchor is stored. */
 export async function bootId({ uptimeMs, awakeMs } = uptimes()): Promise<string | null> {
-  // A container with its own uptime restarts it within one boot, which would invalidate the anchor.
+  // In a container with its own uptime, that uptime restarts within one boot, which invalidates the anchor.
   if (uptimeMs + uptimeToleranceMs < awakeMs) return null
   const text = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => '')
   return text.trim() || null

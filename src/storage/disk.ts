@@ -62,7 +62,7 @@ function iterateWithoutSnapshots(db: BinaryLevel): void {
 /** Passing this many operations to LevelDB takes about 10 ms. */
 export const operationsAtOnce = 4096
 
-/** This bypasses `turns`, because a log write must not wait behind readers. */
+/** Yields without the shared budget of base/turns.ts, because a log write must not wait behind readers. */
 export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** Builds a large batch over several turns. It is still one atomic write, as when a snapshot replaces a long log. */

@@ -1,8 +1,8 @@
 /**
  * `state/DOUBTS` is one byte that tells a starting node how thoroughly to check the state store. It counts the starts
- * that deferred the check of the tables to a scrub which then never finished. Some damage crashes the process inside
- * LevelDB, which looks like a kill. After a few such starts, the node checks the tables first and so ends the crash
- * loop.
+ * that left the LevelDB tables to a background check (the scrub) which never finished. Some damage crashes the process
+ * inside LevelDB, which looks like a kill. After a few such starts, the node checks the tables first and so ends the
+ * crash loop.
  */
 import { join } from 'node:path'
 import { readWhole, type Files, type OpenFile } from './files.js'

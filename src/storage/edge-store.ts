@@ -1,6 +1,6 @@
 /**
- * The persistent store of an edge: records by key in LevelDB. Related records are written in one synced batch. Each
- * record has a checksum over its key and content, because corrupt data would otherwise be served as verified.
+ * The persistent store of an edge cache: records by key in LevelDB. Related records are written in one synced batch.
+ * Each has a checksum over key and content, or corrupt data would be served as verified.
  */
 import { CountersignError } from '../base/errors.js'
 import { crc32c } from './crc32c.js'

@@ -16,7 +16,7 @@ export function damaged(
   )
 }
 
-/** No other node knows this node's vote, so a lost guard cannot be repaired. */
+/** The guard file holds this node's vote. No other node knows that, so its loss cannot be repaired. */
 export function guardLost(
   file: string,
   problem: string,

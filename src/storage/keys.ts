@@ -87,7 +87,7 @@ export function entryIndexOf(key: Uint8Array): number | null {
   return indexIn(entryPrefix, key)
 }
 
-/** The key of the listing for the frame at this position in the page files. */
+/** The key of the LevelDB record that lists the pages of the frame at this position (page-files.ts). */
 export function listingKey(position: number): Buffer {
   return indexKey(listingPrefix, position)
 }
@@ -126,7 +126,7 @@ export function derivedKey(key: string): Buffer {
   return Buffer.from(`d${key}`, 'latin1')
 }
 
-/** The derived key of the root record, through which all others are found. */
+/** The key of the root page, through which all other derived records are found. */
 export const headKey = '~head'
 const pageKey = /^~(map\/)?page\/([0-9a-f]{0,11})$/
 

@@ -54,13 +54,13 @@ import {
   type VerifiableState,
 } from './state-store.js'
 
-/** A state store or snapshot up to this size is checked at startup. A larger one is left to the scrub. */
+/** A state store or snapshot up to this size is checked at startup, a larger one later in the background. */
 export const checkedAtStartBytes = 4 * 1024 * 1024
 
 export interface StateStoreSizes {
   /** If the tables are larger than this in total, checking them is left to the scrub. */
   readonly checkedBytesMax: number
-  /** The store becomes large after this many bytes of records, or at once if it was too big to check. */
+  /** Page files are used after this many bytes of records, or at once if the store was too big to check. */
   readonly smallBytesMax: number
   readonly pageFileBytes: number
 }

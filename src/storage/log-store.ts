@@ -8,7 +8,7 @@ export interface LogBatch {
    * provides the anchor and its chain value.
    */
   readonly install: SnapshotMeta | null
-  /** If set, entries up to this index are removed as the last step, and it becomes the anchor. */
+  /** If set, entries up to this index are removed as the last step. It becomes the anchor, the log's new base. */
   readonly purgeTo: LogIndex | null
   /** Null if unchanged. */
   readonly hardState: HardState | null
@@ -38,7 +38,7 @@ export interface LogStore {
    * After a rejection, every later call rejects too.
    */
   write(batch: LogBatch): Promise<void>
-  /** Returns the hex chain value at a durable index from the anchor on, or null for any other index. */
+  /** Returns the log's hash chain value (hex) at a durable index from the anchor on, or null for any other. */
   chainAt(index: LogIndex): Promise<string | null>
   /**
    * Synchronously reads a durable entry after the anchor and checks its digest. Throws STORE_DAMAGED or NODE_STOPPING.

@@ -1,4 +1,4 @@
-/** Opens and checks a node's data directory. Checks whose cost grows with history are left to the scrub. */
+/** Opens and checks a node's data directory. Checks that grow with history run later, in the background. */
 import { join } from 'node:path'
 import { CountersignError } from '../base/errors.js'
 import type { LogIndex, Term } from '../raft/index.js'
@@ -189,8 +189,8 @@ async function examineAll(
     }
     const { hardState, anchor, entries } = checked.log
     const { snapshots } = opened
-    // The last batch has no guard record. It was never acknowledged, but from now on the node may acknowledge it
-    // without another write, so the guard must record it first.
+    // After a crash, the last batch may lack its guard record. It was never acknowledged, but now the node may
+    // acknowledge it without another write, so the guard must record it first.
     if (hardState.generation > newest.generation) await guard.write({ ...newest, ...hardState })
     const signedTrees = await openSignedTrees(directory, disk.files)
     const stateStore = await openLevelStateStore(join(directory, dataFiles.state), disk)

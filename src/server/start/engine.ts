@@ -127,7 +127,7 @@ export async function startEngine(
   return { node, machine, tracing }
 }
 
-/** Keeps the feature level current in the data directory, so that an older build does not open the stores. */
+/** Records the cluster's feature level in the data directory, so that an older build refuses the stores. */
 function keepFeatureLevel(
   { config, log }: NodeParts,
   node: ClusterNode,
@@ -215,7 +215,7 @@ async function startTracingOf(
   return tracing
 }
 
-/** Stores the clock's anchor for this boot. Nothing is stored on a system without a boot id. */
+/** Stores a wall time with the uptime at which it was read. Nothing is stored on a system without a boot id. */
 async function clockMemoryIn(directory: string): Promise<ClockAnchorStore> {
   const boot = await bootId()
   return {

@@ -128,5 +128,5 @@ function connectionsThatFit(log: Logger): ConnectionsMax {
   return { client, status: statusOf(client) }
 }
 
-/** The connections of the status port, which serves probes, scrapers and pages. */
+/** Returns the connection limit of the status port, given that of the client port. */
 const statusOf = (client: number): number => Math.max(8, Math.floor(client / 8))

@@ -22,7 +22,7 @@ import {
 } from '../../storage/index.js'
 import { identityOf, peersOf, type NodeParts } from './parts.js'
 
-/** Throws on problems that no other node can repair. */
+/** Opens and checks this node's stores. Throws on problems that no other node can repair. */
 export async function examineOwnStores(parts: NodeParts): Promise<ExaminedStores> {
   const { config, log, disk } = parts
   requireKnownLevel(await notedFeatureLevel(config.dataDirectory))
@@ -41,7 +41,7 @@ const examine = (parts: NodeParts): Promise<ExaminedStores> =>
     disk: parts.disk,
   })
 
-/** Waits for the other nodes without a time limit. Throws CANCELLED if `stop` is aborted. */
+/** Repairs damaged stores from the other nodes, without a time limit. Throws CANCELLED if `stop` is aborted. */
 export async function repairUntilSound(
   parts: NodeParts,
   first: ExaminedStores,

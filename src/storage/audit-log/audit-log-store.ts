@@ -16,7 +16,7 @@ import { invariant } from '../../base/invariant.js'
 export interface AuditLeaf {
   /** At most 65,535 bytes. */
   readonly bytes: Uint8Array
-  /** The detached parts of the command that created the leaf. Each is looked up by its digest. */
+  /** The detached parts (data named only by digest) of the command that created the leaf. */
   readonly parts: readonly Uint8Array[]
 }
 
@@ -59,7 +59,7 @@ export interface AuditLogStore {
   /** Like `continueAt`, for the state of a snapshot. Missing leaves before it become a gap. */
   startAt(snapshot: TreePoint): Promise<void>
 
-  /** Moves the damaged files aside until the next damage. After the next `startAt`, the whole log is a gap. */
+  /** Moves damaged files aside, replacing any from before. After the next `startAt`, the whole log is a gap. */
   setAside(): Promise<void>
 
   /** Appends leaves. Calls must not overlap. Once it resolves, the leaves survive a killed process. */
@@ -72,7 +72,7 @@ export interface AuditLogStore {
    * gap does not begin at `from`. Throws TILES_DAMAGED if the leaves before the gap do not lead to that frontier.
    */
   fill(from: number, leaves: readonly AuditLeaf[]): Promise<void>
-  /** Like `fill`, for a removed bundle. It stores the leaf hashes, and the leaves in `kept` that receipts need. */
+  /** Like `fill`, for leaves whose content has expired. It stores their hashes, and the leaves in `kept`. */
   fillHashes(
     from: number,
     hashes: readonly Uint8Array[],
@@ -80,8 +80,8 @@ export interface AuditLogStore {
   ): Promise<void>
 
   /**
-   * Removes the durable entry bundles that are entirely below `size` and do not overlap `kept`. `entry` still returns
-   * the leaves that receipts need. The next call finishes a removal that a crash interrupted.
+   * Removes the durable bundles (files of 256 leaves) that are entirely below `size` and outside `kept`. `entry` still
+   * returns leaves that receipts need. The next call finishes an interrupted removal.
    */
   removeEntries(size: number, kept: readonly LeafRange[]): Promise<void>
 

@@ -19,9 +19,7 @@ import type { LeafRange } from './audit-log-store.js'
 
 const width = BigInt(tileWidthMax)
 
-/**
- * In all methods, `base` is the tree on which the pending leaves build. If it is larger than the tiles, there is a gap.
- */
+/** `base` is always the tree before the leaves in memory. If the tiles end earlier, leaves are missing (a gap). */
 export class CoveredTiles {
   readonly #directory: string
   readonly #files: Files
@@ -57,7 +55,7 @@ export class CoveredTiles {
     return this.#entriesFrom
   }
 
-  /** A reader without a cache, for loading, checking and repairing what is on the disk. */
+  /** A reader that bypasses the shared cache, for loading, checking and repairing what is on the disk. */
   get stored(): StoredTiles {
     return this.#storedWith(new HashCache())
   }

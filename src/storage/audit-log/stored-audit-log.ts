@@ -36,7 +36,7 @@ import {
  * so on a busy cluster flushing every bundle would cost more than the leaves themselves.
  */
 const flushThreshold = 4096
-/** Pending leaves are flushed after one to two idle periods, so that a flush does not delay a change's steps. */
+/** Pending leaves are flushed after one to two idle periods, so that a flush does not delay commands. */
 const idleMs = 1500
 
 const partPath = /^parts\/([0-9a-f]{64})$/
@@ -157,7 +157,7 @@ export class StoredAuditLog implements AuditLogStore {
   ): Promise<void> {
     await this.#fill(from, async (most) => {
       const { parts } = this.#options
-      // The rest of this bundle arrives as hashes, which drops its stored entries. Save those that receipts need.
+      // The rest of this bundle comes as hashes only, so the bundle file is dropped. Save leaves that receipts need.
       if (from % tileWidthMax > 0) await this.#keepLeavesOf(Math.floor(from / tileWidthMax))
       await parts.put(partsOf(kept))
       await keepLeaves(
@@ -275,7 +275,7 @@ export class StoredAuditLog implements AuditLogStore {
       this.#requireSame(await this.#tiles.frontierAt(target.size), target)
       return this.#place(target, [])
     }
-    // Pending leaves must continue the tiles or start where a gap ends. Other runs have lost their predecessors.
+    // Pending leaves must continue the tiles or start where a gap ends. Any others are unusable.
     const first = gap === null || size >= gap.size ? frontier : gap
     const leaves = leavesBetween({ first, target }, runs, this.#requireSame)
     return leaves === null ? 'behind' : this.#place(first, leaves)
