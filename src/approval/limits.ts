@@ -2,7 +2,7 @@
 export const limits = {
   /** One signed body. In base64 it fits a log leaf of at most 65,535 bytes (C2SP tlog-tiles). */
   bodyBytesMax: 40 * 1024,
-  /** One command with its detached parts. */
+  /** One command with its detached parts (values and comments that the signed body names only by digest). */
   commandBytesMax: 1024 * 1024,
   genesisBytesMax: 1024 * 1024,
   opsMax: 256,
@@ -92,7 +92,7 @@ export const limits = {
   signalQueryBytesMax: 500,
   signalLabelBytesMax: 64,
   unitBytesMax: 200,
-  /** Exporters are not scraped faster than the minimum, and a bake could not use the maximum. */
+  /** Exporters are not scraped faster than the minimum. Beyond the maximum, a bake time gets too few samples. */
   signalIntervalMsMin: 1000,
   signalIntervalMsMax: 60 * 60 * 1000,
   /** A threshold, in thousandths of the unit. A terabyte fits. */
@@ -104,7 +104,7 @@ export const limits = {
   /** A voter that was silent for less time may just be restarting. */
   autopilotAfterMsMin: 60 * 1000,
   isolationReasonBytesMax: 500,
-  /** Each of `people` and `carry` in the document of another cluster. */
+  /** Entries of `people` (and below, of `carry`) in the document of another cluster. */
   federatedPeopleMax: 64,
   federatedPrefixesMax: 32,
   ruleOriginsMax: 8,

@@ -1,4 +1,4 @@
-/** The signed document, of type `recover`, that starts a new epoch from a given state and with new nodes. */
+/** A signed `recover` document restores a cluster. It starts a new epoch (log) from a given state, with new nodes. */
 import { refusal, type Refusal } from '../base/errors.js'
 import {
   decodeCanonical,
@@ -25,7 +25,7 @@ export interface RecoverBody {
   readonly clusterId: Hex32
   /** 1 for the first restore. */
   readonly epoch: number
-  /** The audit log that ends, and the tree in it that the restore continues from. */
+  /** The name of the audit log that ends, and the size and root of the Merkle tree that the restore continues from. */
   readonly origin: string
   readonly size: number
   readonly root: Hex32
@@ -212,8 +212,8 @@ export function beginningAfter(revision: Revision): Revision {
 const drillsApart = 1000 * revisionsApart
 
 /**
- * A drill starts at an index that no real restore reaches. Each proposal asserts its epoch's index, so one signed in a
- * drill is stale in production, even after a later restore from the same backup.
+ * A drill (a rehearsed restore) starts at an index that no real restore reaches. Each proposal asserts its epoch's
+ * index, so one signed in a drill is stale in production, even after a later restore from the same backup.
  */
 export function beginningFor(body: Pick<RecoverBody, 'revision' | 'reason'>): Revision {
   return beginningAfter(body.revision) + (isDrill(body) ? drillsApart : 0)
@@ -258,7 +258,7 @@ export function readOldCluster(text: string): {
   readonly reason: string
   readonly old: OldCluster | null
 } {
-  // These words anywhere in the reason make a signer think that it is a drill, so it counts as one.
+  // This text anywhere in the reason would make a signer think that the restore is a drill, so it counts as one.
   if (text.includes(statements.lives.trim())) {
     return { reason: text.replace(statements.lives, ''), old: 'lives' }
   }

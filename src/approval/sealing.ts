@@ -1,7 +1,7 @@
 /**
- * Checks a sealed value against its key reference. Without the private key, an age stanza reveals neither its recipient
- * nor the content. So this checks only the number of recipients, the path that the value was sealed for, and that each
- * service still has the same recipient. The service verifies the rest when it decrypts.
+ * Checks a sealed (age-encrypted) value against its key reference. Without the private key, the file reveals neither
+ * its recipients nor the content. So this checks only the number of recipients, the path that the value was sealed for,
+ * and that each service still has the same recipient (public key). The service verifies the rest when it decrypts.
  */
 import { refusal, type Refusal } from '../base/errors.js'
 import { approvalText } from '../base/refusals/approval-texts.js'
@@ -121,7 +121,7 @@ export function isRecipient(text: string): boolean {
   return (last & 0b1111) === 0 && checksum([...expandedPrefix, ...digits]) === 1
 }
 
-/** Returns the first characters after `age1`, which distinguish a service's recipients. */
+/** Returns the first characters after `age1`, which are enough to notice that a service's key was replaced. */
 export function markOf(recipientText: string): string {
   return recipientText.slice(prefix.length, prefix.length + markLength)
 }

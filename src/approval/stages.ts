@@ -45,8 +45,8 @@ function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
 }
 
 /**
- * Returns a function that says whether a unit has the change. The answer is undefined if a stage selects by a label
- * that the metrics lack, unless another stage has reached the unit.
+ * Returns a function that says whether a unit (a process or host) has the change. The answer is undefined if a stage
+ * selects by a label that the metrics lack, unless another stage has reached the unit.
  */
 export function havingOf(
   stages: readonly Stage[],

@@ -2,7 +2,7 @@
  * Types of signed bodies and their ids; documents/types.ts has the documents. Shapes are exact: optional fields are
  * omitted, unknown fields are refused, and sets are sorted by code units.
  *
- * `Ms` is log time in milliseconds since the Unix epoch. `Revision` is a log index.
+ * `Ms` is log time (the cluster's agreed clock) in milliseconds since the Unix epoch. `Revision` is a log index.
  */
 import type { Json } from '../signing/index.js'
 
@@ -109,8 +109,8 @@ export interface ProposeBody extends Head {
 }
 
 /**
- * Says that the same change took effect in another cluster. A detached part has the proof
- * (docs/operating.md#federation).
+ * Says that the same change took effect in another cluster. The proof is sent beside the body, which has only its
+ * digest (docs/operating.md#federation).
  */
 export interface Origin {
   /** Names the document `/sys/federation/<from>`, which the proposal asserts. */
@@ -197,7 +197,7 @@ export interface DetectBody extends Head {
 
 export type NodeAction = 'isolate' | 'release' | 'replace' | 'review'
 
-/** Also of type `detect`: a detector's report about a node. It names the change that set the autopilot. */
+/** Also of type `detect`: a detector's report about a node. It names the change that wrote the autopilot settings. */
 export interface NodeDetectBody extends Head {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
@@ -214,7 +214,7 @@ export interface NodeDetectBody extends Head {
   readonly caughtUp?: 'yes' | 'no'
   /** For `release` and `review`: whether the previous action helped. */
   readonly outcome?: Outcome
-  /** A time on the detector's clock. */
+  /** When the node's health last changed, on the detector's clock. */
   readonly since: Ms
   readonly scorePpm: number
   readonly evidenceDigest: Hex32
@@ -242,7 +242,7 @@ export interface SamplesBody {
   }[]
 }
 
-/** A time stamp, signed with a node key. It has `node` where other bodies have `person`. */
+/** A node's signed clock reading, from which log time is derived. It has `node` where other bodies have `person`. */
 export interface StampBody {
   readonly v: 1
   readonly clusterId: Hex32

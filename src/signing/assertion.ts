@@ -97,7 +97,7 @@ export function encodeAssertion(assertion: Assertion): Uint8Array {
   return Uint8Array.from([...head, ...authenticatorData, ...clientData])
 }
 
-/** Checks only the format. `why` is a clause about the signature. */
+/** Checks only the format. On failure, `why` is a clause such as "it is too long". */
 export function decodeAssertion(bytes: Uint8Array): Parsed<Assertion> {
   const algorithm = authenticatorAlgorithms[(bytes[0] ?? 0) - 1]
   if (algorithm === undefined || bytes.length < assertionBytesMin) {

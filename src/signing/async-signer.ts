@@ -1,7 +1,7 @@
 import type { KeyDescription } from './assertion.js'
 import type { Signer } from './envelope.js'
 
-/** A {@link Signer}, or a key in another process that signs asynchronously. Pure folders never call one. */
+/** A {@link Signer}, or a key in another process that signs asynchronously. Deterministic code never calls one. */
 export interface AsyncSigner extends Omit<Signer, 'sign'> {
   /** A signature may need a touch or a click from the owner, so callers should avoid unnecessary ones. */
   readonly mayAskOwner?: boolean

@@ -1,6 +1,6 @@
 /**
- * Writes canonical JSON directly as bytes. Every log entry produces several kilobytes of it, in rows and leaves with
- * unsorted keys. Building a string first costs 50% more and creates garbage.
+ * Writes canonical JSON directly as bytes. Every log entry produces several kilobytes of it, in state rows and audit
+ * records with unsorted keys. Building a string first costs 50% more and creates garbage.
  */
 import { CountersignError } from '../base/errors.js'
 import { compareCodeUnits, isWellFormed, type Json, type JsonObject } from './json.js'
@@ -133,7 +133,7 @@ function inOrder(given: readonly string[]): readonly string[] {
     const order = known[i] as Order
     if (isSameList(order.given, given)) return order.sorted
   }
-  // Keys are checked before any value. The audit log may record which of two errors is reported.
+  // Check keys before any value, always in this order: the audit log may record which error came first.
   for (const name of given) checkWellFormed(name)
   const sorted = given.toSorted(compareCodeUnits)
   if (given.join().length <= knownNamesLengthMax) remember(first, { given, sorted })

@@ -290,8 +290,8 @@ function refusedPart(): DecodedDetached {
 const previewType = 'application/vnd.countersign.preview'
 
 /**
- * Returns what to sign for a preview in place of `message`, which is a PAE. A preview is requested before the author
- * has confirmed. With a real signature, a node could submit a message that the author then declines.
+ * Returns what to sign for a preview (a dry run) in place of `message`, which is a PAE. The author has not confirmed
+ * yet, so with a real signature a node could submit a message that the author then declines.
  */
 export function previewBytes(message: Uint8Array): Uint8Array {
   return pae(previewType, message)

@@ -57,7 +57,7 @@ export function activateReady(
       // An earlier activation in this pass may have changed its state.
       const now = context.state.changes.get(change.changeId)
       if (now?.state !== 'APPROVED') continue
-      // A Tick advances log time, so it must not activate a change that sets the time back.
+      // A Tick (the entry that advances log time) must not activate a change that sets the time back.
       if (mode === 'tick' && setsClock(now)) continue
       if (firstObstacle(context, now) !== null) continue
       activate(context, now, mode)
@@ -218,7 +218,7 @@ function recheckOpenChanges(context: ApplyContext, written: WriteScope): void {
   const { state, reader } = context
   const overlapping = state.changeIndex.openOn(written.paths)
   const again = changesGovernance(kindWritten(written)) ? state.changeIndex.open : overlapping
-  // Read everything first: paced work is interrupted by disk reads, and a retry would repeat the checks.
+  // Load all rows first. A disk read interrupts the entry, and its retry would repeat the costly checks.
   for (const changeId of again) {
     const change = state.changes.get(changeId)
     if (change !== undefined) reader.body(change)
@@ -267,8 +267,8 @@ const nodesPrefix = '/sys/nodes/'
 
 /**
  * Updates the rows of the people, keys and nodes whose documents were written. A new key is pending until it
- * acknowledges the log. Its `registeredAt` comes from the next Tick: log time may be stale, and that must not shorten
- * the cool-off.
+ * acknowledges the log. Its `registeredAt` is set when log time next advances: the current value may be stale, and that
+ * must not shorten the cool-off (the wait before a new key's approvals count).
  */
 export function applyGovernanceOps(context: ApplyContext, ops: readonly Op[]): void {
   for (const { path } of ops) {
@@ -320,9 +320,7 @@ function registerKey({ state }: ApplyContext, keyId: Hex32): void {
   state.keys.put(keyId, revoked ? { ...row, revokedAt: state.logTime } : row)
 }
 
-/**
- * Records the origin's index for each path, so that an older change from that cluster is refused whatever its proof.
- */
+/** Records each path's index in the originating cluster, so that an older change from there is always refused. */
 function recordOriginIndex({ state }: ApplyContext, { kind, origin, paths }: ChangeRow): void {
   if (origin === undefined || kind === 'rollback') return
   const { from, index } = origin

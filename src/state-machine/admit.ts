@@ -181,7 +181,7 @@ function readMessage(command: Submit, level: number): ParseResult {
 
 type DecodedMessage = { readonly kind: 'ok'; readonly message: Message } | Refused
 
-/** Checks 1 to 3. A stamp is refused, because only nodes sign stamps. */
+/** Checks 1 to 3. A stamp (a node's signed clock reading) is refused, because people cannot submit one. */
 function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
   const decoded = decodeBody(envelope, level)
   if (decoded.kind === 'refused') return decoded
@@ -209,8 +209,8 @@ function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
 type DecodedParts = { readonly kind: 'ok'; readonly values: ReadonlyMap<Hex32, Json> } | Refused
 
 /**
- * Detached parts are not signed, so they must be exactly those that the body names by digest. A mismatch is noise, so
- * that attaching other parts cannot use up a signed message.
+ * Detached parts (values and comments sent beside the body) are not signed, so they must be exactly those that the body
+ * names by digest. A mismatch is noise, so that attaching other parts cannot use up a signed message.
  */
 function decodeParts(
   message: Message,

@@ -194,7 +194,7 @@ export function oneWayAmong(
   return paths.filter(isOneWay).sort(compareCodeUnits)
 }
 
-/** Limits the one-way globs of the cluster. They are unused before rollbacks exist, and older logs may have more. */
+/** Limits the cluster's one-way globs, but only from the feature level with rollbacks: older logs may have more. */
 function checkOneWay(
   { governance }: Pick<State, 'governance'>,
   documents: readonly GovernedDocument[],

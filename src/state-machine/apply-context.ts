@@ -42,7 +42,7 @@ export interface ApplyContext {
   readonly verify: Verify
   readonly index: Revision
   readonly term: number
-  /** True while a Tick is applied. Log time is current then, so new deadlines start at once. */
+  /** True while a Tick (the entry that advances log time) is applied. New deadlines can then start at once. */
   readonly isTick: boolean
   /** The signer of the command. Undefined before admission and for unsigned commands. */
   signer?: { readonly person: Id; readonly messageDigest: Hex32 }
@@ -262,7 +262,7 @@ function bindingKey({ kind }: ProposeBody, matched: MatchedPolicies, reported?: 
   return name
 }
 
-/** Such a change is checked repeatedly, for activation or for its next stage. */
+/** Reports whether the change is still checked repeatedly, for activation or for its next stage. */
 function isInProgress(change: ChangeRow): boolean {
   return isOpen(change) || isRollingOut(change)
 }

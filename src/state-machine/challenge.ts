@@ -1,7 +1,7 @@
 /**
- * Checks the field `seen` of a message. A passkey signs whatever its page requests, and a node serves that page. So
- * from feature level 11 on, a passkey's approval must name the challenge of the revision, which exists only once the
- * revision is in the log. A modified page therefore cannot collect approvals for a change that is not visible yet.
+ * Checks the field `seen` of a message. A passkey signs whatever its web page requests, and a node serves that page. So
+ * from feature level 11 on, a passkey's approval must name the revision's challenge: a hash that exists only once the
+ * revision is in the log. A modified page thus cannot collect approvals for a change that is not visible yet.
  */
 import { hasFeature, type Seen } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'

@@ -1,6 +1,6 @@
 /**
  * The leader checks a command against its applied state, and every node checks it again at its index in the log. An
- * entry in between can turn a valid command into noise. This file detects when that is possible.
+ * entry in between can make a valid command fail authentication. This file detects when that is possible.
  *
  * Ticks and checkpoints depend on the voters and on the cluster's settings. A message depends only on its key: keys and
  * people are never deleted, and a higher feature level reads every message that a lower one reads.
@@ -16,7 +16,7 @@ export function isBasisOpen(
   command: Command,
 ): boolean {
   if (command.kind === 'submit') {
-    // Of all that decides a signature check, only an authenticator's settings can be edited.
+    // Only passkeys and security keys have settings that a signature check depends on.
     const { keyId } = command.envelope
     if (governance.key(keyId)?.authenticator === undefined) return false
     return changeIndex.openOn([`/sys/keys/${keyId}`]).size > 0

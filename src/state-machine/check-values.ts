@@ -43,7 +43,7 @@ export function checkValues(
   return checkWritten({ state }, written)
 }
 
-/** A change that writes a schema has the existing values validated, not only its own. */
+/** A change that writes a schema also triggers validation of the existing values. */
 export const writesSchemas = (ops: readonly Op[]): boolean => ops.some(({ path }) => isSchema(path))
 
 const noParts: Parts = new Map()

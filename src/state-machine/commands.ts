@@ -11,7 +11,7 @@ export type Command =
       readonly envelope: Envelope
       readonly detached: readonly Uint8Array[]
     }
-  /** Advances log time. It holds the stamps of exactly a majority of the voters. */
+  /** Advances log time, the cluster's agreed clock. It holds signed clock readings of exactly a majority of voters. */
   | { readonly kind: 'tick'; readonly stamps: readonly Envelope[] }
   /** A checkpoint of the audit log as a signed note, cosigned by enough nodes. */
   | { readonly kind: 'checkpoint'; readonly note: Uint8Array }

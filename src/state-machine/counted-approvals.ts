@@ -75,7 +75,7 @@ export function evaluateApprover(
   return whyApprovalFails(context, change, body, context.reader.binding(change))
 }
 
-/** Checks that every rule that opens the paths admits the author. The default is to deny. */
+/** Checks that every rule with `propose` on these paths admits the author. The default is to deny. */
 export function checkAuthor(
   context: ReadContext,
   body: ProposeBody,
@@ -161,7 +161,7 @@ function countingApprovals(
   return counting
 }
 
-/** Does not check that the approval is the person's latest decision (docs/protocol.md#approval-model). */
+/** Returns why an approval does not count, without checking that it is the person's latest decision. */
 export function whyApprovalFails(
   context: ReadContext,
   change: ChangeRow,
@@ -310,7 +310,7 @@ export function becomesCurrent(context: ReadContext, change: ChangeRow, tier: Ti
   return timeout === undefined || context.state.logTime < timeout
 }
 
-/** Returns undefined before the first Tick after the revision. */
+/** Returns when the wait for a risk report ends. Undefined until log time first advances after the revision. */
 export function riskTimeoutOf(
   { constants }: ReadContext,
   { openFrom }: ChangeRow,

@@ -1,4 +1,4 @@
-/** The times at which a Tick is needed. The leader writes none in between, and followers check that it writes these. */
+/** When a Tick (an entry that advances log time) is due. The leader writes only these, and followers check it does. */
 import {
   featureLevelPath,
   kindWritten,

@@ -133,7 +133,7 @@ function checkRejectOrRevoke(
   )
 }
 
-/** Any active person may request the activation. The guard decides. */
+/** Any active person may request the activation. The conditions in guard.ts decide whether it happens. */
 function checkActivation(context: ApplyContext, change: ChangeRow): Refusal | null {
   if (context.reader.body(change).activate !== 'manual') {
     return refusal('TRANSITION_NOT_ALLOWED', machineText.notManual)

@@ -123,7 +123,7 @@ export type MachineEvent =
       readonly changeId: Hex16
       readonly index: Revision
       readonly at: Ms
-      /** Counted from 0, the stage that the activation began. */
+      /** The stage's number. Stage 0 began with the activation. */
       readonly stage: number
       readonly stages: readonly Stage[]
       /** The activation's writes, without the paths that an emergency change has overwritten since. */

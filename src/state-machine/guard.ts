@@ -89,13 +89,13 @@ export function freezesOver(
       isFrozenBy(freeze, { kind: change.kind, paths: [path] }, state.logTime)
     found.push({ freeze: id, path: change.paths.find(covers) ?? '', until: freeze.until })
   }
-  // A stolen key could veto the lifting of a freeze, so no freeze blocks a revocation.
+  // A stolen key could veto the lifting of a freeze, so no freeze blocks a change that only removes rights.
   if (found.length > 0 && isRemoval(state, reader.body(change))) return []
   // The order of the index differs between a running node and a restarted one.
   return found.sort((a, b) => compareCodeUnits(a.freeze, b.freeze))
 }
 
-/** Returns when the overlapping bakes end, or `unknown` if one still waits for its first Tick. */
+/** Returns when the bakes (observation periods) on these paths end, or `unknown` if one has not started yet. */
 export function bakedUntil(context: ReadContext, change: ChangeRow): Ms | 'unknown' | undefined {
   let until: Ms | undefined
   for (const bake of bakesUnder(context, change)) {

@@ -92,7 +92,7 @@ function isOverdue({ state }: ApplyContext, change: ChangeRow): boolean {
   return deadline !== undefined && deadline <= state.logTime
 }
 
-/** Closes the change and its twins if it is vetoed, and reports whether it was. */
+/** If the change is vetoed, closes it and the changes that the veto also covers (veto.ts). Reports whether it was. */
 export function closeIfVetoed(context: ApplyContext, change: ChangeRow): boolean {
   const vetoes = vetoesBy(context, change)
   for (const { change: each, reason } of vetoes) transition(context, each, 'REJECTED', { reason })

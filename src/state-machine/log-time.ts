@@ -1,7 +1,7 @@
 /**
- * Log time (docs/protocol.md#approval-model) is the time that a majority of the voters attests. The new time is the
- * smallest of exactly a majority of signed stamps, so f dishonest nodes of 2f+1 cannot push it past an honest clock. A
- * stamp names the log index at which it was made, so it cannot be saved for later.
+ * Log time (docs/protocol.md#approval-model) advances only with a Tick: an entry with stamps (signed clock readings) of
+ * exactly a majority of the voters. The smallest wins, so f dishonest nodes of 2f+1 cannot push time past an honest
+ * clock. A stamp names the log index at which it was made, so it cannot be saved for later.
  */
 import {
   decodeBody,

@@ -150,7 +150,7 @@ export interface Machine {
   /** Returns the body of a later epoch's restore if enough people known here signed it, or else null. */
   laterEpoch(signed: Json): RecoverBody | null
   retention(): Retention
-  /** Returns the state map's proof for a record key, against `post` of the last leaf. Null without an audit log. */
+  /** Returns a record's Merkle proof against the state root (`post`) in the last leaf. Null without an audit log. */
   proveRecord(key: string): MapProof | null
   /** Recomputes the digest from all records. It must equal the incremental one. */
   recomputeDigest(): Hex32

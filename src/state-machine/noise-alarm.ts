@@ -1,6 +1,6 @@
 /**
- * Noise in the log raises an alarm that lasts until an approved change acknowledges it. That change names a log index
- * instead of a count, because noise has no leaf, so neither a replay of the audit log nor a restore knows the count.
+ * Noise (an unauthenticated command in the Raft log) raises an alarm until an approved change acknowledges it. That
+ * change names a log index, not a count: noise is not in the audit log, so a replay or a restore cannot count it.
  */
 import {
   hasFeature,

@@ -84,7 +84,7 @@ function canBeReplayed(state: State, { body }: Message, result: FirstResult): bo
 
 /**
  * Bounds the kept messages by number instead of age, so that a pipeline that is refused every second cannot fill the
- * state. Each has a leaf, so a replay of the audit log forgets the same ones wherever it starts.
+ * state. Each is in the audit log, so a replay of that log forgets the same ones wherever it starts.
  */
 function forgetOldest({ seen, seenIndex, logTime }: State): void {
   const id = seenIndex.oldestKept(limits.keptMessagesMax)

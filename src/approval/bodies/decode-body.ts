@@ -46,7 +46,7 @@ const aboutRevision = {
   changeId: required(hex16),
   revision: required(integer({ min: 1 })),
   contentDigest: required(hex32),
-  // The maximum leaves room for the next number, which refusals name.
+  // The maximum keeps `seq + 1` a safe integer, because a refusal may name the next expected number.
   seq: required(integer({ max: Number.MAX_SAFE_INTEGER - 1 })),
   commentDigest: optional(hex32),
 }

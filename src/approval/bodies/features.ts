@@ -11,7 +11,7 @@ import type { ChangeKind } from '../types.js'
 
 export const featureLevelPath = '/sys/cluster/featureLevel'
 
-/** The path written when log time is set back. It holds the new time. */
+/** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
 export const featureLevelMax = 11
@@ -40,7 +40,7 @@ export const features = {
   stages: 7,
   /** Detectors report unhealthy nodes, and `/sys/cluster/autopilot` says what follows. */
   healing: 7,
-  /** Signals keep separate samples for each unit. */
+  /** Signals keep separate samples for each unit (a process or host). */
   signalUnits: 7,
   /** A change that reduces monitoring counts as weakening the cluster. */
   guardedMonitoring: 7,
@@ -48,7 +48,7 @@ export const features = {
   epochs: 8,
   /** Changes that carry proof from another cluster. */
   federation: 8,
-  /** Sealed values are checked, and services have recipients. */
+  /** Sealed (encrypted) values are checked, and services have public keys to encrypt them for. */
   sealing: 8,
   /** `/sys/readers/` restricts who may read a path. */
   readers: 8,
@@ -79,7 +79,7 @@ export function requireKnownLevel(level: number): void {
   )
 }
 
-/** The signature forms accepted in proofs. Older levels keep theirs, because refusals are recorded. */
+/** The signature forms accepted in proofs. They stay fixed for old levels, so that replay gives the same refusals. */
 export function signatureFormsAt(level: number): SignatureForms {
   return hasFeature(level, 'authenticators') ? 'any' : 'plain'
 }

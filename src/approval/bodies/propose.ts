@@ -215,7 +215,7 @@ function checkWhole(body: ProposeBody): Refusal | null {
   return checkBase(body) ?? checkRollbackOps(body) ?? checkStages(body) ?? checkOrigin(body)
 }
 
-/** The proposal must assert the federation document behind its proof, so that it goes STALE if that changes. */
+/** A proposal with proof from another cluster must assert that cluster's document, so it goes STALE if that changes. */
 function checkOrigin(body: ProposeBody): Refusal | null {
   const { origin, kind, asserts = [] } = body
   if (origin === undefined) return null

@@ -31,7 +31,7 @@ export interface Autopilot {
   readonly standby: readonly Id[]
   /** How long a voter must be silent before it is replaced. */
   readonly after: Duration
-  /** The detectors that must agree. Any one line is enough. */
+  /** The detectors that must agree, as counts per group. Meeting any one entry is enough. */
   readonly by: readonly Line[]
   /** Actions that are allowed without a record of success in this cluster. */
   readonly safe: readonly LearnedAction[]
@@ -83,7 +83,7 @@ const isolatedNodes: Check = setOf(
 export const autopilotRow: DocumentKind<Autopilot | 'deleted'> = {
   path: autopilotPath,
   change: 'node',
-  // The path was accepted one feature level before any value for it.
+  // This path is known one feature level earlier than any value for it is accepted.
   level: features.automaticRollback,
   check: (level) => (hasFeature(level, 'healing') ? autopilot : notUsedYet),
   mayDelete: true,

@@ -6,7 +6,7 @@ import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
 
 export const auditFromPath = '/sys/cluster/auditFrom'
 
-/** The state machine checks the transitions of these settings, because that needs the log. */
+/** The state machine checks whether a new value of these settings is allowed, because that depends on the log. */
 const setting = {
   change: 'node',
   mayDelete: false,

@@ -88,7 +88,7 @@ export function checkUses(
   if (one.authenticator !== undefined && owner.kind !== 'human') {
     return invalid(within(at, 'algorithm'), `must be ed25519: ${owner.id} is of kind ${owner.kind}`)
   }
-  // A service may propose only changes that another cluster proves.
+  // A service may hold `propose`, but only for changes that carry proof from another cluster.
   const mayBring = owner.kind === 'service' && hasFeature(level, 'federation')
   const wrong = one.uses.find(
     (use) => !usesOf[owner.kind].includes(use) && !(mayBring && use === 'propose'),
@@ -129,8 +129,8 @@ function checkNewKey(one: PersonKey, at: string, input: Succession): Refusal | n
 }
 
 /**
- * One private key has an id per algorithm and origin. Registered twice, it could count as two people or outlive a
- * revocation.
+ * One private key has a different id for each algorithm and web origin. Registered twice, it could count as two people
+ * or outlive a revocation.
  */
 function checkUnused(one: PersonKey, at: string, input: Succession): Refusal | null {
   if (!hasFeature(input, 'authenticators')) return null

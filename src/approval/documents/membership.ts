@@ -116,7 +116,7 @@ function checkAddress(node: GenesisNode, after: Governed): Refusal | null {
   return null
 }
 
-/** Log time needs stamps from a majority, so existing members must form one in case the new voters never start. */
+/** Log time needs clock readings from a majority, so existing members must form one in case new voters never start. */
 function checkVoters({ before, after }: MembershipInput): Refusal | null {
   const voters = [...after.nodes()].filter(({ role }) => role === 'voter')
   const most = limits.votersMax

@@ -108,7 +108,7 @@ export const nodeRow: DocumentKind<GenesisNode | 'deleted'> = {
   mayDelete: true,
   // `checkMembership` checks all nodes of a change together.
   mayFollow: followsAny,
-  // Nodes cannot approve changes. Also, delays run in log time, which may be stopped until dead voters are replaced.
+  // No delay: nodes approve nothing, and delays run in log time, which may stop until dead voters are replaced.
   weakens: neverWeakens,
 }
 
@@ -118,7 +118,7 @@ export function holdsKey(nodes: Iterable<GenesisNode>, publicKey: string): boole
   return false
 }
 
-/** Each membership change's leaf has this digest, so a verifier notices an omitted change. */
+/** The audit log records this digest with each membership change, so a verifier notices an omitted change. */
 export function nodesDigest(nodes: Iterable<GenesisNode>): Hex32 {
   const documents = [...nodes].sort((a, b) => compareCodeUnits(a.id, b.id))
   return sha256Hex(encodeCanonical(documents as unknown as Json))

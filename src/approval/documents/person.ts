@@ -98,7 +98,7 @@ function checkPerson(one: Person, { before, after }: Succession): Refusal | null
   return invalid(`${at}.node`, `${other} runs beside ${one.node} already`)
 }
 
-/** Suspending and removing are never delayed. Adding or reactivating a person weakens, as does dropping an account. */
+/** Suspending and removing are never delayed. Adding or reactivating a person, or dropping an account, is weakening. */
 function isAsTight(before: Person | undefined, after: Person): boolean {
   if (before === undefined) return false
   if (after.status !== 'active') return true

@@ -104,7 +104,7 @@ export function kindOfPath(path: Path): ChangeKind | null {
   return place === null ? null : rowOf(place.kind).change
 }
 
-/** Returns the kind of the paths that a change writes. For a rollback or an emergency, that is not its own kind. */
+/** Returns the change kind that these paths belong to. For a rollback or an emergency, it differs from `kind`. */
 export function kindWritten({
   kind,
   paths,
@@ -122,7 +122,7 @@ export function checkKind(kind: ChangeKind, paths: readonly Path[], level: numbe
   if (later !== null) return later
   for (const path of paths) {
     const found = kindOfPath(path)
-    // A rollback follows its target's paths, an emergency stays outside /sys/.
+    // A rollback may write any known path. An emergency may write only outside /sys/.
     const fits =
       kind === 'rollback' ? found !== null : found === (kind === 'emergency' ? 'config' : kind)
     if (!fits) {

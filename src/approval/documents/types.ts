@@ -196,7 +196,7 @@ export interface SignalSource {
   readonly units?: SourceUnits
 }
 
-/** A unit is one process or host, named as it is when it reads the configuration. */
+/** A unit is one process or host. It has the same name here as when it reads the configuration. */
 export interface SourceUnits {
   /** How the units' values are combined into one. */
   readonly total: 'sum' | 'mean' | 'max' | 'min'

@@ -104,7 +104,7 @@ export function globMatches(pattern: Glob | ParsedGlob, candidate: Path): boolea
   return globMatchesSegments(globSegments, namesOf(candidate))
 }
 
-/** Split a path once if it is matched against many globs. */
+/** Returns the path's segments. Call it once for a path that is matched against many globs. */
 export function namesOf(candidate: Path): readonly string[] {
   return candidate.slice(1).split('/')
 }
@@ -168,7 +168,7 @@ export function globsOverlap(a: ParsedGlob, b: ParsedGlob): boolean {
   return below[0] === true
 }
 
-/** May give a false negative, because a wildcard counts as covered only by a wider wildcard. */
+/** Reports whether `outer` matches every path that `inner` does. It compares segments, so may give a false negative. */
 export function globCovers(outer: ParsedGlob, inner: ParsedGlob): boolean {
   return decide(outer, inner, coversSegment, (segment) => segment.kind === 'deep')
 }

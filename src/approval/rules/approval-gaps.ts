@@ -152,7 +152,7 @@ function blockedFor(
     return stuckAuthors(then, effective, wait).some((author) => !before.has(author))
   })
   const end = steps[lastWorse + 1]
-  // A gap without an end gets the change refused anyway.
+  // A gap that never ends is not reported here, because satisfiable.ts refuses the change.
   if (lastWorse < 0 || end === undefined) return undefined
   const free = authorsOf(then, effective.rule).filter((author) => !atOnce.includes(author))
   const isCounted = [...then.newcomers].some((person) => then.waits.get(person) === end)
@@ -244,7 +244,7 @@ function approversOf(moments: ApproverTimeline, rule: Rule, wait: Ms): readonly 
   return sortedIds(new Set(groups))
 }
 
-/** Returns how many approvers of the scarcest line may be absent if one of them is the author. */
+/** Returns how many approvers may be absent from the group with the fewest to spare, if one member is the author. */
 function spareOf(moments: ApproverTimeline, rule: Rule): number {
   const spare = linesAt(rule, 'high').map(
     ({ count, group }) => ableIn(moments, group, Infinity).length - count - 1,

@@ -15,7 +15,7 @@ interface Current {
   readonly riskDigest: Hex32 | 'none'
 }
 
-/** A registered key. `registeredAt` is absent until the first Tick after its registration. */
+/** A registered key. `registeredAt` is absent until the next Tick (a log entry that advances log time). */
 export interface ApproverKey {
   readonly key: PersonKey
   readonly registeredAt?: Ms

@@ -40,7 +40,7 @@ export function approvalsMinOf(
   return isLowRisk ? lowRiskApprovalsMin : minimum.config
 }
 
-/** Returns the highest minimum of any path that the rule opens. The rule must require at least that many approvals. */
+/** Returns the highest minimum of any path that the rule lets people propose to. The rule must require that many. */
 export function approvalsMinOfRule(minimum: Floor, rule: Rule): number {
   if (rule.kind === 'emergency') return emergencyApprovalsMin
   const sponsored = rule.propose?.agents === 'sponsored'
@@ -179,7 +179,7 @@ export function allFilled(requiredApprovals: readonly AssignedApproval[]): boole
   return requiredApprovals.every((slot) => slot.filledBy !== undefined)
 }
 
-/** One approval that a rule requires. A line with count c gives c of these for its group. */
+/** One approval that a rule requires. A line of a rule, `{ count, group }`, gives `count` of these. */
 export interface RequiredApproval {
   readonly policy: Id
   readonly rule: Id

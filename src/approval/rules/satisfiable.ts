@@ -139,7 +139,7 @@ function namedGroups(rule: Rule): readonly Id[] {
   return [...(rule.propose?.groups ?? []), ...lines.map((line) => line.group)]
 }
 
-/** A rule with `propose` opens paths, so it must require at least their minimum number of approvals. */
+/** A rule with `propose` allows changes to its paths, so it must require at least their minimum number of approvals. */
 function checkApprovalCount(inspection: Inspection, effective: EffectiveRule): Refusal | null {
   const { rule } = effective
   const most = countApprovals(rule, 'high')
@@ -266,7 +266,7 @@ function fillingOf(
   return filling
 }
 
-/** Rules with `distinct: global` are tested with every rule that may bind the same change. */
+/** A rule with `distinct: global` is checked together with every rule that overlaps it. */
 function rulesFilledWith(
   inspection: Inspection,
   effective: EffectiveRule,
@@ -311,8 +311,8 @@ const anyName = '\u0000'
 
 /**
  * Checks that changes under `/sys/` can still be proposed and activated in time. Access is denied by default, so losing
- * the last rule or author would lock it forever. It tries a placeholder path in each folder, and each literal name in
- * the rules.
+ * the last rule or author would lock a path forever. The check tries a placeholder path in each folder, and each
+ * literal name in the rules.
  */
 function checkSystemPaths(inspection: Inspection): Refusal | null {
   const binding = inspection.rules.filter(({ rule }) => mayBindSystem(rule))

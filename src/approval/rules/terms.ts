@@ -1,4 +1,4 @@
-/** Combines the timing of a change's rules: deadlines, delay, bake time, windows and the rollback grant. */
+/** Combines the timing of a change's rules: deadlines, delay, bake time, windows and the pre-approved rollback. */
 import { durationMs, later } from '../forms/duration.js'
 import { sortedIds } from '../governed.js'
 import type { EffectiveRule, Genesis, Line, Window } from '../documents/types.js'
@@ -102,10 +102,10 @@ const spansOfRules = new WeakMap<readonly EffectiveRule[], readonly Span[] | 'al
 
 /**
  * Returns the sorted, disjoint spans in which a change may be activated: the union of each rule's windows, intersected
- * across rules. A rule without windows is always open. Integer arithmetic is enough, because the epoch began on a
+ * across rules. A rule without windows is always open. Integer arithmetic is enough, because Unix time began on a
  * Thursday and every UTC day has 86,400 seconds.
  *
- * The result is cached, because 32 rules with 16 windows on 7 days are too many to process at each Tick.
+ * The result is cached, because 32 rules with 16 windows on 7 days are too many to process at each clock tick.
  */
 function openSpans(rules: readonly EffectiveRule[]): readonly Span[] | 'always' {
   let spans = spansOfRules.get(rules)
@@ -170,7 +170,7 @@ export interface GrantTerms {
   readonly triggers: readonly Id[]
 }
 
-/** `author`: the proposal declines a rollback. `node`: membership changes are never rolled back by a grant. */
+/** Why no rollback is granted. `author`: the proposal declines one. `node`: membership changes never get one. */
 export type WhyNoGrant = 'rules' | 'bake' | 'author' | 'node'
 
 type GrantVerdict =

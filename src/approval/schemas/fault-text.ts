@@ -1,4 +1,4 @@
-/** Validation errors are kept short, because refusals go into an audit leaf of limited size. */
+/** Validation errors are kept short, because refusals go into an audit log record of limited size. */
 import { isObject } from '../../base/unknown-json.js'
 import { isList } from '../forms/shape.js'
 import type { Json } from '../../signing/index.js'

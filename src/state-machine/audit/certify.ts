@@ -161,7 +161,7 @@ export interface AuditFacts {
   readonly size: number
   readonly root: Uint8Array
   readonly frontier: readonly Uint8Array[]
-  /** The root of the state map. */
+  /** The root of the state map, the Merkle tree over the state's rows. */
   readonly post: Uint8Array
   readonly certified: CertifiedCheckpoint | null
   /** The keys of all current and former nodes. */

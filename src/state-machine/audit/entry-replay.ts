@@ -1,7 +1,7 @@
 /**
  * Replays the audit log from its leaves on a fresh state machine. Every signature, policy and root is checked again,
- * and each leaf must come out exactly as logged. Entries without an effect have no leaf and are skipped. The time that
- * skipped Ticks added is taken from the next leaf.
+ * and each leaf must come out exactly as logged. Entries without an effect have no leaf and are skipped. If they
+ * advanced log time (Ticks), the new time is taken from the next leaf.
  */
 import { decodeLeaf, GrowingTree, partsIn, type LeafFields } from '../../audit/index.js'
 import { isSameBytes } from '../../base/bytes.js'

@@ -1,6 +1,6 @@
 /**
- * Collects the evidence for a receipt: the signed messages and rules of an activation, the records of the people
- * involved, and the nodes of the state map that prove those records.
+ * Collects the evidence for a receipt (the offline proof that a change was approved): the signed messages and rules of
+ * its activation, the records of the people involved, and the Merkle proofs of those records.
  */
 import {
   beginningOf,
@@ -53,7 +53,7 @@ export interface ReceiptEvidence extends ActivationEvidence {
   }
   /** The activations since genesis that changed the nodes, in log order. */
   readonly members: readonly ActivationEvidence[]
-  /** Null if genesis is enough, or if the lineage was not requested. */
+  /** Proof of how the approvers and rules came from genesis. Null if genesis is enough, or if it was not requested. */
   readonly lineage: Lineage | null
 }
 
@@ -127,7 +127,7 @@ export function evidenceOf(
   }
 }
 
-/** The restored state cannot show a later rollback, so the evidence must exclude the paths that one has undone. */
+/** The restored state cannot show a later rollback, so the evidence must exclude the paths rolled back since. */
 function restoredStateEvidence(
   state: State,
   { changeId, paths, takenBack = '' }: ChangeRow,

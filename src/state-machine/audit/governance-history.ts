@@ -60,7 +60,7 @@ export class GovernanceHistory {
     return this.#of(path).writes.findLast((position) => position < at) ?? ''
   }
 
-  /** Returns where the person's membership that was current at `at` began. Empty also for a non-member. */
+  /** Returns the position at which the person's membership as of `at` began. Empty for genesis or a non-member. */
   joined(group: Id, person: Id, at: Position): Position {
     const spans = this.#of(`/sys/groups/${group}`).spans.get(person)
     return spans?.find((span) => span.from < at && !hasEnded(span, at))?.from ?? ''

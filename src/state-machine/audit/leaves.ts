@@ -1,6 +1,6 @@
 /**
- * Turns the events of an entry into audit leaves, one for each event, in order. The first leaf carries the signed
- * command, so that the audit log alone is enough to replay the entry.
+ * Turns the events of an entry into leaves of the audit log's Merkle tree, one per event, in order. The first leaf
+ * carries the signed command, so that the audit log alone is enough to replay the entry.
  */
 import { hasFeature, nodesDigest } from '../../approval/index.js'
 import {
@@ -104,7 +104,7 @@ const marks: { readonly [Type in LeafDraft['type']]?: keyof SubjectRow } = {
 
 /** Counts the leaf at index `at`, and returns its sequence number within its subject. */
 function count(state: State, { subj, type }: Pick<LeafDraft, 'subj' | 'type'>, at: number): number {
-  // Checkpoints are counted outside the state map, so that an idle state keeps the root of a certified leaf.
+  // Checkpoints are counted outside the hashed state, so that an idle cluster's state root stays certified.
   if (type === 'checkpoint') return state.tree.certified?.number ?? 0
   const { subjects } = state
   const before = subjects.get(subj)
@@ -229,7 +229,7 @@ function activated(
     counted: counted.map(({ person, keyId, messageDigest }) => ({ person, keyId, messageDigest })),
     written: facts.written.map((written) => ({ ...written })),
   }
-  // Later writes get their own leaf type, so that they cannot serve as a receipt of the change.
+  // Rollbacks and detectors' actions get their own leaf types, so that they cannot serve as the change's receipt.
   const type = typeOfMode[facts.mode] ?? 'activated'
   const subj = facts.node === undefined ? changeSubject(facts.changeId) : `node/${facts.node}`
   return { type, subj, body, rulesDigest }
@@ -354,8 +354,8 @@ export function beginLog(
 }
 
 /**
- * Starts the state map, once the log's first transaction is committed. A state from genesis can be recomputed. A state
- * that earlier entries changed cannot, so it is attached to extra leaves for those who replay the log.
+ * Starts the state map (the Merkle tree over the state), after the log's first transaction. A state from genesis can be
+ * recomputed. One that earlier entries changed cannot, so it is attached to extra leaves for replay.
  */
 function beginMap(
   state: State,

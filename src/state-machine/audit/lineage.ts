@@ -205,7 +205,7 @@ class LineageFinder {
     })
   }
 
-  /** Returns the change that approved the value which the path had before this revision. */
+  /** Returns the position of the change that approved the value which the path had before this revision. */
   #signerBefore(path: Path, revision: Revision): Position {
     const { writes, writeIndex, changes } = this.#state
     for (let before = revision; ;) {

@@ -81,7 +81,7 @@ export class LogReplay {
     return Number(this.#tree.size) + this.#start.length
   }
 
-  /** True if no entry is incomplete. The leaves of one entry may span two bundles. */
+  /** True if no entry is incomplete. The leaves of one entry may span two of the files in which leaves are served. */
   get isWhole(): boolean {
     return this.#start.length === 0 && this.#replay?.isWhole !== false
   }
@@ -91,9 +91,7 @@ export class LogReplay {
     return this.#machine
   }
 
-  /**
-   * For a cluster that is older than its audit log: the log index at which that began, and the number of records then.
-   */
+  /** If the cluster is older than its audit log: the Raft index at which that log began, and the record count then. */
   get older(): { readonly index: number; readonly records: number } | null {
     return this.#older
   }
@@ -109,7 +107,7 @@ export class LogReplay {
     return { from: this.#stopped.index, why: this.#stopped.why, signatures, unknownKeys }
   }
 
-  /** Takes the next leaf. Returns null if all is well so far. A difference ends the replay. */
+  /** Takes the next leaf. Returns null if no difference has been found. A difference ends the replay. */
   take(leaf: Uint8Array): Difference | null {
     if (this.#stopped !== null) {
       this.#tree.append(leaf)

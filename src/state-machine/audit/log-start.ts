@@ -1,6 +1,6 @@
 /**
- * Builds the initial state machine of an audit log that does not begin with genesis. The records are attached to the
- * first leaves, which commit to them by the root of the state map.
+ * Builds the initial state machine of an audit log that does not begin with genesis. The state's records are attached
+ * to the first leaves, which contain the Merkle root of those records.
  */
 import {
   decodeRecovery,
@@ -56,8 +56,8 @@ interface Options {
 }
 
 /**
- * Builds the machine of a cluster that was upgraded to have an audit log. The initial state rests on the nodes of that
- * time alone; everything after it can be verified. `leaves` are those of the log's first entry.
+ * Builds the machine of a cluster that was upgraded to have an audit log. For the initial state, the nodes of that time
+ * must be trusted; everything after it can be verified. `leaves` are those of the log's first entry.
  */
 export function upgradedMachine(options: Options, leaves: readonly ReadLeaf[]): InitialMachine {
   const { ri = 0, rt = 0, ts = 0, type } = leaves[0]?.fields ?? {}
@@ -81,7 +81,7 @@ export interface EpochStart {
   readonly signers: readonly Id[] | null
 }
 
-/** People have signed a restored cluster's state root. `leaves` are those of the log's first entry. */
+/** Builds the machine of a restored cluster from its signed state. `leaves` are those of the log's first entry. */
 export function epochMachine(
   options: Options,
   leaves: readonly ReadLeaf[],

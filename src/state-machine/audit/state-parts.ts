@@ -1,6 +1,6 @@
 /**
- * Encodes the records of the state map as detached parts for the first leaves of a log. The format is lines of
- * `["<key>",<record>]` in key order, cut into parts of equal length, also in the middle of a line.
+ * Encodes the state's records as attachments (detached parts) for the first leaves of an audit log. The format is lines
+ * of `["<key>",<record>]` in key order, cut into parts of equal length, even in the middle of a line.
  */
 import { recordHashHex, StateMap } from '../../audit/index.js'
 import {
@@ -13,7 +13,7 @@ import {
 import type { EntryRow } from '../state/records.js'
 import { isProven, type State } from '../state/state.js'
 
-/** No larger than the parts of a command, so that every limit on the way holds. */
+/** No larger than the parts of a command, so that the size limits of storage and transport hold. */
 const partBytes = 512 * 1024
 
 type StoredRecord = readonly [key: string, value: Uint8Array]

@@ -1,6 +1,6 @@
 /**
- * A file that proves the value of a path, or its absence, after a given audit leaf. It holds the record with its proof
- * up to the root of the state map, the leaf that names that root, and the proof that the leaf is in a signed tree.
+ * A file that proves the value of a path, or its absence, after a given audit leaf. It holds the record with its Merkle
+ * proof up to the state's root, the leaf that names that root, and the proof that the leaf is in a signed tree.
  */
 import {
   decodeLeaf,

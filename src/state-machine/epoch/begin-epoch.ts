@@ -1,6 +1,6 @@
 /**
- * Starts a new epoch from the records of a state, to create the nodes of a restored cluster. No log entry does this, so
- * no node or message can trigger it.
+ * Starts a new epoch (the period from one restore to the next) from a state's records, to create the nodes of a
+ * restored cluster. No log entry does this, so no node or message can trigger it.
  */
 import {
   beginningFor,

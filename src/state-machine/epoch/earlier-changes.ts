@@ -1,6 +1,6 @@
 /**
- * Handles changes that were activated before the latest restore. Their leaves are in an earlier log, so no receipt
- * could prove a later write on their behalf, and every verifying reader would stop at it.
+ * Handles changes that were activated before the latest restore. They are in an earlier audit log, so no receipt could
+ * prove a later write on their behalf (such as a rollback), and every verifying reader would stop at that write.
  */
 import { epochPath, hasFeature, type Revision } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
@@ -13,7 +13,7 @@ export function restoredAt(state: State): Revision {
   return state.modRevision(epochPath)
 }
 
-/** Refuses an active change from before the restore, at every feature level. For the leader's check and for views. */
+/** Refuses an active change from before the restore, at every feature level. The leader and the views use this. */
 export function checkSameEpoch(state: State, change: ChangeRow): Refusal | null {
   const since = restoredAt(state)
   if (since === 0 || change.state !== 'ACTIVE') return null

@@ -1,6 +1,6 @@
 /**
  * Checks a proposal that comes with proof from another cluster: the proof against that cluster's document, the ops
- * against those activated there, and both against what was taken over before.
+ * against those activated there, and both against the changes already imported from there.
  */
 import {
   federationPath,
@@ -81,7 +81,7 @@ function checkOps(state: State, ops: readonly Op[], carried: readonly Op[]): Ref
   )
 }
 
-/** The change must still be active there, and newer than anything taken from there to these paths. */
+/** The change must still be active there, and newer than any already imported from there to these paths. */
 function checkNewer(
   state: State,
   { ops }: ProposeBody,

@@ -1,4 +1,4 @@
-/** Reads the autopilot's documents, and tracks which of its actions have worked. */
+/** Reads the autopilot's documents (what detectors may do about unhealthy nodes), and tracks which actions worked. */
 import {
   autopilotPath,
   durationMs,
@@ -116,7 +116,7 @@ export function isProved(row: Pick<ExperienceRow, 'worked' | 'failed'> | undefin
   return row !== undefined && least !== undefined && row.worked >= least
 }
 
-/** Counts an episode's outcome, once, for its action and each of its symptoms. */
+/** Counts the outcome of an episode (one action on one node), once, for that action and each of its symptoms. */
 export function learn({ state, index }: ApplyContext, episode: EpisodeRow, outcome: Outcome): void {
   if (episode.outcome !== undefined) return
   const { node, action, symptoms } = episode

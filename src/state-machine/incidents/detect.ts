@@ -1,6 +1,6 @@
 /**
  * Applies a detector's report that blames a change for a bad signal. Once enough nodes agree, the change's pre-approved
- * rollback runs. If it cannot, the rules may allow a freeze of their paths until people intervene.
+ * rollback runs. If it cannot, the rules may let detectors freeze the rules' paths until people intervene.
  */
 import {
   durationMs,

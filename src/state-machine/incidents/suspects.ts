@@ -28,8 +28,8 @@ export interface LiveChange {
   /** The signals for which detectors may roll the change back now. Empty if they may not. */
   readonly triggers: readonly Id[]
   /**
-   * When the rollback expires. Absent before the first Tick of the bake. Log time only advances while something waits
-   * for it.
+   * When the pre-approved rollback expires. Absent until log time first advances in the bake. Log time advances only
+   * while something waits for it.
    */
   readonly until?: Ms
   /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
@@ -38,7 +38,7 @@ export interface LiveChange {
   readonly rollout?: { readonly stages: readonly Stage[]; readonly moves: readonly StageMove[] }
 }
 
-/** The list is read whenever a signal goes bad, and more suspects could not be told apart. */
+/** The list is capped, because it is read whenever a signal goes bad and more suspects could not be told apart. */
 const latestMax = 100
 
 /** Returns the suspects in order of activation. */

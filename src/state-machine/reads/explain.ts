@@ -60,8 +60,8 @@ function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
 }
 
 /**
- * Adds which freeze or bake blocks the change, and how to end it. The guard cannot say this, because its refusals are
- * recorded and never change.
+ * Adds which freeze or bake blocks the change, and how to end it. guard.ts cannot say this, because the texts of its
+ * refusals are recorded and must never change.
  */
 function withBlockers(context: ReadContext, change: ChangeRow, obstacle: Refusal): Refusal {
   if (obstacle.code === 'FROZEN') {
@@ -246,7 +246,7 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   const binding = atTopTier(context.reader.bindingOf(body))
   const { able, waiting } = approversOf(context, body, binding)
   const need = Math.max(minimumIn(refusal), ...binding.rules.map(approvalsAtTopTier))
-  // Enough keys have passed their cool-off since, but a retry still gets the first answer.
+  // Enough keys have passed their cool-off since the refusal, but a retry still gets the first answer.
   if (able.length >= need) return refusal
   const who = able.length === 0 ? 'Nobody' : `Only ${listed(able)}`
   const { coolOff } = context.constants.genesis

@@ -123,7 +123,7 @@ export interface MachineReads {
   openChanges(): readonly OpenListed[]
   /** Returns undefined unless the change is open. */
   reported(changeId: Hex16): Reported | undefined
-  /** Gathers the input of a risk analysis. Undefined if all values are sealed, or a snapshot intervenes. */
+  /** Gathers a risk analysis's input. Undefined if all values are encrypted, or a snapshot replaces the state. */
   subject(changeId: Hex16): Steps<Subject | undefined>
   /** Like `subject`, for a proposal that is not in the log. Undefined for any other message. */
   proposedSubject(command: Command): Steps<Subject | undefined>
@@ -134,7 +134,7 @@ export interface MachineReads {
   live(): readonly LiveChange[]
   /** Returns the documents under `/sys/services/` that are old enough for blame to rely on. */
   settledServices(): readonly (readonly [Path, Json])[]
-  /** Covers the latest changes that detectors have blamed. */
+  /** Counts how often people agreed with the detectors' blame, over the latest changes. */
   blameRecord(): BlameRecord
   /** Returns the unhealthy nodes and what may be done about them. */
   healing(): HealingView

@@ -39,7 +39,7 @@ export interface EntryView {
 /** The reader of the configuration. `tree` gets the latest write, even if it is not fully rolled out. */
 export type Viewer = Reader | 'tree'
 
-/** The access filter of a read that must apply it itself, because it bounds how much it scans. */
+/** The access filter for a read that limits how much it scans, and so must apply the filter itself. */
 export interface Restricted {
   /** Absent if every path is readable. A change is left out if any of its revisions has a path that is not. */
   readonly sees?: (path: Path) => boolean
@@ -192,7 +192,7 @@ export interface SeatView {
 
 /** Why a change is in its state, and who can advance it. */
 export interface Explanation {
-  /** The obstacles, in the order of the guard. */
+  /** The obstacles to activation, in the order in which guard.ts lists them. */
   readonly blocked: readonly Refusal[]
   readonly seats: readonly SeatView[]
   readonly floor: { readonly need: number; readonly have: number; readonly by: readonly Id[] }
@@ -270,12 +270,12 @@ export interface RollbackStep {
 export interface RollbackView {
   /** `planned`: available once the change is active. `open`: available now. `closed`: no longer available. */
   readonly state: 'none' | 'planned' | 'open' | 'closed'
-  /** A keyword for `none`, a sentence for `closed`, and otherwise empty. */
+  /** The reason: a keyword if `state` is `none`, a sentence if it is `closed`, and otherwise empty. */
   readonly why: string
   readonly steps: readonly RollbackStep[]
   /** The paths that the rollback leaves alone. */
   readonly stays: readonly Path[]
-  /** The requests needed: one line of each rule must be satisfied. */
+  /** The requests needed: for each rule, one of its `{ count, group }` lines must be satisfied. */
   readonly by: readonly GrantRule[]
   /** The people who may request it, by the current groups. */
   readonly people: readonly Id[]
@@ -352,10 +352,10 @@ export interface MachineStatus {
   readonly refusals: number
   readonly noise: number
   /**
-   * The index that an acknowledgement must name. 0 without noise, and 1 if all noise is from before feature level 11.
+   * The index that acknowledges all unauthenticated entries. 0 if there are none, 1 if all predate feature level 11.
    */
   readonly lastNoiseIndex: number
-  /** True if there is noise and people have acknowledged all of it. */
+  /** True if the log has unauthenticated entries (noise) and people have acknowledged all of them. */
   readonly noiseAcknowledged: boolean
   /** Emergency changes that must be ratified, most urgent first. */
   readonly unratified: readonly WaitingReview[]
@@ -369,7 +369,7 @@ export interface NodeMember {
   readonly address: string
   readonly role: 'voter' | 'learner'
   readonly incarnation: Hex16
-  /** The raw Ed25519 key that signs stamps. */
+  /** The raw Ed25519 key with which the node signs its clock readings. */
   readonly nodeKey: Uint8Array
 }
 
@@ -388,7 +388,7 @@ export interface Membership {
   readonly departed: readonly Pick<NodeMember, 'id' | 'address' | 'incarnation'>[]
 }
 
-/** Tells the log clock whether anything waits for time, and when the next deadline is. */
+/** Tells the leader when to append a Tick, which advances log time: whether anything waits, and the next deadline. */
 export interface TimedPending {
   readonly pending: boolean
   /** True if a key's cool-off or a deadline starts at the next Tick. */

@@ -19,7 +19,7 @@ export interface WrittenBatch {
   readonly reaches?: { readonly stages: readonly Stage[]; readonly stage: number }
 }
 
-/** Reports whether a watcher gets the batch. `tree` gets each activation at once, and nothing when a stage begins. */
+/** Reports whether a watcher gets the batch. The viewer `tree` ignores stages and gets each activation at once. */
 export function isFor({ reaches, changeId }: WrittenBatch, viewer: Viewer | undefined): boolean {
   if (reaches === undefined) return true
   const { stages, stage } = reaches

@@ -1,4 +1,4 @@
-/** Finds the open and baking changes that overlap a change. They are looked up by path, not by scanning all changes. */
+/** Finds the open changes, and those still in their bake time, that overlap a change. They are looked up by path. */
 import { isOpen, type Hex16, type Path } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
@@ -15,7 +15,7 @@ const openMax = 100
  * analysed itself.
  */
 const openBytesMax = 32 * 1024
-/** The total weight of the open changes' edits. Beyond it each change comes with one edit, enough to report it. */
+/** The total weight (approximate bytes) of the open changes' edits. Beyond it, each change gets only one edit. */
 const openWeightMax = 1_000_000
 
 /** The paths that a change writes, and their ancestors. */
@@ -84,7 +84,7 @@ export function* overlappingOpen(
   return found.reverse()
 }
 
-/** The index finds writers of the same paths and their ancestors. Those of descendants are sought in recent changes. */
+/** The index finds changes to the same paths and their ancestors. For descendants, recent changes are scanned. */
 function* candidates(state: State, { paths, above }: Footprint): Steps<ReadonlySet<Hex16>> {
   const ids = new Set<Hex16>()
   for (const path of [...paths, ...above]) {

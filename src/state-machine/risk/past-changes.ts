@@ -18,7 +18,7 @@ import type { State } from '../state/state.js'
 
 /** Older changes say little about the present. */
 export const pastMax = 400
-/** The weight of about 70 small edits. A heavier change counts as large. */
+/** The weight (approximate bytes) of about 70 small edits. A heavier change counts as large. */
 const ordinaryWeightMax = 16_000
 /** Each kind has its own weight budget, so that an import does not crowd out the ordinary changes. */
 const budgets = { ordinary: 1_600_000, large: 1_000_000, excerpts: 500_000 }

@@ -18,11 +18,11 @@ const schemasPrefix = '/sys/schemas/'
 const valuesMax = 2000
 /** The most values from all folders of a change together. Each folder gets an equal share. */
 const inFoldersMax = 6000
-/** The most values from a folder that exceeds its share: neighbours of the written paths, where a typo sorts. */
+/** The most values from a folder over its share: the written paths' neighbours, which help to detect a typo. */
 const nearestMax = 400
 /** The most paths that services name, and separately the most that have changed together with the written ones. */
 const relatedMax = 4000
-/** A heavier value of another path is passed as null, so that only its name counts. */
+/** A value of another path with more weight (approximate bytes) is passed as null, so only its name counts. */
 const valueWeightMax = 16_000
 /** The weight limit for each kind of related value. */
 const weightMax = 2_000_000

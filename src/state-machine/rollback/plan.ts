@@ -212,8 +212,8 @@ function cannotStage(why: string): Refusal {
 type FoundActivation = { readonly kind: 'active'; readonly activation: Activation } | Refused
 
 /**
- * Returns the activation of a change that is active and not rolled back. `used` are the refusal's details if it was
- * rolled back.
+ * Returns the activation of a change that is active and not rolled back. `used` gives the details for the GRANT_USED
+ * refusal.
  */
 export function activationToUndo(
   state: State,

@@ -34,7 +34,7 @@ export interface Inverse {
   readonly restored: readonly Write[]
 }
 
-/** A grant that can be used now. */
+/** A grant (a pre-approved rollback) that can be used now. */
 interface OpenRollback extends Inverse {
   readonly grant: Grant
 }
@@ -95,7 +95,7 @@ export function grantInForce({ state }: ReadContext, change: ChangeRow): FoundGr
   return { kind: 'granted', activation, grant }
 }
 
-/** Returns when the grant expires. Undefined until the first Tick after the activation, which starts the bake. */
+/** Returns when the grant (the pre-approved rollback) expires. Undefined until the bake time has started. */
 export function grantUntil({ bake }: ChangeRow, { forMs }: Pick<Grant, 'forMs'>): Ms | undefined {
   return bake?.until === undefined ? undefined : later(bake.until - bake.forMs, forMs)
 }
