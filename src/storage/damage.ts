@@ -6,7 +6,7 @@ export interface Damage {
   readonly file: string
   /** A readable name of the record: `entries 4 to 9`, `hard state`. */
   readonly key: string
-  /** The rest of a sentence that starts with the file and the key: `does not fit its digest`. */
+  /** The rest of a sentence that starts with the file and the key: `does not match its digest`. */
   readonly problem: string
   /** The affected entries, both ends inclusive. Null if no entry is affected. */
   readonly range: IndexRange | null

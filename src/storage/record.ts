@@ -95,7 +95,6 @@ export function encodeEntry(
   value[0] = storeFormat
   value.set(entryHead(entry), 1)
   value.set(entry.payload, 1 + entryHeadBytes)
-  // The digest covers head and payload, which are adjacent in the record.
   const digest = sha256(value.subarray(1, payloadEnd))
   const chain = chainAfter(chainBefore, digest)
   value.set(digest, payloadEnd)
@@ -125,7 +124,6 @@ export function decodeEntry(index: number, value: Uint8Array): DecodedEntry {
   if (storedIndex !== index) return { kind: 'bad', why: `says it is entry ${storedIndex}` }
   const payload = bytes.subarray(payloadAt, payloadEnd)
   const digest = bytes.subarray(payloadEnd, payloadEnd + 32)
-  // The digest covers head and payload, which are adjacent in the record.
   if (!digest.equals(sha256(bytes.subarray(1, payloadEnd)))) {
     return { kind: 'bad', why: 'does not match its digest' }
   }

@@ -330,7 +330,7 @@ export async function finishRebuild(directory: string, files: Files): Promise<vo
   await files.syncDirectory(directory)
 }
 
-/** Keeps a file if a fetched snapshot has replaced it under the same name. */
+/** Removes the damaged snapshot files, except any that a fetched snapshot has since replaced. */
 async function removeDamagedSnapshots(report: DamageReport, files: Files): Promise<void> {
   const directory = join(report.directory, dataFiles.snapshots)
   for (const { file } of report.damages) {

@@ -40,15 +40,15 @@ export interface StateStore {
   readAll(): AsyncIterable<readonly [key: string, value: Uint8Array]>
   reader(): StateReader
   /**
-   * Returns true if the store was settled once, has lost no write since, and has no reported damage. Otherwise the node
-   * has to verify all records at startup.
+   * Returns true if `settle` has run, no write was lost since, and no damage was reported. Otherwise the node has to
+   * verify all records at startup.
    */
   isWhole(): Promise<boolean>
   /** Makes all writes durable. `index` is an applied index at which all records were verified. */
   settle(index: number): Promise<void>
   /**
-   * Marks the store as not whole, also across restarts, until it is settled after a new reader was created. It is
-   * synchronous, because the process may exit in the same turn.
+   * Records damage. `isWhole` stays false, even across restarts, until a new reader is created and `settle` runs. This
+   * is synchronous, because the process may exit in the same turn.
    */
   distrust(error: CountersignError): void
   write(writes: readonly StateWrite[], applied: AppliedPoint): Promise<void>

@@ -1,7 +1,4 @@
-/**
- * One incident, a change that was blamed for a bad metric or rolled back: its approvals, timeline and evidence. The
- * signed messages are left out; they are in the audit log.
- */
+/** An incident (a change that was blamed or rolled back) without its signed messages, which the audit log has. */
 import { havingOf } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { medianOf } from '../../incidents/index.js'

@@ -370,7 +370,7 @@ function restored(goesOnAt: number): CountersignError {
   return new CountersignError('COMPACTED', message, { details: { goesOnAt } })
 }
 
-/** A restore starts an epoch, so it has the epoch's first revision. Its change id is not reserved for it. */
+/** A restore has the first revision of a new epoch. Its change id proves nothing: any change may use that id. */
 function isRestore(batch: WatchBatch): boolean {
   return batch.isRestore === true || batch.revision === beginningOf(batch.revision)
 }

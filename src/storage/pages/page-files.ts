@@ -1,7 +1,7 @@
 /**
- * Stores the derived pages of a large state in append-only files beside its LevelDB store
- * (docs/decisions/075-history-lies-on-the-disk.md). Each write appends one frame to the newest file and syncs it. A
- * frame is a u32 length, the SHA-256 of the content, and the content, which is the concatenated pages.
+ * Stores the pages (index nodes derived from the records) of a large state in append-only files beside LevelDB
+ * (docs/decisions/075-history-lies-on-the-disk.md). Each write appends and syncs one frame: a u32 length, the SHA-256
+ * of the content, and the content, which is the concatenated pages.
  *
  * The frame's listing (an f64 id and a u32 length for each page, where length 0 deletes) then goes into the write's
  * LevelDB batch, keyed by the frame's position. So pages and records change atomically, and a frame without a listing

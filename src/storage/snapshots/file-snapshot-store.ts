@@ -242,7 +242,7 @@ export class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** Writes the marker file. If that fails too, the scrub after the next start finds the damage again. */
+  /** Writes the marker file. If that fails too, the background check after the next start finds the damage. */
   async #noteDamage(): Promise<void> {
     const { files, directory } = this.#folder
     await replaceFile(join(directory, damagedName), new Uint8Array(), files)

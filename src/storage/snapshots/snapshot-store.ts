@@ -16,7 +16,7 @@ export interface SnapshotHead extends SnapshotMeta {
 export interface SnapshotInfo extends SnapshotHead {
   /** The size of the whole file in bytes. */
   readonly size: number
-  /** The hex SHA-256 over the digests of all blocks (see snapshot-file.ts). */
+  /** The hex digest of the file's last block, which covers all earlier blocks (see snapshot-file.ts). */
   readonly digest: string
 }
 
