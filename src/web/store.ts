@@ -23,7 +23,7 @@ export interface NodeState {
   readonly revision: number
   /** A version for `useAnswer` that grows whenever a change is updated. */
   readonly version: number
-  /** The latest version before which updates may have been missed: after a reconnect, or where paths are restricted. */
+  /** The `version` at the last possible gap in the updates: a reconnect, or a log entry while paths are restricted. */
   readonly snapshotVersion: number
 }
 

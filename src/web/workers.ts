@@ -19,7 +19,7 @@ const rules: ScriptPolicy = {
   },
 }
 
-// The Content-Security-Policy allows this name, once.
+// The Content-Security-Policy allows only this policy name, and it can be created only once.
 const policy =
   (globalThis as WithTrustedTypes).trustedTypes?.createPolicy('countersign-workers', rules) ?? rules
 

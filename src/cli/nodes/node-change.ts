@@ -235,7 +235,7 @@ export async function proposeNodes(
   session.output.note(...proposal.next)
 }
 
-/** Reports that nothing had to be proposed, with the same `--json` fields as a proposal. */
+/** Reports that nothing had to be proposed. `--json` has the main fields of a proposal, with empty values. */
 export function reportNothingToPropose(session: Session, json: object, sentence: string): void {
   session.output.result(
     {

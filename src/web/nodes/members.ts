@@ -11,7 +11,7 @@ export interface Member {
   readonly holds: number | null
   /** The number of entries that the node lacks. */
   readonly lag: number | null
-  /** The size of the latest audit tree that the node knows to be certified. */
+  /** The size of the latest audit tree that the node knows to be cosigned by a majority. */
   readonly certified: number | null
   readonly silentMs: number | null
   /** A description of the node's problem, or null if none is known. */

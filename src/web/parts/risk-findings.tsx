@@ -7,7 +7,7 @@ export const toneOfSeverity = {
   high: 'bad',
 } as const satisfies Record<Severity, string>
 
-/** Lists findings in the analyser's signed words. Set `hasPaths` if they are not shown beside their values. */
+/** Lists findings as the risk report words them. Set `hasPaths` if they are not shown beside their values. */
 export function RiskFindings({
   findings,
   hasPaths = false,

@@ -111,7 +111,7 @@ export function ValueDiff(props: Props) {
   )
 }
 
-/** Dims the folder, so that names are easy to find in a list. `isKnown` shortens a hash that the facts below identify. */
+/** Dims the folder, so that names stand out. `isKnown`: a summary of the document follows, so shorten its hash. */
 function PathLabel({
   path,
   href,
@@ -263,7 +263,7 @@ interface KnownDocument {
   readonly remark: string | undefined
 }
 
-/** Returns facts only if every side that exists is a known document. Otherwise they would hide part of the diff. */
+/** Summarizes a key or a deployment, but only if each existing side is one. Else part of the diff would be hidden. */
 function documentOf({ path, before, after }: PathDifference): KnownDocument | undefined {
   const factsOf = (content?: WrittenContent) =>
     keyFacts(path, content) ?? deploymentFacts(path, content)
@@ -271,7 +271,7 @@ function documentOf({ path, before, after }: PathDifference): KnownDocument | un
   if (was === undefined && is === undefined) return undefined
   if ((was === undefined) !== (before === undefined)) return undefined
   if ((is === undefined) !== (after === undefined)) return undefined
-  // Two documents may differ in something that their facts leave out.
+  // Two documents may differ in something that their summaries leave out.
   if (JSON.stringify(was) === JSON.stringify(is) && !isSameWritten(before, after)) return undefined
   return { was, is, remark: remarkOn(path, before, after) }
 }

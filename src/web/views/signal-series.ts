@@ -36,7 +36,7 @@ export function summaryOf({ times, values }: Series, since: number): Summary {
   return { before, farthest, last: measured.at(-1) ?? null }
 }
 
-/** Rounds to three digits, which are easy to compare at a glance. */
+/** Rounds to three significant digits, for easy comparison. From 1,000 on, it rounds to a whole number. */
 export function figure(value: number, unit = ''): string {
   const text = Math.abs(value) >= 1000 ? String(Math.round(value)) : String(+value.toPrecision(3))
   return unit === '' ? text : `${text} ${unit}`
@@ -58,7 +58,7 @@ export function withGaps({ times, values }: Series, intervalMs: number): Series 
   return { times: shownTimes, values: shownValues }
 }
 
-/** A vertical line in a plot, with a number that the list beside the plot explains. */
+/** A vertical line in a plot. Its label is "rollback", or the number of a change in the list below the plot. */
 export interface Mark {
   readonly at: number
   readonly text: string
