@@ -1,6 +1,6 @@
 /**
- * Finds the running bakes on a change's paths. The result is cached, because it is needed for each open change after
- * each batch of entries.
+ * Finds the running bakes (observation periods after an activation) on a change's paths. The result is cached, because
+ * it is needed for each open change after each batch of entries.
  */
 import { isOpen, type Hex16, type Ms, type Path } from '../approval/index.js'
 import { lastWriter } from './state/config-tree.js'

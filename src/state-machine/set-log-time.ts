@@ -1,7 +1,7 @@
 /**
- * Sets log time back to an approved time. Everything pending that was recorded with a later time is treated as recorded
- * now, so no wait is longer than the policies require. Closed changes stay closed. Historical records keep their times,
- * as the audit log has them.
+ * Sets log time, the cluster's agreed clock, back to an approved time. Everything pending that was recorded with a
+ * later time is treated as recorded now, so no wait is longer than the policies require. Closed changes stay closed.
+ * Historical records keep their times, as the audit log has them.
  */
 import { durationMs, isOpen, later, type Ms } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
@@ -18,7 +18,7 @@ const servicesPrefix = '/sys/services/'
 export function setBack(context: ApplyContext, now: Ms): void {
   const { state, index } = context
   context.wentBackFrom = state.logTime
-  // Moving `lastTickIndex` invalidates earlier stamps, which came from wrong clocks.
+  // Moving `lastTickIndex` invalidates the nodes' earlier signed clock readings, which were wrong.
   state.setMeta({ logTime: now, lastTickIndex: index })
   context.events.push({ kind: 'timeAdvanced', ms: now })
   recountPeople(state, now)

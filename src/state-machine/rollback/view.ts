@@ -129,7 +129,7 @@ function buildingOn(
 function expected({ state }: ReadContext): Ms | undefined {
   const [oldest = ''] = state.writeIndex.latestActivations(laterMax)
   const tookMs: Ms[] = []
-  // Reads only the rollbacks among them, because the row of an import is large.
+  // Reads only the rollbacks among those activations, because the row of a bulk import is large.
   for (const [[index = 0], listed] of state.changeList.inOrder('rolledBack')) {
     if (index < indexOfActivationRowId(oldest)) break
     const took = timeOfRollback(state, listed.changeId)

@@ -1,4 +1,4 @@
-/** Advances staged rollouts. Each later stage begins at a Tick, unless something blocks it or people have paused it. */
+/** Advances staged rollouts. Each later stage begins at a Tick (which advances log time), unless blocked or paused. */
 import { later, nextOpening, type Ms, type StageBody } from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'

@@ -77,7 +77,7 @@ export class Cache<Key, Value extends Sized> {
     this.#saving = [values, ...this.#saving]
     const saved = (): void => {
       this.#saving = this.#saving.filter((other) => other !== values)
-      // Most values are never read again, and new ones keep their whole message alive in memory.
+      // Keep only values that were read: most never are again, and a new one holds its whole message in memory.
       for (const [key, value] of values) {
         if (isKept || this.#recent.has(key) || this.#older.has(key)) this.add(key, value)
       }

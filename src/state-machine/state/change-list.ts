@@ -25,7 +25,7 @@ export interface ListedChange {
   /** True if it is open or has a bake, a review or stages, all of which depend on log time. */
   readonly isTimed: boolean
   readonly title: string
-  /** The proposers of all revisions, and their sponsors. */
+  /** The proposers of all revisions, their sponsors and the people who requested them. */
   readonly authorSet: readonly Id[]
   /** The paths of all revisions. Null if they must be read from its rows. */
   readonly paths: readonly Path[] | null
@@ -89,7 +89,7 @@ export class ChangeList {
     }
   }
 
-  /** Returns the unfinished changes, which a start must read to fill the indexes in memory. */
+  /** Returns the unfinished changes, which are read at startup to fill the indexes in memory. */
   moving(): readonly Hex16[] {
     return this.recordIndex.first(moving).map(({ value }) => value)
   }

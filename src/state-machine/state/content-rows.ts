@@ -11,7 +11,7 @@ type Content = WrittenPath['content']
 const encoded = new WeakMap<object, Uint8Array>()
 const valueName = Buffer.from('"value":')
 
-/** Encodes a large value early, so that paced work can spread many of them over several turns. */
+/** Encodes a large value early, so that many can be spread over several turns of the event loop (base/pacing.ts). */
 export function encodeAhead(content: Content | undefined): void {
   if (content?.kind !== 'detached') return
   const { value, digest, size } = content

@@ -1,6 +1,4 @@
-/**
- * Wraps the state map, whose pages may be in the state store, so that damage to them is handled like any other there.
- */
+/** Wraps the state map (the Merkle tree over the state's records), so its damaged pages count as store damage. */
 import type { Hex32 } from '../../approval/index.js'
 import { StateMap, type MapProof, type MapWrite } from '../../audit/index.js'
 import { derivedKeys, type RecordReader, type StateWrite, type Unsaved } from './record-reader.js'

@@ -1,6 +1,6 @@
 /**
- * The record that a start reads first. It names the state to which the store's derived data belongs, and the top of the
- * record index. Its field names are stored.
+ * The record that is read first at startup. It names the state to which the store's derived data belongs, and the top
+ * of the record index. Its field names are stored.
  */
 import type { Hex32 } from '../../approval/index.js'
 import { checksumOf, type RecordIndexTop } from './record-index.js'
@@ -11,7 +11,7 @@ export interface Head {
   readonly catalogue: RecordIndexTop
 }
 
-/** Raise this whenever the derived data or its layout changes. A start then rebuilds it. */
+/** Raise this whenever the derived data or its layout changes. The next startup then rebuilds it. */
 const format = 2
 
 export function encodeHead(head: Head): StateWrite {

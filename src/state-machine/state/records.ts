@@ -1,6 +1,6 @@
 /**
  * The rows of the replicated state. Each is stored as canonical JSON under `table/id`, without its absent fields, so no
- * field may be renamed. Times are log time in milliseconds, and indexes are log indexes.
+ * field may be renamed. Times are log time in milliseconds, which Tick entries advance. Indexes are log indexes.
  */
 import type {
   ChangeKind,
@@ -92,7 +92,7 @@ export interface ChangeRow {
   readonly openedAt: Ms
   readonly openedIndex: Revision
   readonly updatedIndex: Revision
-  /** `lifeMax` after the first Tick at or after revision 1. */
+  /** The end of `lifeMax`, counted from the first Tick at or after revision 1. */
   readonly lifeDeadline?: Ms
   /** The first Tick at or after the current revision. `open` and `riskTimeout` count from it. */
   readonly openFrom?: Ms
@@ -218,7 +218,7 @@ export interface RiskRow {
   readonly result: Accepted
 }
 
-/** `detection/<changeId>@<index>`: a detector's report on a change (feature level 6). Immutable. */
+/** `detection/<changeId>@<index>`: a detector's report (feature level 6). Only a clock reset edits it later. */
 export interface DetectionRow {
   readonly changeId: Hex16
   readonly contentDigest: Hex32
@@ -334,7 +334,7 @@ export const dayMs = 86_400_000
 
 export const dayOf = (at: Ms): number => Math.floor(at / dayMs)
 
-/** `tree/state`: the current tree of the audit log (feature level 3). Not in the state map. */
+/** `tree/state`: the audit log's Merkle tree (feature level 3). Not covered by the state's Merkle root. */
 export interface TreeRow {
   /** The number of leaves. */
   readonly size: number
@@ -351,13 +351,13 @@ export interface TreeRow {
   }
 }
 
-/** `epoch/state`: the latest restore. Not in the state map, because it names that map's root. */
+/** `epoch/state`: the latest restore. Not covered by the state's Merkle root, because it names that root. */
 export interface EpochRow {
   /** The document with its signatures, as a DSSE JSON envelope. */
   readonly signed: JsonObject
 }
 
-/** `checkpoint/<size>`: the latest certified checkpoints. Not in the state map, because they commit to it. */
+/** `checkpoint/<size>`: the latest certified checkpoints. They commit to the state's Merkle root, so are outside it. */
 export interface CheckpointRow {
   readonly size: number
   readonly root: Hex32
@@ -366,7 +366,7 @@ export interface CheckpointRow {
   readonly index: Revision
 }
 
-/** `subject/<subject>`: the leaves about one subject. It proves that none of them is missing. */
+/** `subject/<subject>`: counts the audit leaves about one change, node, key or person, to prove none is missing. */
 export interface SubjectRow {
   /** The number of leaves. */
   readonly leaves: number

@@ -1,4 +1,4 @@
-/** Builds a state from stored records: those of the state store at a start, or of a snapshot. */
+/** Builds a state from stored records: those of the state store at startup, or of a snapshot. */
 import type { Hex32, Revision } from '../../approval/index.js'
 import {
   frontierOf,

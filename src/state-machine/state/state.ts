@@ -233,7 +233,7 @@ export class State {
     this.followWith(map)
   }
 
-  /** Reads the pages that a large transaction will change. Its commit cannot be paced, but this can. */
+  /** Preloads the map pages that a large transaction will change. This can yield to other work; its commit cannot. */
   loadMapPages(): void {
     if (!this.recordReader.isStored) return
     for (const [table, key] of this.journal.touchedKeys(largeTransactionRecords)) {
@@ -328,9 +328,9 @@ export class State {
 }
 
 /**
- * Reports whether a table's records are in the state map, which holds what follows from the leaves. The tree, its
- * checkpoints and the restore document commit to the map, so they cannot be in it. The meta row and the replay set
- * change with entries that have no leaf.
+ * Reports whether a table's records are in the state map: the Merkle tree over all that the audit log determines. The
+ * audit tree, its checkpoints and the restore document commit to the map, so they cannot be in it. The meta row and the
+ * replay set change with entries that leave no audit record.
  */
 export function isProven(table: string): boolean {
   return !unproven.has(table)

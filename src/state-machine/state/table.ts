@@ -187,7 +187,7 @@ export class Table<Row extends object> {
     for (const listener of this.listeners) listener(id, undefined, row)
   }
 
-  /** Passes the existing rows with this prefix to the listeners, to fill their indexes at a start. */
+  /** Passes the existing rows with this prefix to the listeners, to fill their indexes at startup. */
   notifyListeners(prefix: string): void {
     for (const id of this.idsFrom(prefix)) {
       const row = this.get(id)
@@ -269,7 +269,7 @@ export class Table<Row extends object> {
     return held.row
   }
 
-  /** Paced work may be interrupted here. Its next attempt reuses the row unless it has changed. */
+  /** The caller may be interrupted here and retried (base/pacing.ts). The retry reuses the row if unchanged. */
   private fetch(id: string, held: CachedRow<Row>): void {
     const key = this.keyOf(id)
     const kept = keptResult(key) as CachedRow<Row> | undefined

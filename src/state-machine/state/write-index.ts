@@ -37,7 +37,7 @@ export class WriteIndex {
     return this.writes.firstIds(`${path}@`).map(revisionIn)
   }
 
-  /** Yields the path's revisions under `before`, newest first. */
+  /** Yields the path's revisions earlier than `before`, newest first. */
   *revisionsBefore(path: Path, before = Number.MAX_SAFE_INTEGER): Generator<Revision> {
     const below = writeRowId(path, Math.min(before, Number.MAX_SAFE_INTEGER))
     for (const id of this.writes.idsBelow(`${path}@`, below)) yield revisionIn(id)
