@@ -24,7 +24,7 @@ export interface Enrolment {
   readonly place: NodeEndpoints
   /** The text of genesis.json. */
   readonly genesis: string
-  /** The CA in PEM, like `certificate`. */
+  /** `ca` and `certificate` are in PEM. */
   readonly ca: string
   readonly certificate: string
   /** The members that a node not in genesis dials until it learns the membership from the log. */

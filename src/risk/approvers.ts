@@ -10,7 +10,7 @@ export function findApprovalGaps({
 }: Pick<Subject, 'approvals' | 'now'>): readonly Finding[] {
   if (approvals === undefined) return []
   const { gaps, coolOff } = approvals
-  // The gaps were computed at log time, which may lag behind. Drop those that have already ended.
+  // The gaps were computed at the time of the log, which may lag behind. Drop those that have ended.
   const ahead = gaps.filter(({ until }) => until === undefined || until > now)
   const alike = groupedBy(ahead, ({ kind, need, authors, free, approvers, until }) =>
     JSON.stringify([kind, need, authors, free, approvers, until]),

@@ -177,8 +177,8 @@ function* parentsOf(path: string): Iterable<string> {
 }
 
 /**
- * Reports baking changes whose paths, or related values, this one writes. Neither could then be blamed, and an
- * overwritten change cannot be rolled back.
+ * Reports changes still under watch (baking) whose paths, or related values, this one writes. Neither could then be
+ * blamed for an incident, and an overwritten change cannot be rolled back.
  */
 function bakesBeside(
   subject: Pick<Subject, 'edits' | 'baking'>,

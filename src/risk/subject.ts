@@ -34,7 +34,7 @@ export interface BakingChange {
   readonly title: string
   /** The paths that this change was the last to write. */
   readonly paths: readonly string[]
-  /** The end of the bake, in log time. Absent until the first Tick after the activation. */
+  /** The end of the bake, by the log's clock. Absent until that clock first advances after the activation. */
   readonly until?: number
 }
 

@@ -1,4 +1,4 @@
-/** Formats a time as `2026-01-05 14:30 UTC` without `Date`, which pure folders may not use. */
+/** Formats a time as `2026-01-05 14:30 UTC` without `Date`, which deterministic code here may not use. */
 export function utcText(ms: number): string {
   const minutes = Math.floor(ms / 60_000)
   let day = Math.floor(minutes / minutesADay)

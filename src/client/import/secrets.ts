@@ -140,7 +140,5 @@ const wellKnown = [
   /\beyJ[\w-]{10,}\.eyJ[\w-]{10,}\./,
 ]
 
-/**
- * The largest secret to seal. In base64 and with its header, it must fit the 40 KiB body with the rest of the change.
- */
+/** The largest secret. Sealed and in base64, it must fit a 40 KiB signed body with the rest of the change. */
 export const secretBytesMax = 24 * 1024

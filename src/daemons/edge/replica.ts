@@ -353,9 +353,7 @@ async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   return before
 }
 
-/**
- * Returns the name of the stored copy's restore. A copy of a drill (practice restore) is deleted unless it is named.
- */
+/** Returns the name of the stored copy's restore. A copy of a practice restore (drill) is deleted unless named. */
 async function heldRestore(store: EdgeStore, trust: Trust): Promise<string | null> {
   const key = keys.receipt(restoreProofId)
   const own = await store.get(key)

@@ -71,9 +71,7 @@ export function valueAt(path: string, written: RawValue, inEffect?: Json): Json 
   return path.startsWith('/sys/') ? inFormat(written) : valueFor(written, inEffect)
 }
 
-/**
- * If the active value is a string, so is the new one. An active number implies nothing: 1.10 after 1.9 is a version.
- */
+/** If the active value is a string, so is the new one. A number implies nothing: 1.10 after 1.9 is a version. */
 function valueFor(written: RawValue, inEffect?: Json): Json {
   if (written instanceof Plain) {
     if (written.value === null) return null

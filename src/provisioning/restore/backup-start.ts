@@ -126,7 +126,7 @@ export async function verifyStart(
   if (facts?.origin !== checkpoint.origin)
     throw unusableBackup(directory, 'its snapshot is of another log')
   const size = BigInt(facts.size)
-  // A checkpoint adds a leaf and leaves the state as it is, so the snapshot may be a leaf ahead of either tree.
+  // A checkpoint adds a leaf without changing the state, so the snapshot may be one leaf ahead of either tree.
   for (const { size: cosigned } of [receipt.proof.checkpoint, checkpoint]) {
     const leaf = decodeLeaf(await tiles.entry((cosigned < size ? cosigned : size) - 1n))
     if (leaf.kind !== 'ok' || leaf.value.post !== toHex(facts.post)) {
@@ -144,7 +144,7 @@ export async function verifyStart(
   if (!isSameBytes(await rootAt(mirror, size), facts.root)) {
     throw unusableBackup(directory, 'its snapshot belongs to another tree')
   }
-  // The next checkpoint in the log may be of any size above the last one.
+  // A later leaf may certify any tree size above the last certified one, so keep the hashes from there on.
   const from = BigInt(Math.min(facts.certified?.size ?? 0, facts.size))
   const frontier = await tiles.read(from, (read) => readFrontier(from, read))
   const ahead = await tiles.read(size, (read) =>

@@ -21,7 +21,7 @@ export interface LogCopy {
   readonly newestNode: string | undefined
   readonly signal: AbortSignal
   readonly cluster: ClusterDirectory
-  /** The timeout for one request, which is then not retried. If undefined, a bundle may take long on a slow link. */
+  /** If set, the timeout for one request, which is then not retried. The default is long and has retries. */
   readonly timeoutMs: number | undefined
   /** Connects to one node with a client that verifies what it reads. */
   readonly dial: (address: string) => Promise<CountersignClient>

@@ -41,7 +41,7 @@ export interface EndedCluster extends EndedState {
   readonly from: string
   /** The highest known term of the old nodes. */
   readonly term: number
-  /** Set if the cluster is older than its audit log, which then cannot show who approved the older records. */
+  /** Set if the cluster existed before its audit log began. The log cannot show who approved the older records. */
   readonly older: LogReplay['older']
   /** The log time after replaying the audit log, or null if a survivor's log was not replayed. */
   readonly replayedMs: number | null

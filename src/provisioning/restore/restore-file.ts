@@ -58,7 +58,7 @@ export async function readRestoreFile(file: string): Promise<RestoreFile> {
   return { file, signed: signed.value, body, name: restoreName(signed.value, body) }
 }
 
-/** Times that the signer knows independently of the preparer, who chooses `at` and can edit a survivor's `logTime`. */
+/** Times that the signer can rely on. The document's own `at` and `logTime` can be forged by its preparer. */
 interface KnownTimes {
   readonly nowMs: number
   /** The log time after replaying the audit log. Absent if the state was not verified. */

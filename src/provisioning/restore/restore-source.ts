@@ -1,6 +1,4 @@
-/**
- * Records the source that `restore prepare` used, so that `restore sign` on the same computer can verify it unasked.
- */
+/** Records the source that `restore prepare` used, as the default for `restore sign` on the same computer. */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { exists } from '../../base/durable-files.js'

@@ -67,7 +67,7 @@ function acceptedValues({ edits, configuration, history }: Subject): readonly Se
       rest.delete(path)
     }
   }
-  // A large environment is not read completely, so add the old values of the edited keys, which matter most.
+  // A large environment may be only partly loaded, so add the old values of the edited keys, which matter most.
   for (const [path, value] of rest) take(settingsOf(path, value))
   return accepted
 }
