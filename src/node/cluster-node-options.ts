@@ -43,7 +43,7 @@ export interface ClusterNodeOptions {
   readonly verify: Verify
   readonly logStore: LogStore
   readonly stateStore: StateStore
-  /** It must already continue at the number of leaves that the state machine has recorded. */
+  /** The audit log, already positioned to append after the leaves that the state machine has recorded. */
   readonly auditLog: AuditLogStore
   readonly signedTrees: SignedTreeStore
   readonly snapshotStore: SnapshotStore
@@ -84,7 +84,7 @@ export interface ClusterNodeOptions {
     readonly watchersMax: number
     readonly keyBytesPerDay?: number
   }
-  /** Returns the facts of this node's certificates and of those its peers presented. Absent without TLS. */
+  /** Describes this node's certificates and those that its peers presented. Absent without TLS. */
   readonly certificates?: (links: readonly PeerLink[]) => readonly CertificateFacts[]
   /** Members known to run on older copies of their disks, as saved by `keepSetBack` before this start. */
   readonly setBackBefore?: readonly SetBackRecord[]

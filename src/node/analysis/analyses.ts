@@ -14,7 +14,7 @@ import {
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
 
-/** docs/risk.md explains each check. `secrets` are the scanner's findings in the values that the change writes. */
+/** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
     checkExtent,

@@ -99,7 +99,7 @@ interface Hit {
   readonly messageId: string
 }
 
-/** The thread is replaced after this many scans, which leak 11 MB. */
+/** The thread is replaced after this many scans. By then it has leaked 11 MB. */
 const scansOfThreadMax = 1000
 /** For comparison, 256 kB of hostile text takes 85 ms on one core. */
 const scanTimeoutMs = 5000

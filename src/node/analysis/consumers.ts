@@ -71,7 +71,7 @@ export class Consumers {
   }
 }
 
-/** Concurrent previews. Further ones get no risk report. */
+/** The most previews analysed at a time. Further ones get no risk report. */
 const previewsMax = 2
 
 interface RiskReportsOptions {
@@ -106,7 +106,7 @@ export class RiskReports {
       const steps = await read('linearizable', () => machine.reads.proposedSubject(command))
       const subject = await turns.run(steps.value)
       if (subject === undefined) return null
-      // Log time does not advance in an idle cluster. The real proposal would advance it.
+      // Log time, the cluster's agreed time, stands still in an idle cluster. The real proposal would advance it.
       const now = Math.max(subject.now, clock.wallMs())
       return (await this.assess({ ...subject, now })) as unknown as Json
     } finally {

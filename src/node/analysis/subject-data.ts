@@ -1,4 +1,4 @@
-/** Sends the input of an analysis (a subject) to the worker thread, in portions small enough for one turn. */
+/** Sends an analysis's input (a subject) to the worker thread, in portions that do not block the event loop. */
 import { invariant } from '../../base/invariant.js'
 import {
   configurationOf,
@@ -27,7 +27,7 @@ export type Portion = {
 /** A subject with its long lists emptied. They are sent before it, as portions. */
 export type SubjectHead = Omit<Subject, 'configuration'>
 
-/** Limit on the weight of the values that the thread caches. Past changes have the same limit, separately. */
+/** Limit on the weight (estimated size) of the values that the thread caches, and separately of past changes. */
 const keptWeightMax = 6_000_000
 
 function weightOfChange({ edits }: Pick<OpenChange, 'edits'>): number {

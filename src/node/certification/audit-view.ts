@@ -1,4 +1,4 @@
-/** The read side of the audit log: its certified checkpoint, its files, and the status of this node's copy. */
+/** Serves the audit log (a Merkle tree): its checkpoint signed by a quorum, its files, and this copy's status. */
 import { cosignedAt } from '../../audit/index.js'
 import { parseNote, renderNote, type Note, type NoteSignature } from '../../signing/index.js'
 import type { AuditFacts, CertifiedCheckpoint, Machine } from '../../state-machine/index.js'

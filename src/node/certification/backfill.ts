@@ -199,7 +199,7 @@ class LeafBuffer {
     return Number(this.#tree.size) - (this.#hashes.length || this.#leaves.length)
   }
 
-  /** End of the bundle that holds the last buffered leaf. */
+  /** End of the bundle (a file of 256 leaves) that holds the last buffered leaf. */
   get bundleEnd(): number {
     return Math.ceil(Number(this.#tree.size) / tileWidthMax) * tileWidthMax
   }

@@ -22,7 +22,7 @@ import { cosignAgain } from './audit-view.js'
  * signature, a sync and a log entry.
  */
 const soonMs = 250
-/** The longest that an open change's steps go without a checkpoint, unless it closes or a reader asks. */
+/** The longest that an event of an open change waits for a checkpoint, unless the change closes or a reader asks. */
 const openStepsMs = 60_000
 /**
  * A follower requests a checkpoint that is this late. A leader whose state has diverged may see no need for one, and

@@ -18,9 +18,7 @@ interface Reader {
 export class CheckpointWait {
   readonly #ports: CheckpointWaitPorts
   readonly #readers = new Set<Reader>()
-  /**
-   * The size at which the last wait timed out. Without a majority no checkpoint comes, so later readers do not wait.
-   */
+  /** Tree size of the last wait that timed out. Without a majority no checkpoint comes, so it is not awaited again. */
   #givenUpSize = 0
   #stopped = false
 

@@ -98,7 +98,7 @@ export class Cosigner {
     }
   }
 
-  /** Returns the smallest request if it can be served. After a larger one it would be refused. */
+  /** Returns the smallest request if it can be served. It goes first, because signing a larger tree rules it out. */
   #ready(): readonly [NodeId, number] | undefined {
     const [smallest] = [...this.#waiting].sort(([, a], [, b]) => a - b)
     return smallest !== undefined && smallest[1] <= this.#ports.auditLog.size ? smallest : undefined
@@ -205,8 +205,8 @@ interface CosignRules {
 
 /**
  * Counts the valid signatures for one tree. Every node signs both as a cosigner and as the log. So it does not matter
- * which node leads: a leader that is being replaced, or has no keys, can certify too. A verifier that knows the log
- * keys of only some nodes also finds one of them.
+ * which node leads: a leader that is being replaced, or has no keys, can certify too. And a verifier that knows only
+ * some nodes' log keys still finds a signature that it can check.
  */
 export class CosignRound {
   readonly #rules: CosignRules

@@ -29,7 +29,7 @@ interface DivergenceDetectorPorts {
   readonly answer: (to: NodeId, size: number) => void
   readonly ask: (to: NodeId, size: number) => void
   /**
-   * Called when a majority has signed a different tree: this node is wrong, or the others were set back to older disks.
+   * Called when a majority has signed a different tree: this node is wrong, or the others run on old disk copies.
    * `before` is the last certified tree that matched this node's.
    */
   readonly outvoted: (by: CertifiedCheckpoint, before: CertifiedCheckpoint | null) => void

@@ -1,6 +1,6 @@
 /**
- * Builds receipts: the state's record of an activation, with its leaf and proofs from the audit log. A receipt waits
- * until enough nodes, or witnesses, have cosigned a tree that covers all of it.
+ * Builds receipts, which prove that a change took effect: its record, with its leaf and proofs from the audit log. A
+ * receipt waits until enough nodes, or witnesses, have cosigned a tree that covers all of it.
  */
 import { leafHash, parseCheckpoint, verifyInclusion, type ProofFile } from '../../audit/index.js'
 import {
@@ -42,9 +42,9 @@ interface ReceiptParts {
   readonly auditLog: Pick<AuditLogStore, 'entry' | 'entriesFrom' | 'inclusion' | 'size'>
   readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs' | 'after'>
   readonly identity: { readonly nodeId: string; readonly clusterId: string }
-  /** Spreads the work over turns: a thousand services that start together request their receipts together. */
+  /** Spreads the work over event loop turns: a thousand services that start together request receipts together. */
   readonly turns: Turns
-  /** Signs promises. */
+  /** Signs promises: receipts that only this node has signed, issued before a checkpoint covers the leaf. */
   readonly nodeKey: Signer
   /** Calls `listener` after the leaves of each batch are written. */
   readonly onStored: (listener: () => void) => Subscription

@@ -1,6 +1,6 @@
 /**
  * Submits certified checkpoints to one external witness. A witness only accepts a log that grows, so its refusal may
- * mean that the whole cluster was set back to an older state, which no node can detect by itself. That raises an alarm.
+ * mean that the whole cluster was reverted to an older state, which no node can detect by itself. That raises an alarm.
  * The client never works around it by submitting something that fits.
  */
 import type { Logger } from 'pino'
@@ -30,7 +30,7 @@ import type { WitnessLink } from './witness-link.js'
 const renewAfterMs = 4 * 60_000
 const firstPauseMs = 1000
 const longestPauseMs = 60_000
-/** Retries when other nodes keep submitting other sizes first. After that this node backs off. */
+/** The most attempts in a row while other nodes keep submitting other sizes first. Then this node backs off. */
 const attemptsMax = 4
 
 export interface WitnessedNode {
@@ -180,7 +180,7 @@ export class WitnessClient {
   /**
    * Handles a witness that has seen a larger tree. Another node may have submitted a checkpoint that is not applied
    * here yet. Only certified checkpoints are submitted, so after catching up, this node's tree must be at least as
-   * large. Its root must match too, because a cluster that was set back may have grown again.
+   * large. Its root must match too, because a cluster reverted to an older state may have grown again.
    */
   async #handleLargerTree(checkpoint: SubmittedCheckpoint, size: bigint): Promise<void> {
     const { node } = this.#options

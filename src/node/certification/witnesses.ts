@@ -1,7 +1,7 @@
 /**
- * Has the external witnesses cosign certified checkpoints. Every node submits for itself, since a witness signs the
- * same checkpoint for any sender. The leader goes first, so usually only it has to send a consistency proof. If it is
- * down, a follower does.
+ * Collects cosignatures from external witnesses. Every node submits certified checkpoints itself, since a witness signs
+ * the same checkpoint for any sender. The leader goes first, so usually only it has to send a consistency proof. If it
+ * is down, a follower does.
  */
 import type { Clock, WitnessFacts } from '../ports/index.js'
 import {

@@ -1,7 +1,7 @@
 import { parseAddress } from '../../base/address.js'
 import type { NodeConfig } from './types.js'
 
-/** Returns undefined if the node picks any free port. */
+/** Returns the URL of the node's web page; undefined if the node picks any free port. */
 export function pageUrlOf({
   advertise,
   listen,

@@ -119,7 +119,7 @@ interface KnownWebhook {
   /** Default: all events. */
   readonly events?: readonly WebhookEvent[]
 }
-/** Who may read the configuration over HTTP. */
+/** The callers that an HTTP route admits, for `http.config` and `http.messages`. */
 export const configCallers = ['loopback', 'open', 'off'] as const
 export type ConfigCallers = (typeof configCallers)[number]
 

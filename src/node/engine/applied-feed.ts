@@ -90,7 +90,7 @@ export function logEvent(
   entry: {
     readonly index: number
     readonly term: number
-    /** The request id of the entry's signed message. Empty for a Tick. */
+    /** The request id of the entry's signed message. Empty for a Tick, the entry that only advances time. */
     readonly requestId: () => { readonly requestId?: string }
   },
   event: MachineEvent,

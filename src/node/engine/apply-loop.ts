@@ -36,8 +36,8 @@ import { StateWriter, type StateWriterPorts } from './state-writer.js'
 /** Entries per batch: enough to share a write, few enough not to delay heartbeats. */
 const batchEntriesMax = 64
 /**
- * A batch also ends at this size or after `batchMs`. It does not use the time budget of `turns`, because readers and
- * the loop would starve each other.
+ * A batch also ends at this size or after `batchMs`. It does not share the time budget of `turns`, because readers and
+ * this loop would starve each other.
  */
 const batchBytesMax = 512 * 1024
 const batchMs = 10
@@ -72,7 +72,7 @@ export class ApplyLoop {
   readonly #ports: ApplyPorts
   readonly #writer: StateWriter
   #queue: Item[] = []
-  /** Set while the first entry of the queue needs another turn. */
+  /** Set while the first entry of the queue is too slow for one turn of the event loop and needs another. */
   #unfinished: { readonly command: Command; readonly attempts: Steps<Applied> } | null = null
   #isRunning = false
   #run: Promise<void> = Promise.resolve()
@@ -99,7 +99,7 @@ export class ApplyLoop {
     this.#start()
   }
 
-  /** Has `batchStored` called soon, even if no entry arrives. */
+  /** Schedules another call of `batchStored`, even if no entry arrives. */
   repeatStored(): void {
     if (!this.#stopped) this.#writer.repeatStored()
   }
@@ -261,7 +261,7 @@ export class ApplyLoop {
   }
 }
 
-/** The tree is empty below the feature level that adds the audit log. */
+/** Returns the state's audit tree. It is empty below the feature level that adds the audit log. */
 export function treeOf(machine: Pick<Machine, 'audit'>): TreePoint {
   const facts = machine.audit()
   return facts === null ? { size: 0, frontier: [] } : { size: facts.size, frontier: facts.frontier }

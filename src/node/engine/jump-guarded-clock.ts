@@ -1,14 +1,14 @@
 /**
- * A wall clock that ignores sudden forward jumps. Log time never goes back, so a clock that is wrong for a moment must
- * not leave its time in the log.
+ * A wall clock that ignores sudden forward jumps. The cluster's agreed time (log time) never goes back, so a clock that
+ * is wrong for a moment must not leave its time in the log.
  *
  * Jumps are detected by comparing the wall clock with the machine's uptime. A jump of up to ten seconds is accepted at
  * once. A longer one is accepted when it has lasted as long as its size, or for an hour. Until then, time continues
  * from the last accepted value. So a wrong clock puts this one ahead by at most ten seconds plus the time for which it
  * has been wrong.
  *
- * A backward jump is followed at once, because a node whose time is too early only delays things. The accepted offset
- * follows by the rule above, so a clock that soon returns to its earlier value is trusted at once.
+ * A backward jump is followed at once, because a node whose time is too early only delays things. The last accepted
+ * value moves back only by the rule above, so a clock that soon returns to its earlier value is trusted at once.
  */
 import { uptime } from 'node:os'
 import type { Logger } from 'pino'
@@ -28,7 +28,7 @@ export type ClockJumpEvent =
   | { readonly kind: 'back to normal' }
 
 interface JumpGuardOptions {
-  /** The anchor saved earlier in this boot. If null, the wall clock is accepted as it is. */
+  /** The anchor (an accepted time and its uptime) saved earlier in this boot. If null, the wall clock is accepted. */
   readonly known: ClockAnchor | null
   readonly report?: (event: ClockJumpEvent) => void
   /** The longest time a jump must last to be accepted. */
