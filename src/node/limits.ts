@@ -1,6 +1,6 @@
 /** docs/limits.md explains each limit. */
 
-/** Unknown nodes that may introduce themselves. More than a cluster has; further ones are dropped. */
+/** The most unknown nodes that may introduce themselves, which is more than any cluster has. The rest are dropped. */
 export const introducedMax = 16
 
 /**
@@ -20,7 +20,7 @@ export const receiptWaitMs = 2000
 export const checkpointWaitMs = 1000
 /** How often a receipt polls for cosignatures of external witnesses. */
 export const receiptPollMs = 100
-/** The time within which a promised activation must be certified. */
+/** The time within which a change that has a provisional receipt (a promise) must be certified. */
 export const promiseMs = 60_000
 
 /** Bytes of audit log leaves sent to a peer before their proof, not counting the last leaf. */

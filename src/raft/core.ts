@@ -25,7 +25,7 @@ import {
   type Term,
 } from './types.js'
 
-/** With two ticks, the previous node's pre-vote has run for at least one full tick before the next node starts. */
+/** The gap between nodes that campaign in turn. With two ticks, each pre-vote has a full tick before the next. */
 const turnTicks = 2
 
 interface FollowerState {
@@ -120,7 +120,7 @@ export class Core {
   snapshot: SnapshotMeta
   /** The snapshot that the state machine is being restored from. No entries are applied meanwhile. */
   restoring: { readonly snapshot: SnapshotMeta; readonly handedOut: boolean } | null = null
-  /** The latest snapshot offer received, with the session that the reply must name. */
+  /** The latest snapshot offer received, with the leader's replication session, which the reply must name. */
   offered: { readonly leader: NodeId; readonly term: Term; readonly session: number } | null = null
 
   /** The leader of `verifiedTerm` has shown that its log matches this one up to `verifiedIndex`. */

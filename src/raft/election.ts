@@ -275,7 +275,7 @@ export function retime(core: Core, timing: RaftTiming): void {
   }
 }
 
-/** An unhealthy node yields, unless a node that cannot win against its log has already tried. */
+/** True if this unhealthy node lets others campaign first. It stops once a node with an older log has tried. */
 function yieldsToOthers(core: Core): boolean {
   const { yields, electionTicksMax } = core.timing
   const leaderlessTicks = core.now - core.leaderContactAtTicks

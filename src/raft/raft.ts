@@ -54,8 +54,8 @@ import {
 import type { RaftFacts } from './invariants.js'
 
 /**
- * No node misses a million elections. Without this limit, one message could raise every node's term to 2^53 and leave
- * no term for later elections.
+ * The largest accepted jump in term; no node misses a million elections. Without it, one message could raise every
+ * node's term to 2^53 and leave no term for later elections.
  */
 const termsAheadMax = 2 ** 20
 
@@ -192,7 +192,7 @@ export class Raft {
     return log.rangeWithin(first, bytesMax).filter(({ index }) => index <= log.durableIndex)
   }
 
-  /** Returns null if the index is compacted or beyond the log. */
+  /** Returns null if the index is before the last compacted position, or beyond the log. */
   termAt(index: LogIndex): Term | null {
     return this.core.log.termAt(index)
   }

@@ -166,7 +166,7 @@ export type Event =
   | { readonly kind: 'receive'; readonly message: Message }
   | { readonly kind: 'propose'; readonly id: number; readonly payload: Uint8Array }
   | { readonly kind: 'read'; readonly id: number }
-  /** The persist effect with this token is durable, and so is the guard record written after it. */
+  /** The persist effect with this token is durable, and so is the separate record of term, vote and log end. */
   | { readonly kind: 'persisted'; readonly token: number }
   /** The state machine has applied up to `index`. */
   | { readonly kind: 'applied'; readonly index: LogIndex }
@@ -196,13 +196,13 @@ export type Event =
   /** A peer's snapshot is fetched, synced and verified, and can be installed. */
   | { readonly kind: 'snapshotFetched'; readonly snapshot: SnapshotMeta }
   /**
-   * The leader stalls log time. The core stops acknowledging it for two election timeouts, and campaigns. The caller
-   * repeats the event if the problem persists.
+   * The leader does not advance the cluster's agreed time. The core stops acknowledging it for two election timeouts,
+   * and campaigns. The caller repeats the event if the problem persists.
    */
   | { readonly kind: 'distrustLeader' }
   /** Replaces the timing with one that the node derived from its measurements. */
   | { readonly kind: 'retime'; readonly timing: RaftTiming }
-  /** A peer has fetched this snapshot up to offset `bytes`, which renews its pin on the log. */
+  /** A peer has fetched this snapshot up to offset `bytes`, so the log after it is kept for longer. */
   | {
       readonly kind: 'snapshotServed'
       readonly peer: NodeId

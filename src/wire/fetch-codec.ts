@@ -212,7 +212,7 @@ const tileWidthMax = 256
 /** A leaf of the audit log, as a peer fetches it. */
 export interface FetchedLeaf {
   readonly bytes: Uint8Array
-  /** Detached parts of the command that made the leaf. */
+  /** The attachments of the command that made the leaf, which names them by digest. */
   readonly parts: readonly Uint8Array[]
 }
 

@@ -77,7 +77,7 @@ export interface DiskReport {
 export interface SetBackReport {
   readonly node: string
   readonly incarnation: string
-  /** The end of its log before it was set back. */
+  /** The end of its log before its disk was reverted to an older copy. */
   readonly lastTerm: number
   readonly lastIndex: number
   /** Wall time of the node that noticed it. */

@@ -7,8 +7,8 @@ const MiB = 1024 * KiB
 export const messageBytesMax = 4 * MiB
 
 /**
- * A drain's messages are split into frames of this size. A command is at most 1 MiB, and an append exceeds 1 MiB by at
- * most one command, so a frame stays below {@link messageBytesMax}.
+ * A batch of Raft messages is split into frames of this size; a larger message goes alone. An append holds at most 3
+ * MiB (`raft.appendBytesMax`) or one command of up to 1 MiB, so a frame stays below {@link messageBytesMax}.
  */
 export const frameBytesTarget = 1 * MiB
 

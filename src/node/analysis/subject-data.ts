@@ -27,7 +27,7 @@ export type Portion = {
 /** A subject with its long lists emptied. They are sent before it, as portions. */
 export type SubjectHead = Omit<Subject, 'configuration'>
 
-/** Limit on the weight (estimated size) of the values that the thread caches, and separately of past changes. */
+/** Limit on the weight (cost in characters) of the values that the thread caches, and separately of past changes. */
 const keptWeightMax = 6_000_000
 
 function weightOfChange({ edits }: Pick<OpenChange, 'edits'>): number {

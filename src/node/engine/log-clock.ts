@@ -1,7 +1,7 @@
 /**
- * Advances log time. The leader collects signed timestamps ("stamps") from exactly a majority of the voters, including
- * itself, and proposes them as a Tick entry. It does so at the next deadline, soon after a command that may start a
- * timer, and before the first command after an idle period. Nothing is written while merely waiting.
+ * Advances log time, the time that all nodes agree on. The leader collects signed timestamps ("stamps") from exactly a
+ * majority of the voters, including itself, and proposes them as a Tick entry: at the next deadline, soon after a
+ * command that may start a timer, and before the first command after an idle period. Mere waiting writes nothing.
  *
  * Every node signs stamps on request. Followers check that the leader does not hold log time back.
  */
@@ -202,7 +202,7 @@ export class LogClock {
     this.#cancelScan?.()
     this.#cancelScan = null
     this.#scannedAtMs = this.#ports.clock.monotonicMs()
-    // A new change of many paths needs more rows from the disk than fit into one turn.
+    // The scan may need more disk reads than fit into one turn of the event loop, as after a change of many paths.
     const attempt = (this.#scanAttempts ??= paced(() => this.#ports.machine.timedPending())).next()
     if (attempt.done !== true) {
       if (!this.#stopped) this.#cancelScan = this.#ports.clock.after(0, () => this.#scan())
@@ -399,8 +399,8 @@ export class LogClock {
   }
 
   /**
-   * Distrusts the leader once a majority has stamps for a later Tick. Without such a majority another leader would do
-   * no better: either this node's clock is wrong, or most clocks are.
+   * Distrusts the leader once a majority's stamps show that a Tick is overdue. Without such a majority another leader
+   * would do no better: either this node's clock is wrong, or most clocks are.
    */
   #checkLeader(): void {
     if (this.#suspicion?.round.isComplete !== true) return

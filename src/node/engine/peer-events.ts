@@ -73,7 +73,7 @@ export function createPeerEvents(parts: PeerEventsParts): PeerEvents {
   }
 }
 
-/** Drops what the identity watch rejects. Fails the node if a message would overwrite committed entries. */
+/** Passes messages to Raft, unless `identities` drops them. A conflict with committed entries fails the node. */
 function receiveMessages(
   { options, engine, health, identities }: PeerEventsParts,
   from: NodeId,

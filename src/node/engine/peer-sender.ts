@@ -10,7 +10,7 @@ import type { Clock, Peers } from '../ports/index.js'
 
 /** The shortest interval between two commit notices that are not urgent. */
 export const noticeGapMs = 40
-/** This many new commits are announced at once, so that the followers apply them in parallel with the leader. */
+/** Once this many commits are unannounced, the notice goes out, so that followers apply in parallel with the leader. */
 export const noticeEntries = 8
 
 interface PeerSenderPorts {
@@ -20,7 +20,7 @@ interface PeerSenderPorts {
 
 export class PeerSender {
   readonly #ports: PeerSenderPorts
-  /** The latest append for each peer that has not been sent its commit index. */
+  /** For each peer whose commit notice is delayed, the latest append. */
   readonly #delayed = new Map<NodeId, Append>()
   /** The commit index last announced. Appends carry it until the next notice. */
   #announced = logIndex(0)

@@ -5,8 +5,8 @@
  *    touches the core.
  * 2. `send` goes out at once, in parallel with the disk write: these messages promise nothing about the disk. So a
  *    leader sends while it writes. Only commit notices may be delayed (peer-sender.ts).
- * 3. `persist` goes to the single writer, first in, first out: one synced batch, then the guard record. No write
- *    overtakes another.
+ * 3. `persist` goes to the single writer, first in, first out: one synced batch, then the guard record (a
+ *    separate copy of term, vote and log end). No write overtakes another.
  * 4. `thenSend` goes out only after its write and all earlier writes are durable. It holds this node's votes and
  *    acknowledgements, whose type fits no other field. After they are sent, the core gets a `persisted` event.
  * 5. `restore`, then `apply`, get what is committed *and* durable here, in log order, and report their progress to

@@ -59,7 +59,7 @@ function readStamp(from: string, envelope: Envelope, rules: StampRules): StampBo
   return isUsable ? stamp : null
 }
 
-/** Limits of the search. A Tick further into the log says little about the age of its start. */
+/** Limits on the search for a Tick entry. One further into the log says little about the age of the log's start. */
 const searchEntriesMax = 256
 const searchBytesMax = 256 * 1024
 

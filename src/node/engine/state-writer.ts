@@ -9,7 +9,7 @@ import type { AppliedPoint, StateStore, StateWrite } from '../../storage/index.j
 import type { Clock } from '../ports/index.js'
 import type { FaultPoint } from './rare-sites.js'
 
-/** Limits on one write. Its pages are encoded in one turn, and a restart after a crash applies it again. */
+/** Limits on one write. It is encoded without yielding, and after a crash its entries must be applied again. */
 export const gatherMs = 250
 const gatheredEntriesMax = 256
 const gatheredBytesMax = 1024 * 1024

@@ -115,7 +115,7 @@ export class Submissions {
     })
   }
 
-  /** Proposes a Tick, a checkpoint or a checked message, once no unapplied entry can turn it into noise. */
+  /** Proposes a Tick, a checkpoint or a checked message, once no unapplied entry can make it fail the pre-check. */
   readonly proposeWhenSafe = async (command: Command): Promise<CommandResult> => {
     const { options, leadership, hint } = this.#parts
     this.#checkRoom()

@@ -1,8 +1,8 @@
 /**
- * Delivers to each watcher every activation under its prefix after its revision: in log order, exactly once. A staged
- * change is delivered when its rollout reaches the reader. A watcher first catches up from the applied state in steps,
- * then follows live. It goes live in the same turn in which it finds nothing left to catch up on, so no activation
- * falls between the two.
+ * Delivers to each watcher every activation (a change taking effect) under its prefix after its revision: in log order,
+ * exactly once. A staged change is delivered when its rollout reaches the reader. A watcher first catches up from the
+ * applied state in steps, then follows live. It goes live in the same turn of the event loop in which it finds nothing
+ * left to catch up on, so no activation falls between the two.
  *
  * Neither phase blocks the event loop. Live watchers that do not fit into a turn get their batches in a later one.
  */

@@ -13,7 +13,7 @@ import type { Event, NodeId, RaftStatus, RaftTiming } from '../../raft/index.js'
 
 const recentMs = 60 * 60_000
 const staysMs = 5_000
-/** The stay doubles with each recent change of leader, up to about ten minutes. */
+/** The time that a leader stays (`staysMs`) doubles with each recent change of leader, up to about ten minutes. */
 const doublingsMax = 7
 
 interface HandoverOptions {
@@ -108,7 +108,7 @@ function isSame(a: RaftTiming, b: RaftTiming): boolean {
 export interface Measured {
   /** The longest gap between two messages of a leader. */
   readonly gapMs: number | null
-  /** Like `gapMs`, without rare faults that ended a leadership. */
+  /** Like `gapMs`, but ignoring one-off gaps after which the leader was replaced. */
   readonly usualGapMs: number | null
   readonly roundTripMs: number | null
   readonly diskMs: number | null

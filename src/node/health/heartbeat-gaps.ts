@@ -4,7 +4,7 @@ import type { Message, NodeId } from '../../raft/index.js'
 const windowMs = 60_000
 /** Observation time needed before the gaps are reported. */
 const knownAfterMs = 5_000
-/** A replaced leader that reappears had a one-off fault. With this many in a window, such gaps count as usual. */
+/** A replaced leader that reappears had a one-off fault. After this many in a window, such gaps count as usual. */
 const comebacksUsual = 3
 
 interface LeaderMessage {
@@ -43,8 +43,8 @@ export class HeartbeatGaps {
   }
 
   /**
-   * Counts time as leader as observation time. A leader sees no gaps, but its followers did, and it cannot be elected
-   * again without one of them.
+   * Adds time spent leading to the observation time. A leader sees no gaps itself, but its followers measured them, and
+   * it cannot be elected again without the vote of one of them.
    */
   led(ms: number): void {
     this.#ledForMs += ms

@@ -1,6 +1,6 @@
 /**
  * Exchanges measurements with peers. Each message acknowledges the peer's last one and says how long ago that arrived.
- * Both sides so learn the round-trip time and the other's clock without extra messages.
+ * That gives both sides the round-trip time and the other's clock without extra messages.
  */
 import type { NodeId } from '../../raft/index.js'
 import { hasJumped, type ClockSample, type OwnClocks, type Vitals } from '../../incidents/index.js'

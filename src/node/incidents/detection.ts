@@ -103,7 +103,7 @@ function evidenceOf(evidence: Evidence): Detached {
 }
 
 interface BlameInput {
-  /** `at` is in the clock of the samples. */
+  /** Each change's `at` is on the same clock as the samples. */
   readonly changes: readonly LiveChange[]
   /** The problem of each signal that has data, by name; null if it is healthy. */
   readonly problems: ReadonlyMap<string, HealthProblem | null>

@@ -128,7 +128,7 @@ export class Healer {
     const { nodeId, mode, agreementMs, log } = this.#options
     const { health, ...fields } = report
     const topic = topicOf(report)
-    // Allow for lagging log time. A repeat of a report that still counts would be refused.
+    // Repeating a report that still counts would be refused. Wait until it has expired, even if log time lags.
     this.#keepQuiet(topic, agreementMs + logTimeBehindMaxMs)
     const logged = { about: report.node, action: report.action, why: health.why }
     if (mode === 'watch') {
@@ -159,7 +159,7 @@ export class Healer {
     if (topic === undefined) return
     const { code } = event.refusal
     this.#options.log.info({ ...topic, code }, 'the report of this detector was refused')
-    // The report was made before a restart, and expires soon.
+    // This node sent the same report before a restart. That one still counts, and expires soon.
     if (code === 'REPLAYED') this.#keepQuiet(topic, logTimeBehindMaxMs)
   }
 
@@ -205,10 +205,10 @@ export interface NodeReportDraft {
 export interface Finding {
   /** One row per member. */
   readonly health: readonly NodeHealth[]
-  /** In the clock of `health`. */
+  /** The current time, on the same clock as the times in `health`. */
   readonly nowMs: number
   readonly isHeld: (action: LearnedAction, symptoms: readonly string[]) => boolean
-  /** True if this node leads and `node` has everything committed so far. */
+  /** True if this node leads and `node` has everything that was committed at the previous check. */
   readonly holdsLog: (node: string) => boolean
 }
 
@@ -288,7 +288,7 @@ function release(
   return { node, action: 'release', symptoms: [], away: [], outcome, health }
 }
 
-/** Rates manual actions and replacements once, after they have had time to help. */
+/** Reports once whether a manual action or a replacement has helped, after it has had time to. */
 function reviews(
   { episodes, isolated, logTime }: HealingView,
   { health: all, nowMs }: Finding,

@@ -9,5 +9,5 @@ export const statementsInWindowMax = 50
 export const statementWindowMs = 10_000
 export const evidenceSamplesMax = 60
 export const evidenceChangesMax = 10
-/** Past values that one check may process to start unit comparisons. Further comparisons start in later checks. */
+/** Past values that one check may process to start canary comparisons. Further comparisons start in later checks. */
 export const valuesBegunMax = 200_000

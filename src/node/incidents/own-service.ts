@@ -1,4 +1,4 @@
-/** Signs messages for this node's built-in services (analyser and detector), and gets them into the log. */
+/** Signs the messages ("statements") of this node's analyser and detector, and gets them into the log. */
 import { dirname, join } from 'node:path'
 import type { Logger } from 'pino'
 import { CountersignError } from '../../base/errors.js'

@@ -33,7 +33,7 @@ const retryMs = 5000
 const tookEffectMax = 200
 /** Rates are computed over a window, so a signal can still go bad this long after its cause is gone. */
 const aftermathMs = 30_000
-/** Length of the baseline. */
+/** How far back samples are read from the start of an alert, as its baseline. */
 const pastMs = 30 * 60 * 1000
 
 /** Both fields are empty for the acknowledgement of a key. */
@@ -176,7 +176,7 @@ export class Responder implements ResponsePort {
     const isInnocent = (id: string): boolean => this.#canaries.isInnocent(id, signal, alert.since)
     const culprit = bad.byUnits?.culprit ?? contexts.culpritOf(bad, samples, isInnocent)
     const isNew = this.#findings.get(signal)?.blamed !== culprit.why
-    // A change that is only suspected must stay so for a second check.
+    // A change that is only suspected is named once two checks in a row agree on it.
     const named = culprit.changeId ?? (isNew ? null : culprit.suspected)
     const change = changes.find(({ changeId }) => changeId === named)
     const action =
@@ -199,7 +199,7 @@ export class Responder implements ResponsePort {
         )
       return
     }
-    // Allow for lagging log time. A repeat of a report that still counts would be refused.
+    // Repeating a report that still counts would be refused. Wait until it has expired, even if log time lags.
     this.#keepQuiet(signal, agreementMs + logTimeBehindMaxMs)
     if (mode === 'watch') {
       log.warn({ ...finding, action }, 'would blame a change, but response.mode is watch')
@@ -295,7 +295,7 @@ export class Responder implements ResponsePort {
       this.#closed.add(topic.changeId)
       this.#quietUntil.delete(topic.signal)
     }
-    // The report was made before a restart, and expires soon.
+    // This node sent the same report before a restart. That one still counts, and expires soon.
     if (refusal.code === 'REPLAYED') this.#keepQuiet(topic.signal, logTimeBehindMaxMs)
   }
 

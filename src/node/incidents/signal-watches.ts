@@ -125,7 +125,7 @@ interface Compared {
   readonly byStage: readonly UnitComparison[]
   readonly stage: number
   readonly comparison: UnitComparison
-  /** Time of the last round fed to the comparison. */
+  /** Time of the last round (one value per unit) fed to the comparison. */
   seenTo: number
 }
 
@@ -148,8 +148,8 @@ interface ComparisonInput {
 }
 
 /**
- * Compares units that have a staged change with those that do not. It uses every signal that may roll the change back
- * and has values per unit (docs/rollback.md).
+ * Compares units (instances of a service) that have a staged change with those that do not. It uses every signal that
+ * may roll the change back and has values per unit (docs/rollback.md).
  */
 export class CanaryWatch {
   readonly #signals: Pick<SignalsPort, 'roundsOf' | 'readerOf'>
@@ -174,7 +174,7 @@ export class CanaryWatch {
       const harmful = changes
         .filter(({ triggers }) => triggers.includes(facts.name))
         .flatMap((change) => this.#harmOf(change, facts, { before, nowMs }) ?? [])
-      // Blame only the worst change, which may harm the units of others too. They are checked again once it is gone.
+      // Blame only the worst change: it may harm other changes' units too. The rest are checked once it is gone.
       const [worst] = harmful.sort((a, b) => b.harm - a.harm)
       return worst === undefined ? [] : [worst.bad]
     })

@@ -4,7 +4,7 @@
  * file cannot do that, because it would be copied with the rest.
  *
  * A node that was set back keeps running, and is reported until it is replaced. Stopping it would be an outage if a
- * majority was restored from images. While some member has the entries that it lost, it votes for no node that lacks
+ * majority was restored from images. It votes for no node that lacks the entries it lost, as long as some member has
  * them. Otherwise two of three nodes on old disks could elect each other and lose what the third still has.
  */
 import type { Logger } from 'pino'
@@ -235,7 +235,7 @@ interface SetBackPorts {
 
 /**
  * Tracks members that run on an older copy of their disk. Such a node has lost entries that it acknowledged, and may
- * have forgotten its vote. Its own guard record went back with the disk, so only its peers can notice. Each peer
+ * have forgotten its vote. All its own records went back with the disk, so only its peers can notice. Each peer
  * remembers the disk's write count, and the leader remembers what was acknowledged, which cannot shrink within a term.
  * Nodes share their findings, so these survive restarts and leader changes until the member is replaced.
  */

@@ -1,6 +1,6 @@
 /**
  * Works out which nodes this node connects to: the members in the applied state, those still in the Raft configuration,
- * and, until it is a member itself, those in a joining node's configuration.
+ * and, while this node is joining, those in its configuration file.
  *
  * A node that was down while the others were replaced does not know the leader, and could learn of it only from the
  * leader's log. So after two election timeouts without a leader it admits any node with a certificate of the cluster's
@@ -120,7 +120,7 @@ export class Members {
   }
 }
 
-/** The shortest interval between checks. Ticks come far more often under load, and once a second when idle. */
+/** The shortest interval between checks. `check` is called far more often under load, and once a second when idle. */
 const checkEveryMs = 500
 /** How long the symptom must last. A peer that has just started is reached within seconds. */
 const lastsMs = 15_000

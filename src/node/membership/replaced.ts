@@ -140,7 +140,7 @@ export class ReplacedNodes {
     const places = replaced.filter(({ address }) => !taken.has(address))
     const asked = await this.#show(places, { restore: signed, asks: true })
     const living = asked.filter(({ outcome }) => outcome === 'lives')
-    // Stop none if any says that the old cluster is alive. A node that has just started cannot know that.
+    // If one node says that the old cluster is alive, stop none: those that have just started cannot know it.
     if (living.length > 0) {
       const nodes = living.map(({ id, address }) => `${id} at ${address}`)
       const code = 'OLD_CLUSTER_ANSWERS'

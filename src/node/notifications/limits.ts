@@ -25,5 +25,5 @@ export const pathsListedMax = 20
 /** The expiry notice is sent this long before a change expires, or later if its lifetime is under four days. */
 export const expiryNoticeMsMax = 24 * 60 * 60 * 1000
 
-/** Recently updated changes that are scanned regardless of their age. */
+/** The number of recently updated changes that are scanned regardless of their age. */
 export const touchedMax = 100

@@ -172,7 +172,7 @@ const endings: Readonly<Partial<Record<ChangeState, string>>> = {
   VOIDED: 'cannot take effect, because people or policies have changed. Propose it again.',
 }
 
-/** Notifies authors of the newest and of recently updated changes: approved, active, rejected, expiring, closed. */
+/** Builds the notices (approved, active, rejected, expiring, closed) for the newest and recently updated changes. */
 function changeNotices(reads: ConfigReads, scan: NoticeScan): readonly Notice[] {
   const latest = reads.changes({ limit: scannedMax })
   const open = reads.changes({ states: openStates, limit: scannedMax })

@@ -51,7 +51,7 @@ export class Notifier {
 
   start(): void {
     if (this.#deliveries.length === 0) return
-    // Node compiles its HTTP client at the first use, which would stall a leader for tens of milliseconds.
+    // Node.js compiles its HTTP client at the first use, which would stall a leader for tens of milliseconds.
     new Headers()
     this.#applied = this.#options.node.onApplied(({ events }) => {
       for (const event of events) if (event.kind === 'stateChanged') this.#touch(event.changeId)

@@ -56,9 +56,7 @@ export interface Consumer {
 export type PeerFrame = Exclude<Frame, { readonly kind: 'hello' | 'rollCall' | 'present' }>
 
 export interface PeerEvents {
-  /**
-   * A frame from an authenticated peer, in the order sent. A frame of Raft messages holds one drain of the peer's loop.
-   */
+  /** A frame from an authenticated peer, in the order sent. One frame holds the Raft messages of one output batch. */
   frame(from: NodeId, frame: PeerFrame): void
   /** The stream to this peer is open, which starts a new replication session. */
   connected(peer: NodeId, hello: PeerHello): void
@@ -109,7 +107,7 @@ export interface SignedRoot {
   readonly logSignature: Uint8Array | null
 }
 
-/** A message signed by a node's service, with its detached parts. */
+/** A message signed by a node's analyser or detector, with the attachments that it names by digest. */
 export interface Statement {
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
@@ -162,7 +160,7 @@ export interface PeerLink {
   readonly certificate?: CertificateSummary | null
 }
 
-/** The peer transport. It sends one frame per drain and peer, and its buffers are bounded. */
+/** The peer transport. It sends each peer one frame per batch of Raft output, and its buffers are bounded. */
 export interface Peers {
   start(events: PeerEvents): Promise<void>
   send(to: NodeId, messages: readonly Message[]): void

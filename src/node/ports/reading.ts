@@ -23,7 +23,7 @@ export interface WatchBatch {
   readonly at: number
   readonly changeId: string
   readonly written: readonly WrittenPath[]
-  /** Set when an edge has switched to a restored cluster. The batch replaces all values. */
+  /** Set when an edge (a read-only cache) has switched to a restored cluster. The batch replaces all values. */
   readonly isRestore?: true
 }
 
@@ -111,7 +111,7 @@ export interface PresentState extends Pick<ConfigReads, 'get' | 'list'> {
 export interface ReceiptOptions {
   readonly level: ReceiptLevel
   readonly consistency: Consistency
-  /** Include the lineage even if the cluster does not require it. An edge serves what it has stored. */
+  /** Include the lineage (proof of keys and rules since genesis) even if not required. An edge serves what it has. */
   readonly lineage?: boolean
 }
 
@@ -190,8 +190,8 @@ export interface AuditPort {
   /** Returns the latest checkpoint that a majority of the witnesses has also cosigned; null before the first. */
   witnessed(): string | null
   /**
-   * Returns a tile or bundle of the certified tree, a detached part or a piece of a snapshot, by its path under the
-   * log's prefix. Null if it does not exist or this node does not have it.
+   * Returns a tile (hashes) or bundle (leaves) of the certified tree, a command's attachment or a piece of a snapshot,
+   * by its path under the log's prefix. Null if it does not exist or this node does not have it.
    */
   resource(path: string): Promise<Uint8Array | null>
   /** Bundles that end at or before this leaf may have been pruned. 0 if none are. */

@@ -53,8 +53,8 @@ export interface LogFacts {
   /** Total size of the payloads. */
   readonly bytes: number
   /**
-   * A lower bound on the log's age, by this node's wall clock. Only Ticks carry a time, so this is the age of the first
-   * Tick near the start of the log; null if there is none.
+   * A lower bound on the log's age, by this node's wall clock. Only Tick entries, which advance the cluster's time,
+   * have a timestamp, so this is the age of the first one near the start of the log; null if there is none.
    */
   readonly oldestAgeMs: number | null
 }
@@ -93,7 +93,7 @@ export interface MemberFacts {
 }
 
 export interface ClockFacts {
-  /** Each known clock's offset, this node's too, from the majority's, or from this node's if no majority agrees. */
+  /** The offset of each known clock from the majority's time, or from this node's if no majority agrees. */
   readonly clocks: readonly CheckedClock[]
   /** Names the wrong clock and the remedy; null if none is known to be wrong. */
   readonly problem: string | null
@@ -115,7 +115,7 @@ export interface CertificateFacts extends KnownCertificate {
 
 interface SetBackFacts {
   readonly node: NodeId
-  /** The end of its log before it was set back. */
+  /** The end of its log before its disk was reverted to an older copy. */
   readonly lastTerm: number
   readonly lastIndex: number
   /** Wall time of the node that noticed it, in milliseconds since the epoch. */
@@ -160,7 +160,7 @@ export interface NodeStatus {
   readonly handovers: number
   /** True if a log write has been pending for longer than an election timeout. */
   readonly diskStalled: boolean
-  /** Why this leader holds back Ticks; null if it does not. */
+  /** Why this leader is not advancing the cluster's time (log time); null if it is. */
   readonly timeHeldBack: string | null
   readonly clock: OwnClockFacts
   /** The certificates of this node, the CA, and the peers seen so far. */
@@ -242,11 +242,11 @@ export interface SignalsPort {
   samplesOf(signal: string, source: string, from: number, to: number): readonly Sample[]
   /** Returns the values per unit after that time, oldest first. Empty if the source has none. */
   roundsOf(signal: string, source: string, after: number): readonly Round[]
-  /** Returns a unit as a reader, with the labels of its metrics. */
+  /** Returns a unit (a service instance) as a configuration reader, with the labels of its metrics. */
   readerOf(signal: string, source: string, unit: string): Reader | undefined
   /** Calls `listener` for every sample accepted from now on, in order for each source. */
   onSample(listener: (taken: TakenSample) => void): { close(): void }
-  /** Returns each sample's outcome. Rejects all for a bad message or signer, UNKNOWN_SIGNAL or NOT_A_POSTER. */
+  /** Returns each sample's outcome. Rejects on a bad message or signer, and with UNKNOWN_SIGNAL or NOT_A_POSTER. */
   post(envelope: Envelope): Promise<readonly Outcome[]>
   /** Returns null for an unknown token. */
   exporter(token: string): Exporter | null

@@ -30,8 +30,8 @@ export function sourceIn(store: StateStore): RecordSource {
 
 /**
  * Replaces the store's content with these records. The real applied point is written last, so after a crash the next
- * start discards the store. Throws STORE_DAMAGED if the records do not match its digest. A node that is serving passes
- * its `turns`.
+ * start discards the store. Throws STORE_DAMAGED if the records do not match its digest. A running node passes `turns`,
+ * so that other work can run in between.
  */
 export async function replaceStore(
   store: StateStore,

@@ -188,8 +188,8 @@ export async function treeAnswer(
   }
   const root = held(await store.rootAt(size))
   const last = await lastLeafOf(store, size)
-  // A log with a gap has no consistency proof, and the nodes with the missing leaves may all be gone. Still report the
-  // own tree, or nodes that wait for a second confirmation would never cosign again.
+  // A log with a gap has no consistency proof, and the nodes with the missing leaves may all be gone. Report this
+  // node's tree anyway, or nodes that wait for a second confirmation of a snapshot would never cosign again.
   if (checkpoint === null || store.gap !== null) return { root, last, certified: null }
   const [first, second] = [size, checkpoint.size].sort((a, b) => a - b) as [number, number]
   const certified = {

@@ -194,7 +194,7 @@ interface SurvivorParts {
   readonly withLeaves?: boolean
 }
 
-/** Returns null if a leaf is missing. A missing part is detected by the replay. */
+/** Returns null if a leaf is missing. A leaf's missing attachment is detected by the replay. */
 async function leavesIn(log: AuditLogStore, size: number): Promise<AuditLeaf[] | null> {
   const leaves: AuditLeaf[] = []
   for (let index = 0; index < size; index += 1) {

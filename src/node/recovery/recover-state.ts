@@ -1,7 +1,7 @@
 /**
  * Recovers the state machine after a restart. In order of preference it comes from:
  *
- * 1. the state store as it is, reading only the records in force;
+ * 1. the state store as it is, reading only the records needed now;
  * 2. all records of the state store, checked against its digest, with the indexes rebuilt;
  * 3. the newest snapshot or genesis, and a replay of the log.
  *
@@ -90,7 +90,7 @@ interface Opened {
   readonly close: () => void
 }
 
-/** Returns null if the indexes are missing or belong to another state, or if a record in force is damaged. */
+/** Returns null if the indexes are missing or belong to another state, or if a record needed now is damaged. */
 function openStored(options: RecoverStateOptions, digest: string): Opened | null {
   const { genesis, clusterId, stateStore } = options
   const source = sourceIn(stateStore)

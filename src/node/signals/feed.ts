@@ -177,7 +177,7 @@ export interface UnitValue {
   readonly value: number
 }
 
-/** The values of one or more units in one interval. */
+/** The values of one or more units (instances of a service) in one interval. */
 export interface UnitRound {
   readonly at: number
   readonly units: readonly UnitValue[]

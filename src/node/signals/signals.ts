@@ -227,7 +227,7 @@ export class Signals implements SignalsPort {
       return null
     }
     const outcome = this.#offerPulled(signal, feed, value)
-    // The latest scrape may be older than the limit for a missing source.
+    // The source has answered, so it is not missing, however old its latest scrape is.
     if (outcome !== 'untimely') feed.confirm(this.#nowMs())
     const isFull = feed.units?.leavesOut === true
     this.#reportProblem(signal, feed, outcome === 'untimely' ? otherClock : isFull ? tooMany : null)

@@ -49,8 +49,8 @@ type PeerVerdict =
   | { readonly kind: 'unable' }
 
 /**
- * Errors after which waiting for the peer is pointless. With NODE_REMOVED, one of the two nodes is not a member to the
- * other; a removed node stays connected until an operator stops it.
+ * Errors after which waiting for the peer is pointless. NODE_REMOVED means that one of the two nodes considers the
+ * other removed; such a node stays connected until an operator stops it.
  */
 const cannotTell: ReadonlySet<string> = new Set(['FETCH_GONE', 'MALFORMED_REQUEST', 'NODE_REMOVED'])
 

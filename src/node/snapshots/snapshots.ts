@@ -44,7 +44,7 @@ interface SnapshotsOptions {
   readonly push: (event: Event) => void
   /** Indexes of the snapshots that peers are fetching. */
   readonly fed: () => readonly number[]
-  /** Has `stored` called soon, even if no entry arrives. */
+  /** Schedules another call of `stored`, even if no entry arrives. */
   readonly repeatStored: () => void
   readonly failed: (thrown: unknown) => void
 }

@@ -1,6 +1,6 @@
 /**
  * Accepts the streams that other nodes dial: a Hello first, then their messages. This node's messages go out on its own
- * streams; only its Hello, a roll call or a refusal goes back here.
+ * streams; only its Hello, a liveness check (roll call) or a refusal goes back here.
  */
 import { Server, ServerCredentials, type ConnectionInjector } from '@grpc/grpc-js'
 import { toBuffer } from '../../base/bytes.js'
@@ -205,7 +205,7 @@ export class Acceptor {
       },
     })
     void served.then((why) => {
-      // A member closes its connection itself, once it has read the answers or the refusal. The guard cuts strangers.
+      // A member closes its connection itself, after reading the answers or the refusal. `#guard` closes the others.
       if (why !== null) this.#count(why, remote)
     })
   }

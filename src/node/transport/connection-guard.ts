@@ -63,7 +63,7 @@ export class ConnectionGuard {
     return address === null || typeof address === 'string' ? 0 : address.port
   }
 
-  /** Connections that were closed because they were not admitted in time. */
+  /** Connections dropped before admission: too slow, too many pending at once, or the accept failed. */
   get cut(): number {
     return this.#cut
   }

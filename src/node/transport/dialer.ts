@@ -210,7 +210,7 @@ export class Dialer {
   }
 }
 
-/** This node also raises NODE_REMOVED for a removed peer, but that error names the peer. */
+/** True if the peer reports this node as removed. The same code, raised here for a removed peer, names that peer. */
 function saysThatWeAreRemoved({ code, details }: CountersignError, peer: KnownPeer): boolean {
   return code === 'NODE_REMOVED' && details['nodeId'] !== peer.id
 }

@@ -1,8 +1,8 @@
 /**
  * Two processes with one node id could vote twice, and acknowledge entries that the other does not have. So when a
- * process sends a Hello for a node that is already connected, it waits while the first one gets a roll call. If the
- * first answers, the younger of the two must stop. If it does not (after a restart or a network cut), or is shutting
- * down, the new one replaces it.
+ * process sends a Hello for a node that is already connected, it waits while the first one is pinged (a "roll call").
+ * If the first answers, the younger of the two must stop. If it does not (after a restart or a network cut), or is
+ * shutting down, the new one replaces it.
  *
  * Age is how long a process has run, because start counters are copied with the disk and wall clocks differ. If the
  * newer stream simply won, two copies would push each other out forever. A dishonest peer can stop a process by calling
@@ -49,7 +49,7 @@ export async function admitOne(
     const [younger, elder] = isYounger(newcomer.run, other.run)
       ? [newcomer, other]
       : [other, newcomer]
-    // With equal ids, it may only be an attempt that the same process has abandoned.
+    // Equal process ids are not reported as a copy: one stream may be an abandoned attempt of the same process.
     if (younger.run?.id !== elder.run?.id) copied(node, younger.address)
     const error = copiedError(node, elder, nowMs())
     if (younger === newcomer) return { kind: 'refused', error }

@@ -157,10 +157,10 @@ interface OutboxOptions {
 }
 
 /**
- * The send queue of one stream. While the stream keeps up, each drain's messages go out at once as one frame. Otherwise
- * they queue here, and a newer heartbeat replaces a queued one. If the queue exceeds its limit, or does not empty
- * within an election timeout, the stream is abandoned. No other Raft message is dropped within a stream, so delivery is
- * FIFO without gaps. After a loss there is a new stream and a new session.
+ * The send queue of one stream. While the stream keeps up, each batch of messages goes out at once as one frame.
+ * Otherwise they queue here, and a newer heartbeat replaces a queued one. If the queue exceeds its limit, or does not
+ * empty within an election timeout, the stream is abandoned. No other Raft message is dropped within a stream, so
+ * delivery is FIFO without gaps. After a loss there is a new stream and a new session.
  */
 export class Outbox {
   readonly #options: OutboxOptions
@@ -271,7 +271,7 @@ function replaces(newer: Message, queued: Message): boolean {
   )
 }
 
-/** Splits a drain's messages into frames. Usually they fit into one. */
+/** Splits a batch of messages into frames. Usually they fit into one. */
 export function cutFrames(messages: readonly Message[]): readonly (readonly Message[])[] {
   const frames: Message[][] = []
   let current: Message[] = []

@@ -18,7 +18,7 @@ import { parseAddress } from '../../base/address.js'
 import { probe } from './probe.js'
 import { MemberList } from './peer-identity.js'
 
-/** Checks skipped while a peer is connected, because each TLS handshake costs as much as seconds of idling. */
+/** The most checks skipped in a row while a peer is connected. A TLS handshake costs as much as seconds of idling. */
 const skippedWhileSeenMax = 5
 
 export class OwnAddress {

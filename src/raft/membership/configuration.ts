@@ -46,7 +46,7 @@ export const membersOf = memoized((configuration) =>
   union(votersOf(configuration), configuration.learners),
 )
 
-/** An outgoing voter counts. */
+/** True if the node is a voter, including an outgoing one. */
 export function votesIn(configuration: Configuration, id: NodeId): boolean {
   return configuration.voters.includes(id) || configuration.outgoing.includes(id)
 }

@@ -23,7 +23,7 @@ export interface Kind<Value, Wire> {
   readonly fromWire: (wire: Wire | Absent, name: string) => Value
   /** True if every value, including an absent one, is already in wire form and need not be copied. */
   readonly isSame?: () => boolean
-  /** The field's name in errors. Default: its name in the .proto, or the member's name if it is optional. */
+  /** The field's name in errors. Default: its name in the .proto, or its declared key if it is optional. */
   readonly errorName?: string
   /** The value may lack the member. */
   readonly isOptional?: true

@@ -38,7 +38,7 @@ export interface StatusView {
   readonly appliedIndex: number
   /** Equal on every node at an equal applied index. */
   readonly stateDigest: string
-  /** Log time, ms since the Unix epoch. */
+  /** The time that the nodes have agreed on in the log, in ms since the Unix epoch. */
   readonly logTime: number
   /** The node's wall time when it answered; absent from older builds. */
   readonly wallTime?: number
@@ -72,7 +72,7 @@ export interface StatusView {
   readonly setBack: readonly SetBackMemberView[]
   /** Node ids under which two processes run. */
   readonly copies: readonly CopiedNodeView[]
-  /** Why this leader holds log time back; null if it does not. */
+  /** Why this leader is not advancing `logTime`; null if it is. */
   readonly timeHeldBack: string | null
   /** Members that have moved, and are not reachable at their registered address. */
   readonly misplaced: readonly {
@@ -114,7 +114,7 @@ interface CertificateView {
 
 interface SetBackMemberView {
   readonly nodeId: string
-  /** The last index of its log before it was set back. */
+  /** The last index of its log before its disk was reverted to an older copy. */
   readonly hadIndex: number
   /** Wall time of the node that noticed it, in ms since the Unix epoch. */
   readonly noticed: number
@@ -202,7 +202,7 @@ export interface SignalStatusView {
   readonly comparisons: readonly UnitsComparisonView[]
 }
 
-/** A comparison of units with and without a staged change. */
+/** A comparison of units (instances of a service) with and without a staged change. */
 export interface UnitsComparisonView {
   readonly changeId: string
   readonly source: string
