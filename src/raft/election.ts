@@ -108,7 +108,7 @@ export function handlePreVote(core: Core, message: PreVote): void {
   if (!granted) core.preVotesRefused += 1
   if (withheld && core.configurations.voters.includes(message.from)) {
     core.withheldFrom.set(message.from, core.now)
-    // The sender may have a waiting client that this node does not know about.
+    // The sender may have noticed a dead leader first, through a waiting client, so doubt the leader too.
     doubtLeader(core)
   }
   answer(core, {

@@ -24,7 +24,7 @@ const unreachable: Failure = {
 
 let readToken = (): Promise<string | null> => Promise.resolve(null)
 
-/** Sets the source of read tokens for all later requests, so that restricted values reach their readers. */
+/** Sets where later requests get the token that lets this user read restricted values. */
 export function readWith(token: typeof readToken): void {
   readToken = token
 }

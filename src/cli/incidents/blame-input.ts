@@ -15,7 +15,7 @@ import { badInput } from '../../base/failures.js'
 export const changesMax = 200
 const callsAtOnce = 10
 
-/** Changes that took effect between the two moments, the newest first. */
+/** Among the newest `changesMax` changes, those that took effect between the two moments, newest first. */
 export async function recentChanges(
   client: CountersignClient,
   between: { readonly from: number; readonly to: number },
@@ -52,7 +52,7 @@ export interface Samples {
 const directions: readonly Direction[] = ['up', 'down', 'either']
 
 /**
- * Reads a samples file. Our own format is JSON, because measurements have fractions, which signed documents forbid. In
+ * Reads a samples file. Our own format is plain JSON, not the canonical JSON of signed documents. In
  * an export from a monitoring system or spreadsheet, each series is named after its service.
  */
 export async function readSamples(file: string): Promise<Samples> {

@@ -72,7 +72,7 @@ interface SealStatus {
   /** `unknown`: the reference names a key outside of the cluster. */
   readonly state: 'current' | 'seal-again' | 'unknown'
   readonly services: readonly string[]
-  /** Services whose recipient has changed or was removed. */
+  /** Services whose encryption key (`recipient`) was replaced or removed after the value was sealed. */
   readonly changed: readonly string[]
 }
 

@@ -17,7 +17,7 @@ export interface RevisionDifference {
   readonly writes: readonly WriteDifference[]
   /** The same for the explicit rollback plans. */
   readonly rollbackWrites: readonly WriteDifference[]
-  /** Other signed fields that differ: title, reason and conditions. */
+  /** Other signed fields that differ, such as title, reason or schedule. */
   readonly terms: readonly TermDifference[]
 }
 

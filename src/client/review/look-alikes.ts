@@ -78,7 +78,7 @@ export function lookAlikesIn(line: string): ReadonlySet<number> {
   for (const { index } of line.matchAll(suspects)) found.add(index)
   for (const { 0: cluster, index } of line.matchAll(withMarks)) {
     const [base = '', ...marks] = cluster
-    // The same letter exists as one character, or the marks are in an unusual order.
+    // Too many marks, a form that is not NFC, or a dot above an i or j.
     if (tooManyMarks.test(cluster) || cluster.normalize('NFC') !== cluster || isDotOnDot(cluster)) {
       let at = index + base.length
       for (const mark of marks) {

@@ -50,7 +50,7 @@ export class PreviousVoters {
     return (written.content.value as { readonly role?: string }).role === 'voter'
   }
 
-  /** Returns the index of the entry that produced this leaf. */
+  /** Returns the Raft index (the revision) that produced audit leaf `at`, or null if the leaf is missing. */
   async #madeBy(at: number): Promise<number | null> {
     const bytes = await this.#auditLog.entry(at)
     const leaf = bytes === null ? null : decodeLeaf(bytes)

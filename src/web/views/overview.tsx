@@ -26,7 +26,7 @@ export function Overview({ query }: { readonly query: Query }) {
     limit: String(isAll ? waitingShownMax : waitingShown),
     ...(signer !== null && { person: signer.person }),
   })
-  // Deadlines and windows follow log time without any update to a change, so refetch with log time too.
+  // A deadline can pass while `version` stays the same, so also refetch when log time advances.
   const waiting = useAnswer<WaitingAnswer>(
     `/waiting?${asked.toString()}`,
     `${version} ${status?.logTimeMs ?? 0}`,

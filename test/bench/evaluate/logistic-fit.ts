@@ -1,4 +1,4 @@
-/** Batch logistic regression by Newton's method. It serves as a baseline, and fits the prior. */
+/** Batch logistic regression by Newton's method. It is a baseline, and fits a new cluster's risk model. */
 
 export interface LogisticFit {
   readonly weights: readonly number[]

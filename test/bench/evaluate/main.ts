@@ -17,7 +17,7 @@ import { evaluateNab } from './nab.js'
 import { evaluatePetShop } from './petshop.js'
 import { sectionLines, type Evaluate, type Section } from './section.js'
 
-/** The evaluation of each data set, by its folder in DIR. Null means that it has none. */
+/** The evaluation of each data set, by its folder in DIR. Null marks a data set without an evaluation. */
 const evaluations: Readonly<Record<string, Evaluate | null>> = {
   jit: evaluateJit,
   ciri: evaluateCiri,
