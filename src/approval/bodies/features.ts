@@ -14,7 +14,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 /** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
-export const featureLevelMax = 11
+export const featureLevelMax = 12
 
 /** The level that introduces each feature. A released level never changes. */
 export const features = {
@@ -58,6 +58,10 @@ export const features = {
   authenticators: 10,
   /** One key can neither bypass the quorum nor block it. People have accounts in other systems. */
   safeguards: 11,
+  /** Rules require named checks, which services sign for one revision. */
+  checks: 12,
+  /** Schemas take `pattern`, `format` and `multipleOf`. */
+  schemaPatterns: 12,
 } as const
 
 export type Feature = keyof typeof features
