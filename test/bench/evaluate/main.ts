@@ -3,12 +3,16 @@
  * this repository (docs/risk.md and docs/rollback.md say where to get it). Each folder of DIR is evaluated by its own
  * protocol, which is printed with the figures. Missing folders are skipped. Without DIR, only the synthetic evaluations
  * run.
+ *
+ * `npm run evaluate -- --changes FILE.jsonl` measures only the risk report, on these labelled changes, and lists its
+ * misses. The option can be repeated.
  */
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { evaluateCanary } from './canary.js'
 import { evaluateChangeRca } from './changerca.js'
+import { evaluateChanges, evaluateHistory } from './changes.js'
 import { evaluateCiri } from './ciri.js'
 import { evaluateDrill } from './drill.js'
 import { evaluateIncidents } from './incidents.js'
@@ -19,6 +23,7 @@ import { sectionLines, type Evaluate, type Section } from './section.js'
 
 /** The evaluation of each data set, by its folder in DIR. Null marks a data set without an evaluation. */
 const evaluations: Readonly<Record<string, Evaluate | null>> = {
+  'config-history': evaluateHistory,
   jit: evaluateJit,
   ciri: evaluateCiri,
   nab: evaluateNab,
@@ -27,11 +32,16 @@ const evaluations: Readonly<Record<string, Evaluate | null>> = {
 }
 
 const { values: flags } = parseArgs({
-  options: { data: { type: 'string' }, json: { type: 'boolean', default: false } },
+  options: {
+    data: { type: 'string' },
+    changes: { type: 'string', multiple: true, default: [] },
+    json: { type: 'boolean', default: false },
+  },
 })
-if (flags.data !== undefined && !existsSync(flags.data)) {
-  console.error(`npm run evaluate -- [--data DIR] [--json]
-  DIR holds some of the folders ${Object.keys(evaluations).join(', ')}`)
+if (![flags.data ?? [], flags.changes].flat().every((given) => existsSync(given))) {
+  console.error(`npm run evaluate -- [--data DIR | --changes FILE.jsonl ...] [--json]
+  DIR holds some of the folders ${Object.keys(evaluations).join(', ')}
+  FILE holds labelled changes (docs/risk.md#accuracy)`)
   process.exit(2)
 }
 
@@ -41,17 +51,22 @@ const show = (name: string, section: Section): void => {
   figures[name] = { protocol: section.protocol, ...section.json }
   if (!flags.json) console.log(`${sectionLines(section).join('\n')}\n`)
 }
-for (const [name, evaluate] of Object.entries(evaluations)) {
-  const folder = path.join(flags.data ?? '', name)
-  if (evaluate !== null && flags.data !== undefined && existsSync(folder)) {
-    show(name, await evaluate(folder))
-  } else {
-    const reason = evaluate === null ? 'not judged yet' : 'there is no such folder'
-    skipped[name] = reason
-    if (!flags.json) console.log(`${name}: skipped, ${reason}\n`)
-  }
-}
-show('incidents', await evaluateIncidents())
-show('drill', await evaluateDrill())
-show('canary', evaluateCanary())
+for (const file of flags.changes) show(file, await evaluateChanges(file, true))
+if (flags.changes.length === 0) await showAll()
 if (flags.json) console.log(JSON.stringify({ figures, skipped }))
+
+async function showAll(): Promise<void> {
+  for (const [name, evaluate] of Object.entries(evaluations)) {
+    const folder = path.join(flags.data ?? '', name)
+    if (evaluate !== null && flags.data !== undefined && existsSync(folder)) {
+      show(name, await evaluate(folder))
+    } else {
+      const reason = evaluate === null ? 'not judged yet' : 'there is no such folder'
+      skipped[name] = reason
+      if (!flags.json) console.log(`${name}: skipped, ${reason}\n`)
+    }
+  }
+  show('incidents', await evaluateIncidents())
+  show('drill', await evaluateDrill())
+  show('canary', evaluateCanary())
+}

@@ -16,6 +16,8 @@ export interface Section {
   readonly title: string
   /** How to reproduce the figures: which data was used for training, and which for testing. */
   readonly protocol: readonly string[]
+  /** Lines about single cases, printed before the tables. */
+  readonly details?: readonly string[]
   readonly tables: readonly Table[]
   /** The unrounded figures for `--json`. The protocol is added to them. */
   readonly json: Readonly<Record<string, Json>>
@@ -28,6 +30,7 @@ export function sectionLines(section: Section): string[] {
   return [
     section.title,
     ...section.protocol.map((sentence) => `  ${sentence}`),
+    ...(section.details ?? []),
     ...section.tables.flatMap((table) => ['', ...tableLines(table)]),
   ]
 }
