@@ -19,7 +19,7 @@ const layers = {
   },
   approval: { pure: true, npm: ['ajv'] },
   audit: { pure: true },
-  risk: { pure: true },
+  risk: { pure: true, npm: ['yaml'] },
   incidents: { pure: true },
   'state-machine': { pure: true },
   wire: { types: ['raft', 'approval', 'audit', 'state-machine'], npm: ['protobufjs'] },
@@ -91,6 +91,7 @@ const doors = [
   // Everything may import these, one by one.
   '^src/base/',
   '^src/node/(ports/index|engine/watch-hub)\\.ts$',
+  '^src/risk/rules\\.ts$',
   '^src/signing/key-file\\.ts$',
   '^src/storage/lock-holder\\.ts$',
   '^src/client/in-browser\\.ts$',

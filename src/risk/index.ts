@@ -18,7 +18,7 @@ export { assess, readReport, type Analyses, type RiskReport } from './report.js'
 
 export { findDeprecatedNames, checkSettings, checkValues } from './values/check-change.js'
 export type { Setting } from './values/setting.js'
-export { findSecurityFaults, type KnownSecret } from './security/find-faults.js'
+export type { KnownSecret } from './security/find-faults.js'
 export { findConflicts } from './conflicts.js'
 export type { Invariant } from './joint-breaks.js'
 export { previewRollback, planRollback } from './rollback.js'

@@ -2,7 +2,8 @@
  * Finds plain-text secrets in new values, with the rules of the risk report (docs/risk.md), and masks them for output.
  * More people read a terminal or a pipeline's log than the file itself.
  */
-import { findSecurityFaults, readReport } from '../../risk/index.js'
+import { readReport } from '../../risk/index.js'
+import { findSecurityFaults } from '../../risk/rules.js'
 import type { Json } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 

@@ -4,7 +4,6 @@ import {
   findDeprecatedNames,
   findImpact,
   findSealed,
-  findSecurityFaults,
   previewRollback,
   checkExtent,
   checkValues,
@@ -13,6 +12,7 @@ import {
   type KnownSecret,
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
+import { findSecurityFaults } from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({

@@ -2,8 +2,9 @@
  * Breaks edits down into the individual fields that they change, including nested ones. The security rules mostly
  * recognise a field by the words in its name (`tls.skipVerify`, `ALLOWED_CIDRS`).
  */
-import type { Json, JsonObject } from '../../signing/index.js'
-import type { Edit, Finding, Severity } from '../subject.js'
+import { differencesOf, type Compared } from '../changes/compare.js'
+import { isScalar } from '../changes/differences.js'
+import type { Finding, Severity } from '../subject.js'
 
 export type Scalar = string | number | boolean | null
 
@@ -22,88 +23,29 @@ export interface ChangedField {
   readonly after: readonly Scalar[] | undefined
 }
 
-export function changedFields(edits: readonly Edit[]): readonly ChangedField[] {
-  const found: ChangedField[] = []
-  for (const { path, before, after } of edits) {
-    const names = path.split('/').slice(1).map(wordsOf)
-    // Leading segments name the environment and the service, and say nothing about the value's purpose.
-    collect({ path, inside: '', names: names.slice(-2) }, before, after, found)
-  }
-  return found
+/** A list of single values is one field, because its items grant or deny access together. */
+export function changedFields(subject: Compared): readonly ChangedField[] {
+  const { leaves, lists } = differencesOf(subject)
+  const listOf = (value: Scalar | undefined) => (value === undefined ? undefined : [value])
+  return [
+    ...leaves
+      .filter(({ isItem }) => !isItem)
+      .map((leaf) => ({ ...leaf, before: listOf(leaf.before), after: listOf(leaf.after) })),
+    ...lists
+      .filter(({ before = [], after = [] }) => before.some(isScalar) || after.some(isScalar))
+      .map((list) => ({
+        ...list,
+        before: list.before?.filter(isScalar),
+        after: list.after?.filter(isScalar),
+      })),
+  ]
 }
 
-interface FieldLocation {
-  readonly path: string
-  readonly inside: string
-  readonly names: readonly (readonly string[])[]
-}
-
-function collect(
-  place: FieldLocation,
-  before: Json | undefined,
-  after: Json | undefined,
-  found: ChangedField[],
-): void {
-  const members = after === undefined ? membersOf(before) : membersOf(after)
-  if (members === null) {
-    const [old, now] = [scalarsOf(before), scalarsOf(after)]
-    if (same(old, now)) return
-    const { path, inside, names } = place
-    found.push({
-      path,
-      inside,
-      words: names.flat(),
-      name: names.at(-1) ?? [],
-      before: old,
-      after: now,
-    })
-    return
-  }
-  const [old, now] = [membersOf(before), membersOf(after)]
-  for (const name of new Set([...(old?.keys() ?? []), ...(now?.keys() ?? [])])) {
-    const isElement = name.startsWith('[')
-    const dot = place.inside === '' || isElement ? '' : '.'
-    const inner: FieldLocation = {
-      path: place.path,
-      inside: `${place.inside}${dot}${name}`,
-      names: isElement ? place.names : [...place.names, wordsOf(name)],
-    }
-    collect(inner, old?.get(name), now?.get(name), found)
-  }
-}
-
-/** Returns the members of an object or of a list with non-scalars, and null for a value that is compared whole. */
-function membersOf(value: Json | undefined): ReadonlyMap<string, Json> | null {
-  if (typeof value !== 'object' || value === null) return null
-  if (!Array.isArray(value)) return new Map(Object.entries(value as JsonObject))
-  const list = value as readonly Json[]
-  if (list.every(isScalar)) return null
-  return new Map(list.map((element, index) => [`[${index}]`, element]))
-}
-
-function scalarsOf(value: Json | undefined): readonly Scalar[] | undefined {
-  if (value === undefined) return undefined
-  if (isScalar(value)) return [value]
-  return Array.isArray(value) ? (value as readonly Json[]).filter(isScalar) : undefined
-}
-
-function isScalar(value: Json): value is Scalar {
-  return typeof value !== 'object' || value === null
-}
-
-function same(a: readonly Scalar[] | undefined, b: readonly Scalar[] | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b
-  return a.length === b.length && a.every((one, index) => one === b[index])
-}
-
-/** Splits a name into words: `maxIdleTLS_conns` gives max, idle, tls, conns. */
-function wordsOf(name: string): readonly string[] {
-  return name
-    .replace(/([a-z0-9])([A-Z])/g, '$1 $2')
-    .replace(/([A-Z])([A-Z][a-z])/g, '$1 $2')
-    .toLowerCase()
-    .split(/[^a-z0-9]+/)
-    .filter((word) => word !== '')
+/** Returns the texts that were opened as whole fields. A secret may be in a part that no field has, such as a comment. */
+export function openedTexts(subject: Compared): readonly ChangedField[] {
+  return differencesOf(subject).texts.flatMap(({ after, ...text }) =>
+    after === undefined ? [] : { ...text, before: undefined, after: [after] },
+  )
 }
 
 interface FindingWords {

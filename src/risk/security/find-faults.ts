@@ -1,7 +1,9 @@
-import type { Finding, Subject } from '../subject.js'
+import type { Compared } from '../changes/compare.js'
+import type { Finding } from '../subject.js'
 import {
   changedFields,
   hasAny,
+  openedTexts,
   randomRun,
   type ChangedField,
   type Scalar,
@@ -21,14 +23,19 @@ export interface KnownSecret {
  * the new values. Such a path gets only that finding, so that no other message quotes its value.
  */
 export function findSecurityFaults(
-  { edits }: Pick<Subject, 'edits'>,
+  subject: Compared,
   known: readonly KnownSecret[] = [],
 ): readonly Finding[] {
   const reported = new Set(known.map(({ path }) => path))
   const findings = known.map(knownSecret)
-  for (const field of changedFields(edits)) {
+  for (const field of changedFields(subject)) {
     if (reported.has(field.path)) continue
     const found = findSecret(field) ?? findSwitchedOff(field) ?? findWidening(field)
+    if (found !== null) findings.push(found)
+  }
+  for (const { path, advice: given } of findings) if (given === advice) reported.add(path ?? '')
+  for (const text of openedTexts(subject)) {
+    const found = reported.has(text.path) ? null : findSecret(text)
     if (found !== null) findings.push(found)
   }
   return findings

@@ -1,7 +1,8 @@
 /** A finding stands at the line that it is about. The messages come from the real analyses. */
 import t from 'tap'
 import { compareContents, placeFindings } from '../../../src/client/review/index.js'
-import { findSecurityFaults, type Finding } from '../../../src/risk/index.js'
+import type { Finding } from '../../../src/risk/index.js'
+import { findSecurityFaults } from '../../../src/risk/rules.js'
 import type { Json } from '../../../src/signing/index.js'
 
 const path = '/prod/gateway'

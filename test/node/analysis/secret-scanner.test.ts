@@ -1,6 +1,6 @@
 import t from 'tap'
 import { SecretScanner } from '../../../src/node/analysis/analysis-thread.js'
-import { findSecurityFaults } from '../../../src/risk/index.js'
+import { findSecurityFaults } from '../../../src/risk/rules.js'
 
 // In pieces, so that no scanner of this repository takes them for real.
 const github = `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`

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { findSecurityFaults } from '../../../src/risk/index.js'
+import { findSecurityFaults } from '../../../src/risk/rules.js'
 import type { Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
 

@@ -1,0 +1,110 @@
+/** The result of comparing the old and the new values of a change. The rules read it, and walk no value themselves. */
+import type { Json, JsonObject } from '../../signing/index.js'
+
+export type Scalar = string | number | boolean | null
+
+/** A side is undefined if nothing is there. */
+export interface Sides<Value> {
+  readonly before: Value | undefined
+  readonly after: Value | undefined
+}
+
+export interface Place {
+  /** The configuration path that holds the value. */
+  readonly path: string
+  /** The location within the value, such as `listeners[0].tls`, with the new positions. Empty for the value itself. */
+  readonly inside: string
+  /** The nearest name as it is written. The items of a list have the name of the list. */
+  readonly key: string
+  /** The lower-case words of `key`. */
+  readonly name: readonly string[]
+  /** The words of the enclosing names, from the last two segments of the path on, followed by `name`. */
+  readonly words: readonly string[]
+  /** The identity of the nearest enclosing list item, such as the value of its `name`. */
+  readonly item: string | undefined
+  /** The record that has `key`. For the value of a path, that is the record of its sibling paths. */
+  readonly record: Sides<JsonObject>
+  /** The place of the enclosing record or list. Undefined for the value of a path. */
+  readonly parent: Place | undefined
+  /** Whether the enclosing record or list is itself added or removed by the change. */
+  readonly within: 'kept' | 'added' | 'removed'
+  /** True for an item of a list. */
+  readonly isItem: boolean
+}
+
+/** A single value that was set, removed or replaced. */
+export interface ChangedLeaf extends Place, Sides<Scalar> {}
+
+/** The positions of one item in the old and the new list. */
+export interface Match {
+  readonly from: number
+  readonly to: number
+}
+
+export interface ChangedList extends Place, Sides<readonly Json[]> {
+  /** The items that are in both lists, changed or not, in their new order. */
+  readonly matches: readonly Match[]
+  /** Positions in `after`. */
+  readonly added: readonly number[]
+  /** Positions in `before`. */
+  readonly removed: readonly number[]
+  /** The field that identifies the items, if they have one. */
+  readonly identity: string | undefined
+  readonly isReordered: boolean
+}
+
+export interface ChangedRecord extends Place, Sides<JsonObject> {
+  readonly added: readonly string[]
+  readonly removed: readonly string[]
+  readonly changed: readonly string[]
+  /** Set if the members are the paths below `path`. `partly` means that some unchanged ones are left out. */
+  readonly ofPaths?: 'all' | 'partly'
+}
+
+/** A text that holds a document or a list on at least one side. */
+export interface ChangedText extends Place, Sides<string> {
+  readonly format: Sides<Format>
+}
+
+export type Format = 'json' | 'yaml' | 'settings' | 'blocks' | 'arguments' | 'list' | 'lines'
+
+/** A value that is a record, a list or a single value on one side, and another of these on the other. */
+export interface ChangedType extends Place {
+  readonly before: Json
+  readonly after: Json
+}
+
+export interface Differences {
+  readonly leaves: readonly ChangedLeaf[]
+  readonly lists: readonly ChangedList[]
+  readonly records: readonly ChangedRecord[]
+  readonly texts: readonly ChangedText[]
+  readonly types: readonly ChangedType[]
+}
+
+export function isScalar(value: Json | undefined): value is Scalar {
+  return value === null || (value !== undefined && typeof value !== 'object')
+}
+
+export function isList(value: Json | undefined): value is readonly Json[] {
+  return Array.isArray(value)
+}
+
+export function isRecord(value: Json | undefined): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}
+
+/** Ignores inherited members, because users choose the keys, and `constructor` is a valid one. */
+export function memberOf(record: JsonObject | undefined, key: string): Json | undefined {
+  return record !== undefined && Object.hasOwn(record, key) ? record[key] : undefined
+}
+
+/** Returns a text that is equal for equal values, whatever the order of their members. */
+export function contentOf(value: Json | undefined): string {
+  if (isList(value)) return `[${value.map(contentOf).join()}]`
+  if (!isRecord(value)) return value === undefined ? '' : JSON.stringify(value)
+  const members = Object.keys(value)
+    .sort()
+    .map((key) => `${JSON.stringify(key)}:${contentOf(value[key])}`)
+  return `{${members.join()}}`
+}

@@ -1,0 +1,130 @@
+/** Finds the structure in a value that is written another way: a document in a text, or a record as a list. */
+import { parseAllDocuments } from 'yaml'
+import type { Json, JsonObject } from '../../signing/index.js'
+import { isList, isRecord, memberOf, type Format } from './differences.js'
+import {
+  linesOf,
+  readArguments,
+  readAssignments,
+  readBlocks,
+  readDirectives,
+  recordOf,
+} from './read-settings.js'
+
+export interface Opened {
+  readonly format: Format
+  readonly value: Json
+}
+
+/** The YAML parser is far slower than the other readers, so one comparison gives it only this many characters. */
+export interface YamlBudget {
+  characters: number
+}
+
+export const newYamlBudget = (): YamlBudget => ({ characters: 128 * 1024 })
+
+/** Returns undefined for a text that is a single value. */
+export function openText(whole: string, budget: YamlBudget): Opened | undefined {
+  const text = whole.trim()
+  if (!/[\s,;=[{]/.test(text) && !text.startsWith('-')) return undefined
+  const json = as('json', readJson(text))
+  if (json !== undefined) return json
+  if (!whole.includes('\n')) return openLine(text)
+  const lines = linesOf(text)
+  const isYaml = /^(---|- |["']?[\w./-]+["']?:(\s|$))/.test(lines[0] ?? '')
+  if (isYaml && text.length > budget.characters) return undefined
+  if (isYaml) budget.characters -= text.length
+  const hasBraces = lines.some((line) => line.endsWith('{'))
+  return (
+    (isYaml ? as('yaml', readYaml(whole)) : undefined) ??
+    (hasBraces ? undefined : as('settings', readAssignments(lines))) ??
+    as('blocks', readBlocks(text)) ??
+    (text.includes('\n') ? undefined : openLine(text)) ??
+    (hasBraces ? undefined : as('settings', readDirectives(text))) ??
+    (text.includes('\n') ? as('lines', lines) : undefined)
+  )
+}
+
+function as(format: Format, value: Json | undefined): Opened | undefined {
+  return value === undefined ? undefined : { format, value }
+}
+
+function openLine(text: string): Opened | undefined {
+  const words = text.match(/(?:"[^"]{0,400}"|'[^']{0,400}'|\S){1,2000}/g) ?? []
+  const options = as('arguments', readArguments(words))
+  if (options !== undefined) return options
+  if (/^[\w ./~-]+\{.*\}$/.test(text) && text.includes(';')) return as('blocks', readBlocks(text))
+  const parts = (/[;,]/.test(text) ? text.split(text.includes(';') ? ';' : ',') : words)
+    .map((part) => part.trim())
+    .filter((part) => part !== '')
+  if (parts.length < 2) return undefined
+  if (parts.every(isAssignment)) return as('settings', readAssignments(parts))
+  // Commas also occur in sentences, in patterns and in numbers.
+  const isItem = (part: string): boolean => /^[\w.:/@*=+-]+$/.test(part)
+  const isNumber = text.length < 20 && /^\d{1,3}(,\d{3})+$|^\d+,\d\d?$/.test(text)
+  return /[;,]/.test(text) && parts.every(isItem) && !isNumber ? as('list', parts) : undefined
+}
+
+const isAssignment = (text: string): boolean => /^[A-Za-z_][\w.-]*=(?!=)/.test(text)
+
+function readJson(text: string): Json | undefined {
+  if (!/^[[{]/.test(text)) return undefined
+  try {
+    return plain(JSON.parse(text))
+  } catch {
+    return undefined
+  }
+}
+
+function readYaml(text: string): Json | undefined {
+  try {
+    // The check for unique keys takes quadratic time.
+    const documents = parseAllDocuments(text, { uniqueKeys: false, logLevel: 'silent' })
+    if (documents.some(({ errors }) => errors.length > 0)) return undefined
+    const values = documents.map((each): unknown => each.toJS({ maxAliasCount: 20 }))
+    const value = plain(values.length === 1 ? values[0] : values)
+    return typeof value === 'object' && value !== null ? value : undefined
+  } catch {
+    return undefined
+  }
+}
+
+const depthMax = 32
+
+/** Copies a parsed document as JSON. Throws if it is nested too deeply, as one with a circular alias is. */
+function plain(value: unknown, depth = 0): Json {
+  if (depth > depthMax) throw new RangeError('The document is nested too deeply.')
+  if (typeof value === 'string' || typeof value === 'boolean') return value
+  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
+  if (Array.isArray(value)) return value.map((item) => plain(item, depth + 1))
+  if (typeof value !== 'object' || value === null) return null
+  return Object.fromEntries(
+    Object.entries(value).map(([key, inner]) => [key, plain(inner, depth + 1)]),
+  )
+}
+
+/** Returns the record that a list spells out: `{name, value}` items, `NAME=value` items, or options. */
+export function openList(list: readonly Json[]): JsonObject | undefined {
+  if (list.length === 0) return undefined
+  if (list.every((item) => typeof item === 'string')) {
+    return list.every(isAssignment) ? readAssignments(list) : readArguments(list)
+  }
+  const pairs = list.map(namedValue).filter((pair) => pair !== undefined)
+  return pairs.length === list.length ? recordOf(pairs) : undefined
+}
+
+function namedValue(item: Json): readonly [string, Json] | undefined {
+  if (!isRecord(item) || Object.keys(item).length !== 2) return undefined
+  const name = item['name'] ?? item['key'] ?? item['Name'] ?? item['Key']
+  if (typeof name !== 'string') return undefined
+  if (Object.hasOwn(item, 'valueFrom')) return [name, { valueFrom: item['valueFrom'] ?? null }]
+  const value = memberOf(item, Object.hasOwn(item, 'value') ? 'value' : 'Value')
+  return value === undefined || isList(value) ? undefined : [name, value]
+}
+
+/** Returns the parameters of a URL, which are settings in the address of a database. */
+export function openQuery(text: Json | undefined): JsonObject | undefined {
+  if (typeof text !== 'string' || !/^[a-z][\w+:-]{0,30}:\/\/\S+$/i.test(text)) return undefined
+  const at = text.indexOf('?')
+  return at < 0 ? {} : readAssignments(text.slice(at + 1).split('&'))
+}

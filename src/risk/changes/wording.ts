@@ -1,0 +1,60 @@
+/** Words findings about a place in a value. More people read the report than the value, so secrets are hidden. */
+import type { Json } from '../../signing/index.js'
+import type { Finding, Severity } from '../subject.js'
+import { isList, isRecord, type Place } from './differences.js'
+
+export interface Wording {
+  readonly ruleId: string
+  readonly severity: Severity
+  /** What happened at the place, such as `loses 15 of its 18 entries`. */
+  readonly what: string
+  readonly advice: string
+}
+
+export function findingAt(
+  { path, inside }: Pick<Place, 'path' | 'inside'>,
+  { ruleId, severity, what, advice }: Wording,
+): Finding {
+  const message = inside === '' ? what : `${masked(inside, insideLengthMax)}: ${what}`
+  return { ruleId, severity, path, message, advice }
+}
+
+const insideLengthMax = 160
+const valueLengthMax = 60
+const secretName =
+  /pass(word|wd|phrase)?(?![a-z])|pwd|secret|token|credential|private|(api|access).?key|bearer|authorization/i
+
+/** Formats the value at a place. A record or a list is described by its size. */
+export function shown(place: Pick<Place, 'words'>, value: Json | undefined): string {
+  if (value === undefined) return '(not set)'
+  if (isList(value)) return `a list of ${value.length}`
+  if (isRecord(value)) return `an object with ${counted(Object.keys(value).length, 'field')}`
+  if (value === null || typeof value === 'boolean') return String(value)
+  const text = String(value)
+  if (text.trim() === '') return '(empty)'
+  const isSecret = secretName.test(place.words.slice(-4).join(' ')) || secretName.test(text)
+  return isSecret ? '(hidden)' : masked(text, valueLengthMax)
+}
+
+/** Formats the first few names of a list. */
+export function shownNames(names: readonly string[]): string {
+  const first = names.slice(0, 4).map((name) => masked(name, valueLengthMax))
+  const more = names.length - first.length
+  return more > 0 ? `${first.join(', ')} and ${more} more` : first.join(', ')
+}
+
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${count} ${count === 1 ? one : many}`
+}
+
+/** Shortens a text, and hides credentials in URLs and words that could be tokens. */
+function masked(text: string, lengthMax: number): string {
+  const line = text
+    .slice(0, 2000)
+    .replace(/\s+/g, ' ')
+    .replace(/:\/\/\S*@/g, '://…@')
+    .replace(/[^\s:/]{1,64}:[^\s/]{1,200}@/g, '…@')
+    .replace(/[A-Za-z0-9+]{16,}/g, (word) => (/\d/.test(word) || word.length > 32 ? '…' : word))
+    .replace(/[0-9a-f]{8}-[0-9a-f-]{27}/gi, '…')
+  return line.length > lengthMax ? `${line.slice(0, lengthMax)}…` : line
+}

@@ -1,0 +1,5 @@
+/**
+ * The rules that compare values have their own entry point, because they load parsers. The state machine, the page and
+ * most commands import risk/index.ts and need none of them.
+ */
+export { findSecurityFaults } from './security/find-faults.js'
