@@ -28,11 +28,24 @@ import {
 /** Runs the election timer of a non-leader. A node that cannot or should not campaign restarts the timer. */
 export function tickElection(core: Core): void {
   if (core.now - core.electionStartedAtTicks < core.electionTimeoutTicks) return
-  if (!mayCampaign(core) || core.diskStalls() || yieldsToOthers(core)) {
+  if (!mayCampaign(core)) {
+    forgetSilentLeader(core)
+    restartElectionTimer(core)
+  } else if (core.diskStalls() || yieldsToOthers(core)) {
     restartElectionTimer(core)
   } else {
     startPreVote(core)
   }
+}
+
+/**
+ * A voter forgets its leader by campaigning. A learner has to do so explicitly: one that was removed without learning
+ * of it would otherwise name that leader forever, and its peers would wait for it to catch up.
+ */
+function forgetSilentLeader(core: Core): void {
+  if (core.role.kind !== 'follower' || core.role.leader === null) return
+  trace(core, 'ForgetLeader', { leader: core.role.leader, why: 'silent' })
+  core.role = { kind: 'follower', leader: null }
 }
 
 /**

@@ -297,6 +297,19 @@ await t.test('40: a learner votes when it is asked, and never campaigns', async 
   t.match(node.status, { role: 'follower', term: 1 }, 'nor in doubt')
 })
 
+await t.test(
+  'a learner forgets a silent leader, and follows it again when it returns',
+  async (t) => {
+    const node = new LoneNode(within({ voters: ['b', 'c'], learners: ['a'] }))
+    node.hear(append('b', 1, [0, 0], [1]))
+    t.equal(node.status.leader, 'b')
+    node.timeOut()
+    t.match(node.status, { role: 'follower', term: 1, leader: null })
+    node.hear(append('b', 1, [1, 1], [1]))
+    t.match(node.status, { leader: 'b', lastIndex: 2 })
+  },
+)
+
 await t.test('a node that joins waits for a leader, whoever it is', async (t) => {
   const node = new LoneNode({ snapshot: initialSnapshot(['b', 'c']) })
   for (let round = 0; round < 5; round += 1) node.timeOut()
