@@ -45,9 +45,11 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
   }
   return {
     async ask(query, signal, { by, scrapes }) {
-      const scraped = await lastScrapes(query, (question) =>
-        answerTo({ query: question }, pullUnitsBytesMax, signal),
-      )
+      const scrapesAt = (time: Readonly<Record<string, string>>): Promise<Scraped | null> =>
+        lastScrapes(query, (question) =>
+          answerTo({ query: question, ...time }, pullUnitsBytesMax, signal),
+        )
+      const scraped = await scrapesAt({})
       if (scraped !== null && !scrapes.see(scraped.times)) return { kind: 'same' }
       // Evaluate at the same time as the first query. Later scrapes belong to the next sample.
       const time = scraped?.atMs == null ? {} : { time: String(scraped.atMs / 1000) }
@@ -55,7 +57,12 @@ export function prometheusAt(url: string, authorization: string | null): Prometh
       const { status, text } = await answerTo({ query, ...time }, bytesMax, signal)
       if (text === null) throw new Error('the answer is too long: aggregate the query')
       const value = readAnswer(status, text, by)
-      return scraped === null ? value : measured(value, scraped, scrapes)
+      if (scraped === null || value.kind === 'problem') return value
+      // Prometheus dates a scrape by its start and stores it at its end. One that was stored between
+      // the two queries may be in the value, and must not count again in the next sample.
+      const included = (await scrapesAt(time)) ?? scraped
+      scrapes.see(included.times)
+      return measured(value, included, scrapes)
     },
   }
 }

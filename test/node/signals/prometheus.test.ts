@@ -136,6 +136,7 @@ await t.test('the query and the credentials arrive; what is too long or late is 
   t.same(seen, [
     { path, time: null, token: 'Bearer secret' },
     { path, time: '9.5', token: 'Bearer secret' },
+    { path, time: '9.5', token: 'Bearer secret' },
   ])
   isLong = true
   await t.rejects(link.ask('a', never, asked), { message: /too long/ })
@@ -167,6 +168,23 @@ await t.test('one scrape is one sample, however often a node asks', async (t) =>
     [150, 0],
     [165, 0],
   ])
+})
+
+await t.test('a scrape that is stored between two queries counts once', async (t) => {
+  for (const earlier of [[], [90]]) {
+    let times = earlier
+    const { url } = await answering(t, (asked) => {
+      if (asked.includes('timestamp(')) return scrapedAt(106, ...times)
+      times = [105]
+      return vectorOf({ metric: {}, value: [106, '50'] })
+    })
+    const link = prometheusAt(url, null)
+    const scrapes = new ScrapeWatch()
+    const sample = { at: 105_000, value: 50 }
+    t.same(await link.ask('sum(errors)', never, { scrapes }), { kind: 'sample', sample })
+    scrapes.taken(sample.at)
+    t.same(await link.ask('sum(errors)', never, { scrapes }), { kind: 'same' })
+  }
 })
 
 await t.test('where nobody can tell when it was scraped, each answer counts', async (t) => {
@@ -247,12 +265,12 @@ await t.test('a real Prometheus, where one is installed', async (t) => {
   })
 })
 
-await t.test('a real Prometheus scrapes one bad value: one sample is bad', async (t) => {
+await t.test('a real Prometheus gives at most one sample for each scrape', async (t) => {
   let scrapes = 0
   const shop = createServer((_request, response) => {
     scrapes += 1
     response.setHeader('content-type', 'text/plain; version=0.0.4')
-    response.end(`failures ${scrapes === 3 ? '50' : '0'}\n`)
+    response.end(`failures ${scrapes % 3 === 0 ? '50' : '0'}\n`)
   })
   shop.listen(0, '127.0.0.1')
   await once(shop, 'listening')
@@ -262,7 +280,8 @@ await t.test('a real Prometheus scrapes one bad value: one sample is bad', async
   const link = prometheusAt(url, null)
   const watch = new ScrapeWatch()
   const values: number[] = []
-  while (scrapes < 6) {
+  // A busy machine may miss a scrape, so the bad value returns until it is seen.
+  while (scrapes < 5 || !values.includes(50)) {
     const value = await link.ask('sum(failures)', never, { scrapes: watch }).catch(() => null)
     if (value?.kind === 'sample') {
       watch.taken(value.sample.at)
@@ -270,8 +289,9 @@ await t.test('a real Prometheus scrapes one bad value: one sample is bad', async
     }
     await delay(20)
   }
-  t.equal(values.filter((value) => value === 50).length, 1)
-  t.ok(values.length <= 6, `${values.length} samples of 6 scrapes`)
+  const bad = values.filter((value) => value === 50).length
+  t.ok(bad <= Math.floor(scrapes / 3), `${bad} bad samples of ${scrapes} scrapes`)
+  t.ok(values.length <= scrapes, `${values.length} samples of ${scrapes} scrapes`)
 })
 
 async function unusedPort(): Promise<number> {
