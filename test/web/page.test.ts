@@ -1,5 +1,6 @@
 /** What people see of the cluster, in a real browser. */
-import type { Page } from 'playwright-core'
+import { EventEmitter, once } from 'node:events'
+import type { Page, Route } from 'playwright-core'
 import t, { type Test } from 'tap'
 import { startStatus } from '../../src/server/admin/index.js'
 import { logIndex } from '../../src/raft/index.js'
@@ -247,22 +248,25 @@ await t.test('each column that the style sheet names by its title exists', async
 })
 
 await t.test('news does not cancel a slow answer, and is asked for after it', async (t) => {
-  const { page, complaints } = await pageHarness(t, { view: '/incidents' })
+  const { page, complaints, status } = await pageHarness(t)
+  // A request of the first visit must not be taken for one of the second.
+  await page.goto('about:blank')
   const isList = (url: URL) => url.pathname === '/incidents'
-  const held: (() => Promise<void>)[] = []
-  await page.route(isList, (route) => void held.push(() => route.continue()))
-  const asked = () => page.waitForRequest((request) => isList(new URL(request.url())))
-  const first = asked()
+  const held = new EventEmitter<{ request: [Route] }>()
+  await page.route(isList, (route) => void held.emit('request', route))
+  const first = once(held, 'request') as Promise<[Route]>
   // The first news comes while the list is on its way.
   await page.route('**/events', async (route) => {
     await first
     complaints.length = 0
     await route.continue()
   })
-  await page.reload()
+  await page.goto(`${status.url}/#/incidents`)
   await page.locator('[data-connection="live"]').waitFor()
   // Effects run after the paint.
   await page.evaluate('new Promise((done) => requestAnimationFrame(() => setTimeout(done)))')
-  await Promise.all([asked(), held.at(-1)?.()])
+  const [slow] = await first
+  const second = page.waitForRequest((request) => isList(new URL(request.url())))
+  await Promise.all([second, slow.continue()])
   t.strictSame(complaints, [])
 })
