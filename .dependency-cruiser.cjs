@@ -19,7 +19,7 @@ const layers = {
   },
   approval: { pure: true, npm: ['ajv'] },
   audit: { pure: true },
-  risk: { pure: true, npm: ['yaml'] },
+  risk: { pure: true, npm: ['parse-duration', 'yaml'] },
   incidents: { pure: true },
   'state-machine': { pure: true },
   wire: { types: ['raft', 'approval', 'audit', 'state-machine'], npm: ['protobufjs'] },

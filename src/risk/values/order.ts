@@ -1,3 +1,4 @@
+import { inSameUnit, readQuantity } from '../quantities/read-quantity.js'
 import type { Finding } from '../subject.js'
 import { wordsOf } from './names.js'
 import { amountOf, readValue } from './read-value.js'
@@ -72,8 +73,10 @@ export function checkOrders(
 
 /** A negative upper value is a code such as "no limit", and bounds nothing. */
 export function isBroken(less: Setting, more: Setting): boolean {
-  const low = amountOf(readValue(less.text))
-  const high = amountOf(readValue(more.text))
+  const [a, b] = [less, more].map(({ name, text }) => readQuantity(text, wordsOf(name)))
+  // Beside a value with a unit, a plain number is taken as bytes or milliseconds.
+  const [low, high] =
+    (a && b && inSameUnit(a, b)) ?? [less, more].map(({ text }) => amountOf(readValue(text)))
   return low !== undefined && high !== undefined && high >= 0 && low > high
 }
 

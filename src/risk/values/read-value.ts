@@ -2,7 +2,8 @@
  * The classification of a value by its text alone. The narrowest kind wins: `true` is a bool and not a word, and `1` is
  * an int and not a fraction.
  */
-import { definedFields } from '../../base/defined-fields.js'
+import { readQuantity, type Quantity } from '../quantities/read-quantity.js'
+
 export type Reading =
   /** An empty string, or a word such as `none`. */
   | { readonly kind: 'empty' }
@@ -13,7 +14,7 @@ export type Reading =
   | { readonly kind: 'fraction'; readonly amount: number }
   | { readonly kind: 'percentage' }
   /** A number with a known unit. */
-  | { readonly kind: 'measure'; readonly amount: number; readonly unit: Unit }
+  | { readonly kind: 'measure'; readonly quantity: Quantity }
   /** A number followed by letters that are not a known unit. */
   | { readonly kind: 'odd-measure'; readonly unit: string }
   | { readonly kind: 'clock' }
@@ -49,16 +50,10 @@ export function readValue(text: string): Reading {
     return { kind: 'fraction', amount: Number.parseFloat(text) }
   }
   if (/^\d+(\.\d+)?\s?%$/.test(text)) return { kind: 'percentage' }
-  const measure = /^([+-]?\d+(?:\.\d+)?)\s?([A-Za-zµ]+)$/.exec(text)
-  if (measure !== null) {
-    const [, amount = '', written = ''] = measure
-    const unit = unitOf(written)
-    return unit === undefined
-      ? { kind: 'odd-measure', unit: written }
-      : { kind: 'measure', amount: Number.parseFloat(amount), unit }
-  }
-  const parts = durationOf(text)
-  if (parts !== undefined) return { kind: 'measure', amount: parts, unit: { ms: 1 } }
+  const quantity = readQuantity(text)
+  if (quantity !== undefined && quantity.unit !== '') return { kind: 'measure', quantity }
+  const unit = /^[+-]?\d+(?:\.\d+)?\s?([A-Za-zµ]+)$/.exec(text)?.[1]
+  if (unit !== undefined) return { kind: 'odd-measure', unit }
   if (/^\d{1,2}:\d{2}(:\d{2})?$/.test(text)) return { kind: 'clock' }
   if (/^\d{1,3}(\.\d{1,3}){3}(:\d+|\/\d+)?$/.test(text)) return { kind: 'ip' }
   if (/^[a-z][a-z0-9+.-]*:\/\/./i.test(text)) return { kind: 'url' }
@@ -74,71 +69,11 @@ export function amountOf(reading: Reading): number | undefined {
     case 'int':
     case 'fraction':
       return reading.amount
-    case 'measure':
-      return reading.amount * (reading.unit.bytes ?? reading.unit.ms ?? 1)
+    case 'measure': {
+      const { size, time, rate } = reading.quantity.amounts
+      return size ?? time ?? rate
+    }
     default:
       return undefined
   }
-}
-
-/** A unit of time (lower case only) or of size (any case). `m` is both a minute and a megabyte. */
-interface Unit {
-  readonly ms?: number
-  readonly bytes?: number
-}
-
-const second = 1000
-const minute = 60 * second
-const hour = 60 * minute
-const day = 24 * hour
-
-const timeUnits: ReadonlyMap<string, number> = new Map(
-  (
-    [
-      [1e-6, ['ns', 'nanos', 'nanosecond', 'nanoseconds']],
-      [1e-3, ['us', 'µs', 'micros', 'microsecond', 'microseconds']],
-      [1, ['ms', 'msec', 'msecs', 'milli', 'millis', 'millisecond', 'milliseconds']],
-      [second, ['s', 'sec', 'secs', 'second', 'seconds']],
-      [minute, ['m', 'min', 'mins', 'minute', 'minutes']],
-      [hour, ['h', 'hr', 'hrs', 'hour', 'hours']],
-      [day, ['d', 'day', 'days']],
-      [7 * day, ['w', 'week', 'weeks']],
-      [30 * day, ['month', 'months']],
-      [365 * day, ['y', 'year', 'years']],
-    ] as const
-  ).flatMap(([ms, names]) => names.map((name) => [name, ms] as const)),
-)
-
-/** Parses a compound duration (`1m30s`, `1h 30min`) or an ISO 8601 duration (`PT30S`) into milliseconds. */
-function durationOf(text: string): number | undefined {
-  const iso = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?$/.exec(text)
-  if (iso !== null) {
-    const sizes = [day, hour, minute, second]
-    return sizes.reduce((sum, size, at) => sum + size * Number(iso[at + 1] ?? 0), 0)
-  }
-  if (!/^(\d+(\.\d+)?[a-zµ]+\s?){2,}$/.test(text)) return undefined
-  let sum = 0
-  for (const [, amount = '', unit = ''] of text.matchAll(/([\d.]+)([a-zµ]+)/g)) {
-    const ms = timeUnits.get(unit)
-    if (ms === undefined) return undefined
-    sum += ms * Number(amount)
-  }
-  return sum
-}
-
-/** All size units are binary, because only the order of magnitude matters. */
-const sizeUnits: ReadonlyMap<string, number> = new Map(
-  ['b', 'k', 'm', 'g', 't', 'p', 'e'].flatMap((letter, power) =>
-    (letter === 'b'
-      ? ['b', 'byte', 'bytes']
-      : [letter, `${letter}b`, `${letter}i`, `${letter}ib`]
-    ).map((name) => [name, 1024 ** power] as const),
-  ),
-)
-
-function unitOf(written: string): Unit | undefined {
-  const ms = timeUnits.get(written)
-  const bytes = sizeUnits.get(written.toLowerCase())
-  if (ms === undefined && bytes === undefined) return undefined
-  return { ...definedFields({ ms, bytes }) }
 }
