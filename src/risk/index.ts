@@ -6,6 +6,7 @@ export {
   type ConfigurationView,
   type Edit,
   type Finding,
+  type InputLimit,
   type OpenChange,
   type Outcome,
   type PastChange,
@@ -15,6 +16,15 @@ export {
 } from './subject.js'
 export { editWeight, weightOf, weightOfEdit } from './weight.js'
 export { assess, readReport, type Analyses, type RiskReport } from './report.js'
+export {
+  ratingOf,
+  type Basis,
+  type Coverage,
+  type Obstacle,
+  type Rating,
+  type Unjudged,
+} from './basis/basis.js'
+export { gatherBasis } from './basis/gather-basis.js'
 
 export { findDeprecatedNames, checkSettings, checkValues } from './values/check-change.js'
 export type { Setting } from './values/setting.js'

@@ -1,6 +1,7 @@
 /** Combines the findings of all analyses into one report with one risk tier (docs/risk.md). */
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
+import { ratingOf, readBasis, type Basis, type Rating } from './basis/basis.js'
 import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
@@ -23,10 +24,16 @@ interface Reason {
 export interface Analyses {
   readonly find: readonly ((subject: Subject) => readonly Finding[])[]
   readonly predict?: (subject: Subject) => Forecast
+  /** `plan` is the change's own rollback plan, as a change of the current values. */
+  readonly explain?: (subject: Subject, plan?: Subject) => Omit<Basis, 'learned'>
 }
 
 export interface RiskReport {
+  /** Policies count by it. People are shown `rating`. */
   readonly tier: Severity
+  readonly rating: Rating
+  /** Null in the report of an older build. */
+  readonly basis: Basis | null
   readonly scorePpm: number
   /** The most severe finding comes first. */
   readonly findings: readonly Finding[]
@@ -62,7 +69,8 @@ export function assess(
   analysesOfPlan: Analyses = analyses,
 ): RiskReport {
   const own = rate(subject, analyses)
-  const planned = planSubjects(subject).map((each) => rate(each, analysesOfPlan))
+  const plans = planSubjects(subject)
+  const planned = plans.map((each) => rate(each, analysesOfPlan))
   const found = [...own.found, ...planFindings(planned.map((each) => each.found))].sort(bySeverity)
   const findings = found.slice(0, findingsMax)
   const { scorePpm, reasons } = planned.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
@@ -71,8 +79,14 @@ export function assess(
     ruleId.startsWith('way-back.') && path !== undefined ? [path] : [],
   )
   const written = subject.edits.length + (subject.sealed?.length ?? 0)
+  const tier = tierOf(scorePpm)
+  const explained = analyses.explain?.(subject, plans.at(-1))
+  const learned = { outcomes: forecast?.labels ?? 0, needed: labelsMin }
+  const basis = explained === undefined ? null : { ...explained, learned }
   return {
-    tier: tierOf(scorePpm),
+    tier,
+    rating: ratingOf(tier, basis),
+    basis,
     scorePpm,
     findings,
     omitted: found.length - findings.length,
@@ -83,7 +97,7 @@ export function assess(
   }
 }
 
-interface Rating {
+interface Score {
   /** The most severe finding comes first. */
   readonly found: readonly Finding[]
   readonly scorePpm: number
@@ -91,7 +105,7 @@ interface Rating {
   readonly reasons: readonly Reason[]
 }
 
-function rate(subject: Subject, analyses: Analyses): Rating {
+function rate(subject: Subject, analyses: Analyses): Score {
   const found = analyses.find.flatMap((find) => find(subject)).sort(bySeverity)
   const forecast = analyses.predict?.(subject)
   const learned = forecast !== undefined && forecast.labels >= labelsMin ? [forecast.chancePpm] : []
@@ -137,8 +151,11 @@ export function readReport(json: Json | undefined): RiskReport | null {
   const { restores, stays } = membersOf(wayBack)
   const severity = severityOf(tier)
   if (severity === null || typeof scorePpm !== 'number') return null
+  const basis = readBasis(membersOf(json)['basis'])
   return {
     tier: severity,
+    rating: ratingOf(severity, basis),
+    basis,
     scorePpm,
     findings: listOf(findings).flatMap((each) => findingOf(each) ?? []),
     omitted: typeof omitted === 'number' ? omitted : 0,

@@ -70,6 +70,9 @@ export interface Plan {
   readonly approvals?: Approvals
 }
 
+/** A part of the input that was left out to bound its size. */
+export type InputLimit = 'history' | 'folder' | 'environment' | 'large-values' | 'documents'
+
 export interface Subject extends OpenChange {
   /** The paths at which the change writes a sealed value, if any. They are not in `edits`. */
   readonly sealed?: readonly string[]
@@ -85,6 +88,11 @@ export interface Subject extends OpenChange {
   readonly consumers?: readonly string[]
   /** Present only for a change to people, keys or policies. */
   readonly approvals?: Approvals
+  /** The signals that can get the change rolled back. */
+  readonly signals?: readonly string[]
+  /** The checks that must pass before the change takes effect. */
+  readonly checks?: readonly string[]
+  readonly limits?: readonly InputLimit[]
   /** In order of activation. */
   readonly history: readonly PastChange[]
 }

@@ -267,7 +267,9 @@ function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck 
   if (tier === 'high') return { kind: 'ok', tier, found: '; risk tier high' }
   const unsigned = checkAnalyser(risk, body.person, past)
   if (unsigned !== null) return wrong(unsigned)
-  return { kind: 'ok', tier, found: `; risk tier ${tier}` }
+  // A receipt has only the tier, and `low` does not say whether the analysis could judge the change.
+  const found = tier === 'low' ? '; the risk report required no further approvals' : `; risk tier ${tier}`
+  return { kind: 'ok', tier, found }
 }
 
 function checkAnalyser(risk: Envelope, person: string, past: PastState): ReceiptFinding | null {

@@ -49,7 +49,7 @@ export const machineText = /* @__PURE__ */ defineTexts({
   notManual: ['The change activates by itself, not by hand.', 'This change is activated automatically.'],
   inState: ['The change {id} is {state}.', 'Change {id} is {state}.'],
   rulesChanged: ['The rules that bind the change have changed.', 'The rules for the change have changed.'],
-  riskChanged: ['A risk report of tier {tier} has come: look at it, and approve again.', 'A new report rates the risk as {tier}. Review it and approve again.'],
+  riskChanged: ['A risk report of tier {tier} has come: look at it, and approve again.', 'A new risk report has arrived. Review it and approve again.'],
   reportFromFuture: ['The report looked at entry {index}, which is to come.', 'The report is based on log index {index}, which does not exist yet.'],
 
   // Obstacles and deadlines.

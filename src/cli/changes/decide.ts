@@ -47,7 +47,7 @@ import {
   commentLines,
   type DecisionWord,
 } from '../present/review.js'
-import { worstFinding } from '../present/risk.js'
+import { gistOf } from '../present/risk.js'
 import { rollbackRequirementLines } from '../present/rollout.js'
 import {
   explainClosed,
@@ -226,8 +226,8 @@ async function confirmUnchanged(
   let shown = read
   for (;;) {
     const prompted = shown.map(({ change }) => {
-      const worst = word === 'approve' || word === 'ratify' ? worstFinding(change) : undefined
-      return { title: change.title, ...(worst !== undefined && { worst }) }
+      const isApproval = word === 'approve' || word === 'ratify'
+      return { title: change.title, ...(isApproval && gistOf(change)) }
     })
     await session.confirm(decisionQuestion(word, prompted))
     const now = await readAll(

@@ -27,7 +27,7 @@ import {
 } from '../../client/changes/index.js'
 import { contentLine, type Content } from '../present/content.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
-import { previewLines, worstIn } from '../present/risk.js'
+import { gistIn, previewLines } from '../present/risk.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -94,11 +94,10 @@ async function confirmUnchanged(
       throw CountersignError.fromRefusal(preview.result.refusal)
     }
     const { revision, title } = shown.message.body
-    const worst = worstIn(preview?.risk ?? undefined)
     await reviewBeforeSigning(
       session,
       reviewed,
-      proposalQuestion([{ title, ...(worst !== undefined && { worst }) }], revision),
+      proposalQuestion([{ title, ...gistIn(preview?.risk) }], revision),
       [...riskLines(preview, output.remarkStyle), ...(news.length === 0 ? [] : ['', ...news])],
     )
     if (!asks) return shown

@@ -16,7 +16,6 @@ import {
   type questions,
   type ShownSignatory,
 } from '../../client/review/index.js'
-import type { Finding } from '../../risk/index.js'
 import type { Reason } from '../../risk/models/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { DiffView } from '../../state-machine/index.js'
@@ -25,7 +24,7 @@ import { momentText } from '../../formats/index.js'
 import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { changeLines, writtenLines } from './diff.js'
-import { shortHashes } from './risk.js'
+import { shortHashes, type RiskGist } from './risk.js'
 
 export function reviewLines(
   reviewed: Reviewed,
@@ -217,10 +216,8 @@ function reasonText({ meaning, valueMilli, logOddsMilli }: Reason): string {
 
 export type DecisionWord = keyof typeof questions
 
-export interface PromptedChange {
+export interface PromptedChange extends RiskGist {
   readonly title: string
-  /** The most severe finding of its risk report. */
-  readonly worst?: Finding
 }
 
 export function decisionQuestion(word: DecisionWord, changes: readonly PromptedChange[]): string {
@@ -259,6 +256,11 @@ function worstText(changes: readonly PromptedChange[]): string {
     .flatMap(({ title, worst }) => (worst === undefined ? [] : [{ title, worst }]))
     .sort((a, b) => severityRank[b.worst.severity] - severityRank[a.worst.severity])
   const [first] = found
+  if (first === undefined || first.worst.severity === 'low') {
+    const unknown = changes.filter(({ rating }) => rating === 'unknown').length
+    if (unknown === changes.length) return ' The risk is unknown.'
+    if (unknown > 0) return ` The risk of ${unknown} of them is unknown.`
+  }
   if (first === undefined) return ''
   const { path, severity, message } = first.worst
   const where = path === undefined ? '' : `${shortHashes(escapeLine(path))}: `

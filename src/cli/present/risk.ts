@@ -1,8 +1,9 @@
 import { isOpen } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { openReport } from '../../client/index.js'
-import { shownReport } from '../../client/review/index.js'
+import { basisFacts, severityText, shownReport, signedRating, unjudgedTexts, verdictText } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { readReport, type Finding, type RiskReport, type Severity } from '../../risk/index.js'
+import { readReport, type Finding, type Rating, type RiskReport } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 
@@ -16,7 +17,7 @@ export function riskLines(change: ChangeView, style: Style): string[] {
     ]
   }
   const late = view.counts ? '' : '; it came too late and does not change the required approvals'
-  const head = `Risk: ${tierText(view.tier, style)} (by ${escapeLine(view.person)}${late})`
+  const head = `Risk: ${coloured(signedRating(view), style)} (by ${escapeLine(view.person)}${late})`
   const report = readReport(openReport(view).report)
   return [
     head,
@@ -31,33 +32,45 @@ export function riskJson(change: ChangeView): Json {
   if (view === undefined) return null
   const { person, tier, counts } = view
   const report = readReport(openReport(view).report) as unknown as Json
-  return { person, tier, counts, report }
+  return { person, tier, rating: signedRating(view), counts, report }
 }
 
 /** Renders the unsigned report of a preview. */
 export function previewLines(json: Json, style: Style): string[] {
   const report = readReport(json)
   if (report === null) return []
-  return [`Risk: ${tierText(report.tier, style)}`, ...reportLines(report, style)]
+  return [`Risk: ${coloured(report.rating, style)}`, ...reportLines(report, style)]
 }
 
-export function worstFinding(change: ChangeView): Finding | undefined {
+/** What the question before a signature repeats of a report. */
+export interface RiskGist {
+  readonly rating?: Rating
+  /** The most severe finding. */
+  readonly worst?: Finding
+}
+
+export function gistOf(change: ChangeView): RiskGist {
   const view = shownReport(change)
-  return view === undefined ? undefined : worstIn(openReport(view).report)
+  if (view === undefined) return {}
+  return { ...gistIn(openReport(view).report), rating: signedRating(view) }
 }
 
 /** A report lists its most severe finding first. */
-export function worstIn(json: Json | undefined): Finding | undefined {
-  return readReport(json)?.findings[0]
+export function gistIn(json: Json | undefined): RiskGist {
+  const report = readReport(json)
+  return definedFields({ rating: report?.rating, worst: report?.findings[0] })
 }
 
 function reportLines(report: RiskReport, style: Style): string[] {
-  const { findings, omitted, reasons, wayBack } = report
+  const { findings, omitted, reasons, wayBack, basis } = report
+  const verdict = verdictText(report)
   const { restores, stays } = wayBack
   return [
     ...findings.flatMap((finding) => findingLines(finding, style)),
     ...(omitted === 0 ? [] : [`  and ${omitted} more`]),
-    ...(findings.length === 0 ? ['  no findings'] : []),
+    ...(verdict === undefined ? [] : [`  ${verdict}`]),
+    ...unjudgedTexts(basis).map((text) => `    ${shortHashes(text)}`),
+    ...basisFacts(basis).map(([name, text]) => `  ${name}: ${text}`),
     ...reasons.map(({ meaning, logOddsMilli }) => {
       const way = logOddsMilli > 0 ? 'raises' : 'lowers'
       return style.dim(`  ${way} the learned risk: ${escapeLine(meaning)}`)
@@ -71,7 +84,7 @@ function reportLines(report: RiskReport, style: Style): string[] {
 function findingLines({ ruleId, severity, path, message, advice }: Finding, style: Style) {
   const place = path === undefined ? '' : ` ${shortHashes(escapeLine(path))}`
   return [
-    `  ${tierText(severity, style)}${place}: ${shortHashes(escapeLine(message))} ${style.dim(`(${escapeLine(ruleId)})`)}`,
+    `  ${coloured(severity, style, severityText(severity))}${place}: ${shortHashes(escapeLine(message))} ${style.dim(`(${escapeLine(ruleId)})`)}`,
     ...(advice === '' ? [] : [`    ${escapeLine(advice)}`]),
   ]
 }
@@ -85,7 +98,7 @@ function paths(count: number): string {
   return count === 1 ? '1 path' : `${count} paths`
 }
 
-function tierText(tier: Severity, style: Style): string {
-  if (tier === 'low') return tier
-  return tier === 'high' ? style.red(tier) : style.yellow(tier)
+function coloured(rating: Rating, style: Style, text: string = rating): string {
+  if (rating === 'high') return style.red(text)
+  return rating === 'medium' ? style.yellow(text) : text
 }

@@ -6,7 +6,7 @@ import { canonicalText, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
 import { composeChange, previewMessage, tierIn } from '../../client/changes/index.js'
 import type { PromptedChange } from '../present/review.js'
-import { previewLines, worstIn } from '../present/risk.js'
+import { gistIn, previewLines } from '../present/risk.js'
 import { needText, requestersText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -88,7 +88,6 @@ export async function prepareChanges(
     }
     const { rules = [], risk = null } = preview ?? {}
     const needs = rules.map(({ rule }) => needText(rule, tierIn(risk))).join('; ')
-    const worst = worstIn(risk)
     const { remarkStyle } = output
     const requesters = requestersText(message.body)
     prepared.push({
@@ -96,7 +95,7 @@ export async function prepareChanges(
       paths: ops.length,
       title: request.title,
       risk,
-      ...(worst !== undefined && { worst }),
+      ...gistIn(risk),
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
         ...(requesters === undefined ? [] : [`  started by ${requesters}`]),

@@ -10,6 +10,7 @@ import {
 import type { SignedRevision } from './content.js'
 import { escapeLine } from './escape.js'
 import { plainWords } from './plain-words.js'
+import { signedRating } from './risk-texts.js'
 
 /** A change as it was shown, decoded from its signed bytes. */
 export interface ShownChange {
@@ -67,8 +68,8 @@ function policiesMove(shown: ChangeView, now: ChangeView): Move | null {
 function riskMove(shown: ChangeView, now: ChangeView): Move | null {
   if (now.riskDigest === shown.riskDigest) return null
   const report = now.reports.find(({ counts }) => counts)
-  const tier = report === undefined ? 'unknown' : report.tier
-  return move('risk', `A risk report arrived while you were reading. The risk is ${tier}.`)
+  const rating = report === undefined ? 'unknown' : signedRating(report)
+  return move('risk', `A risk report arrived while you were reading. The risk is ${rating}.`)
 }
 
 /** A rollback skips paths that were written later, so its effect can change. */

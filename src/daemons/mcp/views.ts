@@ -11,7 +11,10 @@ import {
   groupApprovals,
   isShownAsDiff,
   plainWords,
+  basisFacts,
   shownReport,
+  unjudgedTexts,
+  verdictText,
   unverifiedText,
   verifiedComment,
   type ShownDiff,
@@ -150,9 +153,16 @@ function riskOf(view: RiskReportView | undefined): Json {
 export function previewedRisk(json: Json): Json {
   const report = readReport(json)
   if (report === null) return null
-  const { tier, findings, wayBack } = report
+  const { rating, tier, basis, findings, wayBack } = report
   return {
+    rating,
+    ...definedFields({ verdict: verdictText(report) }),
+    notJudged: unjudgedTexts(basis),
+    basis: basisFacts(basis).map(([name, text]) => `${name}: ${text}`),
     tier,
+    ...(rating !== tier && {
+      note: 'The tier only sets the required approvals. Tell people that the risk is unknown.',
+    }),
     findings: findings.map(({ ruleId, severity, path, message, advice }) => ({
       ruleId,
       severity,

@@ -4,6 +4,7 @@ import {
   findDeprecatedNames,
   findImpact,
   findSealed,
+  gatherBasis,
   previewRollback,
   checkExtent,
   checkValues,
@@ -29,4 +30,5 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
     (subject) => previewRollback(subject).findings,
   ],
   predict: assessChange,
+  explain: gatherBasis,
 })

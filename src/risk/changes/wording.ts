@@ -19,6 +19,11 @@ export function findingAt(
   return { ruleId, severity, path, message, advice }
 }
 
+/** Formats a location within a value. */
+export function shownPlace(inside: string): string {
+  return masked(inside, insideLengthMax)
+}
+
 const insideLengthMax = 160
 const valueLengthMax = 60
 const secretName =

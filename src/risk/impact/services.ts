@@ -21,7 +21,16 @@ export interface Services {
   callersOf(name: string): readonly string[]
 }
 
+/** Cached, because several analyses of one change need the index. */
+const indexes = new WeakMap<ConfigurationView, Services>()
+
 export function readServices(configuration: ConfigurationView): Services {
+  const services = indexes.get(configuration) ?? indexServices(configuration)
+  indexes.set(configuration, services)
+  return services
+}
+
+function indexServices(configuration: ConfigurationView): Services {
   const byName = new Map<string, Service>()
   for (const [, value] of configuration.under(servicesPrefix)) {
     const service = serviceOf(value)

@@ -10,7 +10,7 @@ import type {
   RolloutSummary,
 } from '../../state-machine/index.js'
 import type { ChangeFilter, ConfigReads } from '../../node/ports/index.js'
-import { readReport } from '../../risk/index.js'
+import { ratingOf, readReport, type Rating } from '../../risk/index.js'
 import { decodeDetached, shortCode } from '../../signing/index.js'
 import { changesPage, rowsOf } from '../reading/index.js'
 import {
@@ -76,6 +76,8 @@ export interface RolloutRow extends RolloutSummary {
 
 export interface RiskRow {
   readonly tier: string
+  /** The word to show. */
+  readonly rating: Rating
   /** The most severe finding comes first. */
   readonly findings: readonly {
     readonly severity: string
@@ -200,7 +202,7 @@ function latestOf(change: ChangeView, word: 'reject'): readonly string[] {
     .map((decision) => decision.person)
 }
 
-/** Omits the messages of findings, because they quote values. */
+/** Omits the messages of findings, because they quote values, and the basis, which shows what nothing guards. */
 function riskRow({ reports, revision }: ChangeView): RiskRow | null {
   const ofThis = reports.filter((each) => each.revision === revision)
   const shown = ofThis.find(({ counts }) => counts) ?? ofThis.at(-1)
@@ -211,6 +213,7 @@ function riskRow({ reports, revision }: ChangeView): RiskRow | null {
   const findings = report?.findings ?? []
   return {
     tier: shown.tier,
+    rating: ratingOf(shown.tier, report?.basis),
     findings: findings
       .slice(0, findingsShownMax)
       .map(({ severity, ruleId, path = null }) => ({ severity, ruleId, path })),

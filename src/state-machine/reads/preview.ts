@@ -9,7 +9,7 @@ import {
 } from '../apply-context.js'
 import type { Command } from '../commands.js'
 import type { CommandResult, EntryContent } from '../events.js'
-import type { Proposal } from '../risk/subject.js'
+import { safeguardsOf, type Proposal } from '../risk/subject.js'
 import { rollbackView } from '../rollback/view.js'
 import { contentAfter, type Parts } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
@@ -62,7 +62,9 @@ export function proposalIn(context: ReadContext, command: Command): Proposal | u
   const isWhole = [...ops, ...planOps].every(
     (op) => !('detached' in op) || parts.has(op.detached.digest),
   )
-  return isWhole ? { changeId, title, author, ops, planOps, dependsOn, parts } : undefined
+  if (!isWhole) return undefined
+  const safeguards = safeguardsOf(context.state, signed.body, context.reader.bindingOf(signed.body))
+  return { changeId, title, author, ops, planOps, dependsOn, parts, safeguards }
 }
 
 /** Returns undefined for a Tick or an undecodable message. The checks report the reason. */

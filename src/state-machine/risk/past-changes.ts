@@ -68,6 +68,11 @@ export function* pastChanges(state: State, paths: ReadonlySet<Path>): Steps<read
   return latest.flatMap((past) => found.get(past) ?? [])
 }
 
+/** Returns true if there are changes before those that {@link pastChanges} reads. */
+export function hasOlderChanges(state: State): boolean {
+  return state.writeIndex.latestActivations(pastMax + 1).length > pastMax
+}
+
 function* latestChanges(state: State): Steps<readonly CachedActivation[]> {
   const cache = caches.get(state) ?? new Map<string, CachedActivation | null>()
   caches.set(state, cache)

@@ -5,21 +5,23 @@
 import {
   decodeDocuments,
   findApprovalGaps,
+  grantTermsOf,
   kindOfPath,
   overlay,
   type Hex16,
   type Id,
   type Op,
+  type ProposeBody,
 } from '../../approval/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { configurationOf, type Edit, type Plan, type Subject } from '../../risk/index.js'
-import type { ReadContext } from '../apply-context.js'
+import type { BindingRules, ReadContext } from '../apply-context.js'
 import { changesGovernance, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { overlappingBaking, Footprint, overlappingOpen } from './other-changes.js'
-import { pastChanges } from './past-changes.js'
+import { hasOlderChanges, pastChanges } from './past-changes.js'
 import { surroundingsOf } from './surroundings.js'
 
 /** A change that was proposed, or is about to be. */
@@ -32,13 +34,25 @@ export interface Proposal {
   readonly planOps: readonly Op[]
   readonly dependsOn: readonly Hex16[]
   readonly parts: Parts
+  readonly safeguards: Safeguards
 }
 
-export function proposalOf({ reader }: ReadContext, change: ChangeRow): Proposal {
-  const { ops, rollback, dependsOn = [] } = reader.body(change)
+type Safeguards = Pick<Subject, 'signals' | 'checks'>
+
+/** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
+export function safeguardsOf(state: State, body: ProposeBody, { rules, terms }: BindingRules): Safeguards {
+  const grant = grantTermsOf(rules, body, terms)
+  const triggers = grant.kind === 'granted' ? grant.terms.triggers : []
+  return { signals: triggers.filter((name) => state.governance.signals.has(name)) }
+}
+
+export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): Proposal {
+  const body = reader.body(change)
+  const { ops, rollback, dependsOn = [] } = body
+  const safeguards = safeguardsOf(state, body, reader.binding(change))
   const { changeId, title, author } = change
   const planOps = rollback?.ops ?? []
-  return { changeId, title, author, ops, planOps, dependsOn, parts: reader.parts(change) }
+  return { changeId, title, author, ops, planOps, dependsOn, parts: reader.parts(change), safeguards }
 }
 
 /** Gives up if a snapshot replaces the state, because the old state's store is then closed. */
@@ -72,12 +86,15 @@ function* subjectOf(context: ReadContext, proposal: Proposal): Steps<Subject | u
   const open = yield* overlappingOpen(context, own, footprint)
   const baking = yield* overlappingBaking(state, footprint)
   const history = yield* pastChanges(state, footprint.paths)
-  const values = yield* surroundingsOf(state, [...(plan?.edits ?? []), ...own.edits], history)
+  const written = [...(plan?.edits ?? []), ...own.edits]
+  const { values, limits } = yield* surroundingsOf(state, written, history)
   return {
     ...own,
     ...sealedAmong(ops),
     ...(plan && { plan }),
     ...approvals,
+    ...proposal.safeguards,
+    limits: [...(hasOlderChanges(state) ? ['history' as const] : []), ...limits],
     author,
     now: state.logTime,
     configuration: configurationOf(values),

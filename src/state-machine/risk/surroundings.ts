@@ -5,7 +5,7 @@
 import type { Path, Revision } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
-import { editWeight, weightOf, type Edit, type PastChange } from '../../risk/index.js'
+import { editWeight, weightOf, type Edit, type InputLimit, type PastChange } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { Cache } from '../state/cache.js'
 import { valueIn } from '../state/config-tree.js'
@@ -27,18 +27,27 @@ const valueWeightMax = 16_000
 /** The weight limit for each kind of related value. */
 const weightMax = 2_000_000
 
-/** Returns the values by path. `edits` are those of the change and of its rollback plan. */
+interface Surroundings {
+  readonly values: ReadonlyMap<Path, Json>
+  /** What was left out. */
+  readonly limits: ReadonlySet<InputLimit>
+}
+
+/** `edits` are those of the change and of its rollback plan. */
 export function* surroundingsOf(
   state: State,
   edits: readonly Edit[],
   history: readonly PastChange[],
-): Steps<ReadonlyMap<Path, Json>> {
+): Steps<Surroundings> {
   const paths = [...new Set(edits.map(({ path }) => path))]
   const values = new Values(state, edits)
   const { writeIndex } = state
-  const services = [...first(valuesMax, writeIndex.paths(servicesPrefix))]
-  yield* values.take(services)
-  yield* values.take(first(valuesMax, writeIndex.paths(schemasPrefix)))
+  const { limits } = values
+  const cut = (limit: InputLimit) => (): void => void limits.add(limit)
+  const documentsIn = (prefix: string) => first(valuesMax, writeIndex.paths(prefix), cut('documents'))
+  const services = [...documentsIn(servicesPrefix)]
+  yield* values.take(services, weightMax, cut('documents'))
+  yield* values.take(documentsIn(schemasPrefix), weightMax, cut('documents'))
   yield* values.take(first(relatedMax, yield* amountsOfServices(values, services, edits)))
   yield* values.take(first(relatedMax, companionsOf(new Set(paths), history)))
 
@@ -47,15 +56,18 @@ export function* surroundingsOf(
   const folders = groupedBy(plain, parentOf)
   for (const [folder, written] of folders) {
     const share = Math.min(valuesMax, Math.floor(inFoldersMax / folders.size))
-    const near = (yield* childrenOf(state, folder, share)) ?? nearest(state, folder, written, share)
-    yield* values.take(near, weightMax / folders.size)
+    const children = yield* childrenOf(state, folder, share)
+    if (children === null) limits.add('folder')
+    const near = children ?? nearest(state, folder, written, share)
+    yield* values.take(near, weightMax / folders.size, cut('folder'))
   }
   const environments = new Set(plain.map(environmentOf))
   for (const environment of environments) {
     const share = Math.floor(valuesMax / environments.size)
-    yield* values.take(first(share, writeIndex.paths(environment)), weightMax / environments.size)
+    const some = first(share, writeIndex.paths(environment), cut('environment'))
+    yield* values.take(some, weightMax / environments.size, cut('environment'))
   }
-  return values.byPath
+  return { values: values.byPath, limits }
 }
 
 /** Returns the paths of the numbers that the load model needs. It runs only if a service or such a number changes. */
@@ -114,10 +126,13 @@ function* nearest(
   }
 }
 
-function* first<Item>(count: number, items: Iterable<Item>): Iterable<Item> {
+function* first<Item>(count: number, items: Iterable<Item>, onCut?: () => void): Iterable<Item> {
   let left = count
   for (const item of items) {
-    if (left-- <= 0) return
+    if (left-- <= 0) {
+      onCut?.()
+      return
+    }
     yield item
   }
 }
@@ -129,6 +144,7 @@ const parentOf = (path: Path): string => path.slice(0, path.lastIndexOf('/') + 1
 interface CachedValue {
   readonly revision: Revision | undefined
   readonly value: Json | undefined
+  readonly isDropped: boolean
   readonly bytes: number
 }
 
@@ -140,6 +156,7 @@ const cacheBytes = 8 * 1024 * 1024
 
 class Values {
   readonly byPath = new Map<Path, Json>()
+  readonly limits = new Set<InputLimit>()
   readonly #state: State
   readonly #cache: Cache<Path, CachedValue>
   readonly #seen = new Set<Path>()
@@ -156,13 +173,17 @@ class Values {
   }
 
   /** Adds the values at these paths until they weigh more than `room`. */
-  *take(paths: Iterable<Path>, room = weightMax): Steps<void> {
+  *take(paths: Iterable<Path>, room = weightMax, onCut?: () => void): Steps<void> {
     let left = room
     for (const path of paths) {
-      if (left < 0) return
+      if (left < 0) {
+        onCut?.()
+        return
+      }
       if (!this.#seen.has(path)) {
         this.#seen.add(path)
-        const { value, bytes } = this.#read(path)
+        const { value, isDropped, bytes } = this.#read(path)
+        if (isDropped) this.limits.add('large-values')
         if (value !== undefined) this.byPath.set(path, value)
         left -= bytes
       }
@@ -177,7 +198,7 @@ class Values {
     const whole = valueIn(this.#state.entries.get(path)?.content)
     const isKept = path.startsWith('/sys/') || weightOf(whole) <= valueWeightMax
     const value = isKept ? whole : null
-    const known = { revision, value, bytes: editWeight + weightOf(value) }
+    const known = { revision, value, isDropped: !isKept, bytes: editWeight + weightOf(value) }
     this.#cache.add(path, known)
     return known
   }

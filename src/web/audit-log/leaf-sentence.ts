@@ -34,7 +34,9 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
   superseded: ({ revision }) => `revision ${text(revision)} is replaced by a newer one`,
   decided: ({ decision, person }) =>
     `${text(person)} ${words[text(decision)] ?? `says “${text(decision)}”`}`,
-  risk: ({ tier, person }) => `${text(person)} reports ${text(tier)} risk`,
+  // A leaf has only the tier, and `low` does not say whether the analysis could judge the change.
+  risk: ({ tier, person }) =>
+    `${text(person)} ${tier === 'low' ? 'signs a risk report' : `reports ${text(tier)} risk`}`,
   state: ({ to, message }) =>
     `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
   activated: ({ written, counted }) =>

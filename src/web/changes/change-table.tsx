@@ -51,11 +51,11 @@ export function ChangeTable<Row extends ChangeRow>({
   )
 }
 
-const tagOfTier: Readonly<Record<string, string>> = { medium: 'tag warn', high: 'tag bad' }
+const tagOfRating: Readonly<Record<string, string>> = { unknown: 'tag', medium: 'tag warn', high: 'tag bad' }
 
 function Named({ change }: { readonly change: ChangeRow }) {
   const { changeId, kind, title, author, paths, pathCount, risk } = change
-  const tag = tagOfTier[risk?.tier ?? '']
+  const tag = tagOfRating[risk?.rating ?? '']
   return (
     <>
       <span class="changes-title">
@@ -63,7 +63,7 @@ function Named({ change }: { readonly change: ChangeRow }) {
           <UserText of={title} />
         </a>
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
-        {tag !== undefined && <span class={tag}>{risk?.tier} risk</span>}
+        {tag !== undefined && <span class={tag}>{risk?.rating} risk</span>}
       </span>
       <span class="changes-facts">
         <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}

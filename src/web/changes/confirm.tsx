@@ -9,6 +9,9 @@ import {
   pathText,
   questions,
   rulesText,
+  shownReport,
+  signedRating,
+  verdictText,
   type Move,
   type ChangeAction,
 } from '../../client/review/index.js'
@@ -223,19 +226,28 @@ function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
   )
 }
 
+function unknownRiskText({ change, report }: OpenedChange): string | undefined {
+  const signed = shownReport(change)
+  if (signed === undefined || signedRating(signed) !== 'unknown') return undefined
+  const why = report === null ? undefined : verdictText(report)
+  return `The risk is unknown: ${why ?? 'the details of the report are not available'}.`
+}
+
 function Warnings({
   action,
   shown,
   logTimeMs,
 }: Pick<ConfirmProps, 'action' | 'shown'> & { readonly logTimeMs: number }) {
+  const isApproval = action === 'approve' || action === 'ratify'
   // Findings are sorted by severity.
-  const worst = action === 'approve' || action === 'ratify' ? shown.report?.findings[0] : undefined
+  const worst = isApproval ? shown.report?.findings[0] : undefined
   const where = worst?.path === undefined ? '' : `${escapeLine(worst.path)}: `
   return [
     clockSetBy(shown.opened.body),
     worst === undefined || worst.severity === 'low'
       ? undefined
       : `Highest risk (${worst.severity}): ${where}${escapeLine(worst.message)}`,
+    isApproval ? unknownRiskText(shown) : undefined,
     logTimeMs > Date.now() + clocksDifferMs
       ? `The cluster's log time is ${momentText(logTimeMs)}, which is ahead of your clock. One of the two is wrong.`
       : undefined,

@@ -10,6 +10,7 @@ import {
   stageText,
   verifiedComment,
   whyNotCounted,
+  signedRating,
 } from '../../client/review/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import { Panel } from '../parts/layout.js'
@@ -87,16 +88,17 @@ function revisionRemark(shown: OpenedChange, revision: number): string | undefin
 
 /** Collapses equal reports, which several nodes may send. */
 function reportSteps({ reports }: ChangeView): readonly Step[] {
-  return reports
+  const rated = reports.map((report) => ({ ...report, rating: signedRating(report) }))
+  return rated
     .filter(
-      ({ revision, tier }, at) =>
-        reports[at - 1]?.revision !== revision || reports[at - 1]?.tier !== tier,
+      ({ revision, rating }, at) =>
+        rated[at - 1]?.revision !== revision || rated[at - 1]?.rating !== rating,
     )
-    .map(({ index, at, person, tier }) => ({
+    .map(({ index, at, person, rating }) => ({
       index,
       at,
       person,
-      what: `rated the risk as ${tier}`,
+      what: rating === 'unknown' ? 'could not rate the risk' : `rated the risk as ${rating}`,
     }))
 }
 

@@ -1,17 +1,18 @@
 /** The summary of a risk report. `Differences` shows the findings about a path beside their lines. */
 import type { ComponentChildren } from 'preact'
-import { escapeLine } from '../../client/review/index.js'
+import { basisFacts, escapeLine, unjudgedTexts, verdictText } from '../../client/review/index.js'
 import type { Finding, RiskReport } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
-import { RiskFindings, toneOfSeverity } from '../parts/risk-findings.js'
+import { RiskFindings, toneOfRating } from '../parts/risk-findings.js'
+import { Facts } from '../parts/table.js'
 
 /** With more paths than this, not all findings fit on the screen, so the summary links to them. */
 const pathsInSight = 5
 const jumpsMax = 8
 
 export function RiskSummary({
-  report: { tier, findings, omitted, reasons, wayBack },
+  report,
   paths,
   children,
 }: {
@@ -20,6 +21,10 @@ export function RiskSummary({
   /** The source of the report. */
   readonly children?: ComponentChildren
 }) {
+  const { rating, basis, findings, omitted, reasons, wayBack } = report
+  const verdict = verdictText(report)
+  const unjudged = unjudgedTexts(basis)
+  const facts = basisFacts(basis)
   const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
   const beside = findings.filter(isBeside)
   const jumps =
@@ -27,9 +32,10 @@ export function RiskSummary({
   return (
     <Panel title="Risk" class="risk" actions={children}>
       <p>
-        <Badge tone={toneOfSeverity[tier]}>{tier}</Badge>{' '}
+        <Badge tone={toneOfRating[rating]}>{rating}</Badge>{' '}
         <span>
-          {countText(findings)}
+          {verdict !== undefined && `${capitalised(verdict)}. `}
+          {findings.length > 0 && countText(findings)}
           {beside.length > 0 && ` ${besideText(beside.length, findings.length)}`}
           {omitted > 0 && ` ${omitted} more are not in the report.`}
         </span>
@@ -38,7 +44,7 @@ export function RiskSummary({
         <ul class="risk-jumps">
           {jumps.slice(0, jumpsMax).map(({ path = '', severity, message }, at) => (
             <li key={at}>
-              <span class={`tag ${toneOfSeverity[severity]}`}>{severity}</span>
+              <span class={`tag ${toneOfRating[severity]}`}>{severity}</span>
               <p>
                 <button type="button" class="plain" onClick={() => jumpTo(path)}>
                   <code>{escapeLine(path)}</code>
@@ -50,6 +56,17 @@ export function RiskSummary({
         </ul>
       )}
       <RiskFindings findings={findings.filter((finding) => !isBeside(finding))} hasPaths />
+      {facts.length > 0 && (
+        <Facts
+          label="What the report went by"
+          rows={[
+            unjudged.length === 0
+              ? null
+              : ['Not judged', unjudged.map((text) => <p key={text}>{text}</p>)],
+            ...facts.map(([name, text]) => [capitalised(name), text] as const),
+          ]}
+        />
+      )}
       {wayBack.stays.length > 0 && (
         <p>A rollback cannot restore {wayBack.stays.map(escapeLine).join(', ')}.</p>
       )}
@@ -62,11 +79,14 @@ export function RiskSummary({
   )
 }
 
+const capitalised = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`
+
 function countText(findings: readonly Finding[]): string {
-  if (findings.length < 2) return findings.length === 0 ? 'No findings.' : '1 finding.'
+  if (findings.length === 1) return '1 finding.'
   const counts = (['high', 'medium', 'low'] as const).flatMap((level) => {
     const { length } = findings.filter(({ severity }) => severity === level)
-    return length === 0 ? [] : `${length} ${level}`
+    const word = level === 'low' ? `note${length === 1 ? '' : 's'}` : level
+    return length === 0 ? [] : `${length} ${word}`
   })
   return `${findings.length} findings: ${counts.join(', ')}.`
 }

@@ -1,11 +1,12 @@
-import { escapeLine } from '../../client/review/index.js'
-import type { Finding, Severity } from '../../risk/index.js'
+import { escapeLine, severityText } from '../../client/review/index.js'
+import type { Finding, Rating } from '../../risk/index.js'
 
-export const toneOfSeverity = {
+export const toneOfRating = {
+  unknown: 'plain',
   low: 'plain',
   medium: 'warn',
   high: 'bad',
-} as const satisfies Record<Severity, string>
+} as const satisfies Record<Rating, string>
 
 /** Lists findings as the risk report words them. Set `hasPaths` if they are not shown beside their values. */
 export function RiskFindings({
@@ -20,7 +21,7 @@ export function RiskFindings({
     <ul class="risk-findings">
       {findings.map(({ ruleId, severity, path, message, advice }, at) => (
         <li key={at} class={severity}>
-          <strong>{severity} risk</strong>
+          <strong>{severity === 'low' ? severityText(severity) : `${severity} risk`}</strong>
           <p>
             {hasPaths && path !== undefined && <code>{escapeLine(path)}: </code>}
             {escapeLine(message)}

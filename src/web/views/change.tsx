@@ -1,7 +1,7 @@
 /** The view of one change, decoded from its signed bytes, with the buttons to sign. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { isOpen } from '../../approval/index.js'
-import { contentMove, escapeLine, shownReport } from '../../client/review/index.js'
+import { contentMove, escapeLine, shownReport, signedRating } from '../../client/review/index.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -24,7 +24,7 @@ import { useSigner } from '../keys/signer.js'
 import { Answered, FailureNote } from '../parts/answered.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
-import { toneOfSeverity } from '../parts/risk-findings.js'
+import { toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
@@ -127,8 +127,8 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
           <Age ms={change.openedAt} />
         </span>
         {body.revision > 1 && <span>Revision {body.revision}</span>}
-        {report !== null && report.tier !== 'low' && (
-          <span class={`tag ${toneOfSeverity[report.tier]}`}>{report.tier} risk</span>
+        {report !== null && report.rating !== 'low' && (
+          <span class={`tag ${toneOfRating[report.rating]}`}>{report.rating} risk</span>
         )}
         <Deadline change={change} />
         <Id of={body.changeId} />
@@ -198,7 +198,7 @@ function Risk({ change, report }: Pick<OpenedChange, 'change' | 'report'>) {
   if (report === null) {
     return (
       <Panel title="Risk" actions={source}>
-        <p>The risk is {signed.tier}. The details of the report are not available.</p>
+        <p>The risk is {signedRating(signed)}. The details of the report are not available.</p>
       </Panel>
     )
   }

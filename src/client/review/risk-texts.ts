@@ -1,0 +1,139 @@
+/** Words what a risk report had to go by, alike in the terminal, the page and MCP. Every text is safe to print. */
+import {
+  ratingOf,
+  readReport,
+  type Basis,
+  type Coverage,
+  type InputLimit,
+  type Obstacle,
+  type Rating,
+  type RiskReport,
+  type Severity,
+  type Unjudged,
+} from '../../risk/index.js'
+import type { RiskReportView } from '../../state-machine/index.js'
+import { openReport } from '../raw.js'
+import { escapeLine } from './escape.js'
+
+/** Returns the word to show for a signed report. Its tier is read from the signed bytes. */
+export function signedRating(view: Pick<RiskReportView, 'envelope' | 'detached'>): Rating {
+  const { body, report } = openReport(view)
+  return ratingOf(body.tier, readReport(report)?.basis)
+}
+
+/** A minor finding is called a note, because "low" beside a value would read as a verdict on that value. */
+export function severityText(severity: Severity): string {
+  return severity === 'low' ? 'note' : severity
+}
+
+/** Says what an empty list of findings means, or why the risk is unknown. Undefined if the findings say it all. */
+export function verdictText({
+  basis,
+  findings,
+}: Pick<RiskReport, 'basis' | 'findings'>): string | undefined {
+  if (basis === null) {
+    const isGrave = findings.some(({ severity }) => severity !== 'low')
+    return isGrave ? undefined : 'this report does not say what it could judge'
+  }
+  const { paths, judged } = basis
+  if (judged < paths) {
+    const share = judged === 0 ? 'this change' : `${paths - judged} of its ${paths} paths`
+    return `the automatic analysis could not judge ${share}`
+  }
+  return findings.length === 0
+    ? 'the automatic analysis found nothing, which does not replace a review'
+    : undefined
+}
+
+const obstacles: Readonly<Record<Obstacle, string>> = {
+  sealed: 'a sealed value',
+  unopened: 'a text that is too large to open, or changes its format',
+  code: 'a version, image or digest, whose content is not seen',
+  new: 'a new value, with no old one to compare it to',
+  opaque: 'a name, address or text, which can look right and be wrong',
+  removed: 'something is removed, and nothing says whether it is still needed',
+  reordered: 'a list changes its order, and nothing says whether that matters',
+}
+
+/** Returns a line for each reason that paths could not be judged. */
+export function unjudgedTexts(basis: Basis | null): readonly string[] {
+  return (basis?.unjudged ?? []).map((group) => {
+    const where = `${placesText(group)}${group.inPlan ? ' in the rollback plan' : ''}`
+    return `${where}: ${textFor(obstacles, group.why)}`
+  })
+}
+
+function placesText({ paths, examples }: Unjudged): string {
+  const places = examples.map(({ path, field }) =>
+    field === undefined ? path : `${path} (${field})`,
+  )
+  return namesText({ count: paths, names: places })
+}
+
+const limits: Readonly<Record<InputLimit, string>> = {
+  history: 'older changes',
+  folder: 'part of a large folder',
+  environment: 'part of a large environment',
+  'large-values': 'the content of large related values',
+  documents: 'some schemas or services',
+}
+
+/** Returns what the report went by, what else guards the change, and what the analysis left out. */
+export function basisFacts(basis: Basis | null): readonly (readonly [name: string, text: string])[] {
+  if (basis === null) return []
+  const { paths, documents, signals, checks, learned } = basis
+  const sources = [
+    ...(documents > 0 ? ['a comparison with the rules in force'] : []),
+    ...(documents < paths ? sourcesOfValues(basis) : []),
+    learned.outcomes >= learned.needed
+      ? `a model of ${learned.outcomes} past outcomes`
+      : `no learned model (${learned.outcomes} of ${learned.needed} outcomes)`,
+  ]
+  const guards = [
+    signals.count === 0 ? 'no signal watches it' : `watched by ${namesText(signals)}`,
+    checks.count === 0 ? 'no check is required' : `${namesText(checks)} must pass`,
+  ]
+  const leftOut = basis.limits.map((limit) => textFor(limits, limit))
+  return [
+    ['based on', sources.join('; ')],
+    ...(documents < paths ? [['safeguards', guards.join('; ')] as const] : []),
+    ...(leftOut.length > 0 ? [['not read', leftOut.join('; ')] as const] : []),
+  ]
+}
+
+function sourcesOfValues(basis: Basis): readonly string[] {
+  const { paths, firstValues, earlierValues, relatedValues, schemas, services } = basis
+  const share = (covered: number): string =>
+    covered === paths ? '' : ` (${covered} of ${paths} paths)`
+  const first =
+    paths === 1
+      ? 'first value of this path'
+      : `first ${firstValues === 1 ? 'value' : 'values'} of ${firstValues === paths ? 'all' : `${firstValues} of`} ${paths} paths`
+  return [
+    ...(earlierValues > 0 ? [counted(earlierValues, 'earlier value')] : []),
+    ...(firstValues > 0 ? [first] : []),
+    counted(relatedValues, 'related value'),
+    schemas.count === 0 ? 'no schema' : `${named('schema', schemas)}${share(schemas.paths)}`,
+    services.count === 0
+      ? 'no described service'
+      : `${named('service', services)}${share(services.paths)}`,
+  ]
+}
+
+function counted(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${count === 0 ? 'no' : count} ${noun}s`
+}
+
+function named(noun: string, coverage: Coverage): string {
+  return `${noun}${coverage.count === 1 ? '' : 's'} ${namesText(coverage)}`
+}
+
+function namesText({ count, names }: Pick<Coverage, 'count' | 'names'>): string {
+  const more = count - names.length
+  return `${names.map(escapeLine).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
+
+/** A word of a later build is shown as it is. */
+function textFor(texts: Readonly<Record<string, string>>, word: string): string {
+  return (Object.hasOwn(texts, word) ? texts[word] : undefined) ?? escapeLine(word)
+}

@@ -1,0 +1,108 @@
+/** What a report had to go by, and the word that people are shown for its risk (docs/risk.md#what-a-report-went-by). */
+import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
+import type { InputLimit, Severity } from '../subject.js'
+
+/** The reasons that no rule can tell a good value from a bad one. Those that hide the most come first. */
+export const obstacles = ['sealed', 'unopened', 'code', 'opaque', 'new', 'removed', 'reordered'] as const
+export type Obstacle = (typeof obstacles)[number]
+
+/** The paths that could not be judged for one reason. */
+export interface Unjudged {
+  /** An {@link Obstacle}. A later build may name others. */
+  readonly why: string
+  /** Set if the values are those of the change's rollback plan. */
+  readonly inPlan?: true
+  readonly paths: number
+  /** The first few paths, each with its first such field. */
+  readonly examples: readonly { readonly path: string; readonly field?: string }[]
+}
+
+/** The schemas, services, signals or checks of a change. */
+export interface Coverage {
+  /** The number of paths that at least one of them covers. */
+  readonly paths: number
+  readonly count: number
+  /** The first few names. */
+  readonly names: readonly string[]
+}
+
+export interface Basis {
+  /** The number of paths that the change writes. */
+  readonly paths: number
+  /** The number of paths at which everything that changes could be judged. */
+  readonly judged: number
+  /** Each of the other paths is counted here once. */
+  readonly unjudged: readonly Unjudged[]
+  /** The number of documents under `/sys/`, which are compared with the rules in force. */
+  readonly documents: number
+  /** The number of other paths that have no earlier value. */
+  readonly firstValues: number
+  /** The number of values that the paths have had without harm, including the current ones. */
+  readonly earlierValues: number
+  /** The number of other values in the same folders. */
+  readonly relatedValues: number
+  readonly schemas: Coverage
+  readonly services: Coverage
+  readonly signals: Coverage
+  readonly checks: Coverage
+  /** The model counts once it has learned from `needed` outcomes. */
+  readonly learned: { readonly outcomes: number; readonly needed: number }
+  /** Each is an {@link InputLimit}. A later build may name others. */
+  readonly limits: readonly string[]
+}
+
+export type Rating = Severity | 'unknown'
+
+/**
+ * Returns the word to show for a risk. The tier `low` only says that nothing was found, so it is shown only if every
+ * path could be judged. A report without a basis does not say that.
+ */
+export function ratingOf(tier: Severity, basis: Basis | null | undefined): Rating {
+  if (tier !== 'low') return tier
+  const isWhole = basis != null && basis.judged === basis.paths && basis.unjudged.length === 0
+  return isWhole ? 'low' : 'unknown'
+}
+
+/** Returns null if the JSON is not a basis, as in the report of an older build. */
+export function readBasis(json: unknown): Basis | null {
+  const { paths, judged, learned, ...rest } = membersOf(json)
+  if (countOf(paths) === 0 || countOf(judged) !== judged) return null
+  const { outcomes, needed } = membersOf(learned)
+  return {
+    paths: countOf(paths),
+    judged,
+    unjudged: listOf(rest['unjudged']).map(unjudgedOf),
+    documents: countOf(rest['documents']),
+    firstValues: countOf(rest['firstValues']),
+    earlierValues: countOf(rest['earlierValues']),
+    relatedValues: countOf(rest['relatedValues']),
+    schemas: coverageOf(rest['schemas']),
+    services: coverageOf(rest['services']),
+    signals: coverageOf(rest['signals']),
+    checks: coverageOf(rest['checks']),
+    learned: { outcomes: countOf(outcomes), needed: countOf(needed) },
+    limits: listOf(rest['limits']).map(textOf),
+  }
+}
+
+function unjudgedOf(json: unknown): Unjudged {
+  const { why, inPlan, paths, examples } = membersOf(json)
+  return {
+    why: textOf(why),
+    ...(inPlan === true && { inPlan }),
+    paths: countOf(paths),
+    examples: listOf(examples).map((example) => {
+      const { path, field } = membersOf(example)
+      return { path: textOf(path), ...(typeof field === 'string' && { field }) }
+    }),
+  }
+}
+
+function coverageOf(json: unknown): Coverage {
+  const { paths, count, names } = membersOf(json)
+  return { paths: countOf(paths), count: countOf(count), names: listOf(names).map(textOf) }
+}
+
+function countOf(json: unknown): number {
+  return typeof json === 'number' && Number.isSafeInteger(json) && json > 0 ? json : 0
+}
