@@ -1,4 +1,5 @@
 /** Words what a risk report had to go by, alike in the terminal, the page and MCP. Every text is safe to print. */
+import { decodeBody, featureLevelMax } from '../../approval/index.js'
 import {
   ratingOf,
   readReport,
@@ -17,6 +18,8 @@ import { escapeLine } from './escape.js'
 
 /** Returns the word to show for a signed report. Its tier is read from the signed bytes. */
 export function signedRating(view: Pick<RiskReportView, 'envelope' | 'detached'>): Rating {
+  const decoded = decodeBody(view.envelope, featureLevelMax)
+  if (decoded.kind === 'refused' || decoded.signed.word !== 'risk') return 'unknown'
   const { body, report } = openReport(view)
   return ratingOf(body.tier, readReport(report)?.basis)
 }

@@ -62,7 +62,7 @@ await t.test('a report that came too late is shown as such', (t) => {
   const [head, ...rest] = riskLines(harness.change(changeId), plainStyle)
   t.match(
     head,
-    /^Risk: low \(by analyser; it came too late and does not change the required approvals\)$/,
+    /^Risk: unknown \(by analyser; it came too late and does not change the required approvals\)$/,
   )
   t.same(rest, ['  the details of the report are not available'])
   t.end()
