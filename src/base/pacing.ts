@@ -5,8 +5,8 @@
  */
 import type { Steps } from './steps.js'
 
-/** The budget of one attempt: about 100 small rows of the state store, or 6 large ones. */
-export const attemptBytesMax = 480 * 1024
+/** The budget of one attempt: about 50 small rows of the state store, or 3 large ones. */
+export const attemptBytesMax = 240 * 1024
 
 interface Job {
   left: number
@@ -21,10 +21,10 @@ class AttemptAborted extends Error {}
 let current: Job | null = null
 
 /** Runs `work` in attempts. It must have no side effects when it throws, and must rethrow unknown errors. */
-export function* paced<T>(work: () => T): Steps<T> {
+export function* paced<T>(work: () => T, bytesMax = attemptBytesMax): Steps<T> {
   const job: Job = { left: 0, paid: new Set(), kept: new Map() }
   for (;;) {
-    job.left = attemptBytesMax
+    job.left = bytesMax
     try {
       return within(job, work)
     } catch (thrown) {

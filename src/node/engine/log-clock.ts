@@ -5,7 +5,7 @@
  *
  * Every node signs stamps on request. Followers check that the leader does not hold log time back.
  */
-import { paced } from '../../base/pacing.js'
+import { attemptBytesMax, paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import type { Command, MachineEvent, TimedPending } from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
@@ -26,6 +26,8 @@ const unhurriedRetryMs = 3000
 const watchEveryMs = 5000
 /** The shortest interval between scans for pending deadlines. A scan visits every open change. */
 const scanGapMs = 200
+/** The reads of one attempt at a scan. It often shares its turn with the entry that caused it. */
+const scanBytesMax = attemptBytesMax / 4
 /**
  * The Tick interval while a timer (a key's age, a deadline) needs a Tick to start. Short, because people are waiting.
  */
@@ -203,7 +205,8 @@ export class LogClock {
     this.#cancelScan = null
     this.#scannedAtMs = this.#ports.clock.monotonicMs()
     // The scan may need more disk reads than fit into one turn of the event loop, as after a change of many paths.
-    const attempt = (this.#scanAttempts ??= paced(() => this.#ports.machine.timedPending())).next()
+    this.#scanAttempts ??= paced(() => this.#ports.machine.timedPending(), scanBytesMax)
+    const attempt = this.#scanAttempts.next()
     if (attempt.done !== true) {
       if (!this.#stopped) this.#cancelScan = this.#ports.clock.after(0, () => this.#scan())
       return
