@@ -47,6 +47,17 @@ const sections = [
       requestersMax: ['accounts in `requestedBy`', invalid],
       provenanceBytesMax: ['`model`, `promptDigest` and `tool` of `provenance`, each', invalid],
       notAfterAheadMs: ['how far `notAfter` can be ahead of log time', invalid],
+      checkTextBytesMax: ['text of the result of a check', invalid],
+      checkLinkBytesMax: ['its link', invalid],
+      checkReadsMax: ['paths in its `reads`', invalid],
+      checkAttemptsMax: [
+        'results of one service for one check and revision',
+        '`QUOTA_EXCEEDED`, except for a fail after a pass',
+      ],
+      checkActivationsBehindMax: [
+        'activations between the `basedOn` of a result with `reads` and its arrival',
+        'the result is outdated',
+      ],
       keptMessagesMax: [
         'refused messages and detector statements about nodes that are remembered after their `notAfter`, against replay',
         'the oldest is forgotten',
@@ -79,6 +90,8 @@ const sections = [
         `${tooLarge}, ${badGenesis}`,
       ],
       globsPerRuleMax: ['globs of a rule', invalid],
+      checksPerRuleMax: ['checks of a rule', invalid],
+      servicesPerCheckMax: ['services that may sign one check', invalid],
       linesMax: ['lines in one `need`, `veto` or `by`', invalid],
       lineCountMax: ['`count` of a line', invalid],
       namesMax: ['names in one list of a rule', invalid],

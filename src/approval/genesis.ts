@@ -138,6 +138,10 @@ function checkLevel(genesis: Genesis): Refusal | null {
     const message = `genesis: accounts of people need feature level ${features.safeguards}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
   }
+  if (!hasFeature(genesis, 'checks') && usesChecks(genesis)) {
+    const message = `genesis: checks and their keys need feature level ${features.checks}`
+    return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
   if (genesis.schemas.length === 0 || hasFeature(genesis, 'schemas')) return null
   const message = `genesis: schemas need feature level ${features.schemas}`
   return refusal('GENESIS_INVALID', message, { field: 'schemas' })
@@ -147,6 +151,13 @@ function usesAuthenticators({ keys, policies }: Genesis): boolean {
   return (
     keys.some(({ authenticator }) => authenticator !== undefined) ||
     policies.some(({ document }) => document.rules.some((rule) => rule.keys !== undefined))
+  )
+}
+
+function usesChecks({ keys, policies }: Genesis): boolean {
+  return (
+    keys.some(({ uses }) => uses.includes('check')) ||
+    policies.some(({ document }) => document.rules.some((rule) => rule.checks !== undefined))
   )
 }
 

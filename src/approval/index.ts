@@ -12,6 +12,7 @@ export { deploymentsPrefix, digestSegmentStart, isDeploymentPath } from './deplo
 export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'
 export { decodeBody, type SignedBody } from './bodies/decode-body.js'
+export { validateCheckReport } from './bodies/check.js'
 export { decodeReadToken, decodeSamples } from './bodies/unlogged.js'
 export {
   clockPath,
@@ -87,6 +88,7 @@ export {
   type Quorum,
   type RequiredApproval,
 } from './rules/quorum.js'
+export { canSignChecks, requiredChecks } from './rules/checks.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
 // Values that only named services can read.

@@ -31,6 +31,14 @@ export const limits = {
   requestersMax: 4,
   /** How far ahead of log time `notAfter` may be. */
   notAfterAheadMs: 30 * 24 * 60 * 60 * 1000,
+  checkTextBytesMax: 2048,
+  checkLinkBytesMax: 500,
+  /** Paths in the `reads` of one result. */
+  checkReadsMax: 32,
+  /** Results of one service for one check and revision. Each write that outdates a result costs one. */
+  checkAttemptsMax: 100,
+  /** Activations between a result's `basedOn` and its arrival, which every node searches for writes to its `reads`. */
+  checkActivationsBehindMax: 1000,
   /** Messages remembered after their `notAfter`, so that they cannot be replayed if log time is set back. */
   keptMessagesMax: 10_000,
 
@@ -59,6 +67,8 @@ export const limits = {
   /** Required approvals that are matched together because of `distinct: global`. */
   seatsTogetherMax: 2048,
   globsPerRuleMax: 32,
+  checksPerRuleMax: 8,
+  servicesPerCheckMax: 4,
   linesMax: 8,
   lineCountMax: 16,
   namesMax: 32,

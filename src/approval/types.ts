@@ -175,6 +175,33 @@ export interface RiskBody extends Head {
   readonly reportDigest: Hex32
 }
 
+export type CheckOutcome = 'pass' | 'fail'
+
+/** Type `check`: a service's result of one check of one revision, signed by a key with the use `check`. */
+export interface CheckBody extends Head {
+  readonly changeId: Hex16
+  readonly revision: number
+  readonly contentDigest: Hex32
+  readonly name: Id
+  readonly outcome: CheckOutcome
+  /** Counts this service's results for this check and revision, from 1. */
+  readonly attempt: number
+  /** The log index of the state that the check saw. */
+  readonly basedOn: Revision
+  /** The paths that it read, each with all below it. A write there after `basedOn` outdates the result. */
+  readonly reads?: readonly Path[]
+  /** The check also covered the values of the change's own rollback plan. A pass needs this if there are any. */
+  readonly rollbackPlan?: 'checked'
+  /** Digest of a {@link CheckReport}. It is a detached part, because it may quote values. */
+  readonly reportDigest?: Hex32
+}
+
+export interface CheckReport {
+  readonly text?: string
+  /** An http or https URL. */
+  readonly link?: string
+}
+
 /** Type `detect`: a detector's report about an active change. */
 export interface DetectBody extends Head {
   readonly changeId: Hex16

@@ -28,6 +28,7 @@ export const leafTypes = [
   'superseded',
   'decided',
   'risk',
+  'checked',
   'state',
   'activated',
   'staged',

@@ -270,6 +270,14 @@ export const errorTable = {
     sentence:
       'This service may not post samples to this source. Add it to `posters` of the source, or post as a service that is listed there.',
   },
+  NOT_A_CHECKER: {
+    grpc: 'PERMISSION_DENIED',
+    http: 403,
+    exit: 5,
+    retryable: false,
+    sentence:
+      'No rule asks this service for this check of this change. Compare both names with `checks` in `countersign policy show`.',
+  },
   TOKEN_UNKNOWN: {
     grpc: 'UNAUTHENTICATED',
     http: 401,
@@ -443,6 +451,22 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence: 'A change that this one depends on is not active yet. Wait for it.',
+  },
+  CHECK_PENDING: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'A check that the rules require has no current result. Wait for it, or see whether its service is running.',
+  },
+  CHECK_FAILED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'A check that the rules require has failed. Read why with `countersign show`, then revise the change or have the check run again.',
   },
   OVERLAPS_BAKE: {
     grpc: 'FAILED_PRECONDITION',

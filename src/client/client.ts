@@ -138,6 +138,7 @@ export function connect(options: ConnectOptions): CountersignClient {
     stage: submit(changesMethods.stage),
     acknowledge: submit(changesMethods.acknowledge),
     attachRisk: submit(changesMethods.attachRisk),
+    reportCheck: submit(changesMethods.reportCheck),
     proposeStream,
 
     async preview(message, callOptions) {

@@ -19,4 +19,11 @@ export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js
 export { composeReadClaim, lifeMs as readTokenLifeMs } from './read-token.js'
 export { recipientsOf, sealValue } from './sealing.js'
 export { clocksDifferMs, notAfterBy } from './signing-time.js'
-export { diffWayBack, openComment, openRevision, readCurrent, type OpenedRevision } from './raw.js'
+export {
+  diffWayBack,
+  openCheckResult,
+  openComment,
+  openRevision,
+  readCurrent,
+  type OpenedRevision,
+} from './raw.js'

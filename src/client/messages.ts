@@ -6,11 +6,13 @@
  * revision, rules and report, and a server that claims other digests is refused.
  */
 import { randomBytes } from 'node:crypto'
-import { epochPath, rulesDigest } from '../approval/index.js'
+import { epochPath, limits, rulesDigest, validateCheckReport } from '../approval/index.js'
 import type {
   AckBody,
   ActionBody,
   ChangeKind,
+  CheckBody,
+  CheckOutcome,
   DecisionBody,
   Duration,
   Hex16,
@@ -22,6 +24,7 @@ import type {
   Path,
   PathRevision,
   ProposeBody,
+  Revision,
   SamplesBody,
   Seen,
   StageBody,
@@ -143,6 +146,20 @@ export interface StageInput extends AboutChange {
   readonly action: 'pause' | 'resume'
 }
 
+export interface CheckInput extends Omit<AboutChange, 'comment' | 'seq'> {
+  readonly name: Id
+  readonly outcome: CheckOutcome
+  /** The log index of the state that the check saw: the `revision` of its oldest read. */
+  readonly basedOn: Revision
+  /** The paths or prefixes that it read, in any order. A write there after `basedOn` outdates the result. */
+  readonly reads?: readonly Path[]
+  /** The check also covered the values of the change's own rollback plan. A pass needs this if there are any. */
+  readonly rollbackPlanChecked?: boolean
+  /** Whoever may read the change and `reads` sees the text and the link. */
+  readonly text?: string
+  readonly link?: string
+}
+
 export type AckInput = Signatory
 
 /** A larger value outside /sys/ is detached, because a signed body holds 40 KiB in all. */
@@ -204,13 +221,7 @@ export function composeDecision(input: DecisionInput): Composed<DecisionBody> {
     throw invalid('Give a reason for the rejection.')
   }
   const opened = openRead(input)
-  if ((decision === 'approve' || decision === 'ratify') && opened.missing.length > 0) {
-    throw new CountersignError(
-      'CONTENT_MISMATCH',
-      'A detached value of this revision is missing, so it cannot be reviewed. Nothing was signed.',
-      { details: { missing: opened.missing } },
-    )
-  }
+  if (decision === 'approve' || decision === 'ratify') requireValues(opened)
   const detached: Uint8Array[] = []
   const body: DecisionBody = {
     ...headOf(input),
@@ -256,6 +267,41 @@ export function composeStage(input: StageInput): Composed<StageBody> {
     ...definedFields({ commentDigest: detach(comment, detached) }),
   }
   return composed('stage', body, detached)
+}
+
+/**
+ * Composes the service's next result of a check on the latest revision, after verifying it. Throws INPUT_INVALID, or
+ * CONTENT_MISMATCH if a value that would be passed is missing.
+ */
+export function composeCheck(input: CheckInput): Composed<CheckBody> {
+  const { change, name, outcome, basedOn, person, text = '', link = '' } = input
+  const opened = openRead(input)
+  if (outcome === 'pass') requireValues(opened)
+  const report = { ...(text !== '' && { text }), ...(link !== '' && { link }) }
+  const fault = validateCheckReport(report)
+  if (fault !== null) throw invalid(fault.message.replace(/^report\./, 'The '))
+  const reads = [...new Set(input.reads?.map((path) => path.replace(/(?<=.)\/$/, '')))]
+  if (reads.length > limits.checkReadsMax) {
+    throw invalid(`A result names at most ${limits.checkReadsMax} paths. Name a common prefix.`)
+  }
+  const earlier = (change.checks ?? [])
+    .flatMap((check) => (check.name === name ? check.results : []))
+    .find((result) => result.person === person)
+  const part = text === '' && link === '' ? undefined : encodeDetached(report, salt())
+  const body: CheckBody = {
+    ...headOf(input),
+    changeId: opened.body.changeId,
+    revision: opened.body.revision,
+    contentDigest: opened.contentDigest,
+    name,
+    outcome,
+    attempt: (earlier?.attempt ?? 0) + 1,
+    basedOn,
+    ...(reads.length > 0 && { reads: reads.sort(compareCodeUnits) }),
+    ...(input.rollbackPlanChecked === true && { rollbackPlan: 'checked' }),
+    ...(part && { reportDigest: part.digest }),
+  }
+  return composed('check', body, part === undefined ? [] : [part.bytes])
 }
 
 /** Composes an acknowledgement, by which a key proves possession and confirms that it has seen the log. */
@@ -343,6 +389,15 @@ function openRead({ change, clusterId, contentDigest }: AboutChange): OpenedRevi
     'CONTENT_MISMATCH',
     `${opened.body.person} has changed this since it was read. Nothing was signed.`,
     { details: { read: contentDigest, contentDigest: opened.contentDigest } },
+  )
+}
+
+function requireValues({ missing }: OpenedRevision): void {
+  if (missing.length === 0) return
+  throw new CountersignError(
+    'CONTENT_MISMATCH',
+    'A detached value of this revision is missing, so it cannot be reviewed. Nothing was signed.',
+    { details: { missing } },
   )
 }
 

@@ -7,7 +7,10 @@ import {
   featureLevelMax,
   featureLevelPath,
   kindOfPath,
+  validateCheckReport,
   type ChangeKind,
+  type CheckBody,
+  type CheckReport,
   type Hex16,
   type Hex32,
   type Op,
@@ -29,6 +32,7 @@ import {
 import type {
   ActionView,
   ChangeView,
+  CheckResultView,
   DecisionView,
   DetectionView,
   EntryContent,
@@ -177,6 +181,25 @@ export function openReport({
   const { body } = signed
   const report = openParts(detached).get(body.reportDigest)
   return { body, report, digest: messageDigest(envelope.type, envelope.body) }
+}
+
+/** The text and link are absent if the service gave none, or if the server withheld them. */
+export interface OpenedCheckResult extends CheckReport {
+  readonly body: CheckBody
+}
+
+/** Decodes the signed result of a check. Throws CONTENT_MISMATCH if it does not match the view. */
+export function openCheckResult(result: CheckResultView): OpenedCheckResult {
+  const { word, body } = signedIn(result.envelope)
+  if (word !== 'check') {
+    throw mismatch('The server sent something else in place of the result of a check.', {})
+  }
+  assertMatches('person', result.person, body.person)
+  assertMatches('outcome', result.outcome, body.outcome)
+  const report = openParts(result.detached).get(body.reportDigest ?? '')
+  // The nodes refuse a link of another scheme, but a dishonest one could still serve it.
+  const isValid = report !== undefined && validateCheckReport(report) === null
+  return { body, ...(isValid && (report as CheckReport)) }
 }
 
 /**

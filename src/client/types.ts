@@ -267,6 +267,8 @@ export interface CountersignClient {
   acknowledge(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   /** Submits a risk report, signed with the key of an analyser. */
   attachRisk(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
+  /** Submits the result of a check, signed with the key of a service. */
+  reportCheck(message: SignedMessage, options?: CallOptions): Promise<SubmitResult>
   /** Returns a stream for messages of any type. Nothing is sent before the first `submit`. */
   proposeStream(): SubmitStream
 

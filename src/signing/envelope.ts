@@ -123,6 +123,7 @@ export const payloadWords = [
   'withdraw',
   'activate',
   'risk',
+  'check',
   'detect',
   'rollback',
   'stage',

@@ -27,6 +27,8 @@ import { compareCodeUnits } from '../signing/index.js'
 import { isWeakening, setsClock } from './after-state.js'
 import type { ApplyContext } from './apply-context.js'
 import { closeKeys, openKeys } from './audit/log-keys.js'
+import { outdateChecks } from './checks/outdating.js'
+import { passedChecks } from './checks/standing.js'
 import { setBack } from './set-log-time.js'
 import { changesGovernance, contentAfter, writeOp, type Write } from './state/config-tree.js'
 import type { Activation, WrittenPath } from './events.js'
@@ -83,6 +85,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   })
   const weakening = isWeakening(context, change) ? 'yes' : 'no'
   const rollback = grantOf(context, change)
+  const checks = passedChecks(context, change)
   const body = reader.body(change)
   const { stages } = body
   const parts = reader.parts(change)
@@ -110,6 +113,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     counted: verdict.counted,
     written: written.map(revisionsOf),
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
+    ...(checks.length > 0 && { checks }),
     ...(stages && { stages }),
   }
   const id = storeActivation(context, activation)
@@ -206,6 +210,7 @@ function propagateWrites(context: ApplyContext, written: WriteScope, ops: readon
   applyGovernanceOps(context, ops)
   requireKnownLevel(context.state.governance.featureLevel)
   recheckOpenChanges(context, written)
+  outdateChecks(context, written.paths)
 }
 
 /** Stores the rules for receipts, because the policies may change later. */

@@ -193,6 +193,7 @@ function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
     case 'rollback':
     case 'stage':
     case 'risk':
+    case 'check':
     case 'detect':
     case 'ack':
       return { kind: 'ok', message: signed }
@@ -267,6 +268,8 @@ function namedParts(message: Message): ReadonlyMap<Hex32, number | 'any'> | unde
     }
   } else if (message.word === 'risk') {
     named.set(message.body.reportDigest, 'any')
+  } else if (message.word === 'check') {
+    if (message.body.reportDigest !== undefined) named.set(message.body.reportDigest, 'any')
   } else if (message.word === 'detect') {
     named.set(message.body.evidenceDigest, 'any')
   } else if ('commentDigest' in message.body) {

@@ -2,6 +2,7 @@
 import type { ErrorCode, Refusal } from '../base/errors.js'
 import type {
   ChangeState,
+  CheckOutcome,
   DecisionWord,
   GrantTerms,
   Hex16,
@@ -12,6 +13,7 @@ import type {
   Outcome,
   Path,
   Revision,
+  RuleCheck,
   Stage,
   Tier,
 } from '../approval/index.js'
@@ -45,6 +47,11 @@ export interface CountedApproval {
   readonly seats: readonly { readonly policy: Id; readonly rule: Id; readonly line: number }[]
 }
 
+export interface PassedCheck extends RuleCheck {
+  /** The message digests of the passes that counted. */
+  readonly counted: readonly Hex32[]
+}
+
 /** The pre-approved rollback that the approvers signed with a change. */
 export interface Grant extends GrantTerms {
   /** The paths that the rollback leaves alone because a service declares them one-way. Sorted. */
@@ -76,6 +83,8 @@ export interface Activation {
     readonly previousModRevision: Revision
   }[]
   readonly grant?: Grant
+  /** Absent if the change needed no check. */
+  readonly checks?: readonly PassedCheck[]
   readonly node?: Id
   /** The signed stages of the rollout. Absent if all readers get the change at once. */
   readonly stages?: readonly Stage[]
@@ -144,6 +153,16 @@ export type MachineEvent =
       readonly changeId: Hex16
       readonly revision: number
       readonly tier: Tier
+      readonly person: Id
+    }
+  /** A service has signed the result of a check. */
+  | {
+      readonly kind: 'checked'
+      readonly changeId: Hex16
+      readonly revision: number
+      readonly name: Id
+      readonly outcome: CheckOutcome
+      readonly attempt: number
       readonly person: Id
     }
   /** A node's detector blames a change for a bad signal. */

@@ -9,6 +9,7 @@ import type { Id, Ms, Path } from '../approval/index.js'
 import { isFrozenBy, later, nextOpening } from '../approval/index.js'
 import { compareCodeUnits } from '../signing/index.js'
 import { checkAfterState, isRemoval, isWeakening, setsClock } from './after-state.js'
+import { failedCheckObstacle, pendingCheckObstacle } from './checks/standing.js'
 import { runningBakes, type RunningBake } from './running-bakes.js'
 import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals.js'
 import type { ChangeRow } from './state/records.js'
@@ -29,7 +30,9 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
     deadlineObstacle(context, change) ??
     approvalObstacle(context, change) ??
     baseObstacle(context, change) ??
-    afterStateObstacle(context, change)
+    afterStateObstacle(context, change) ??
+    failedCheckObstacle(context, change) ??
+    pendingCheckObstacle(context, change)
   )
 }
 
@@ -37,6 +40,7 @@ export function allObstacles(context: ReadContext, change: ChangeRow): readonly 
   const timed = [riskObstacle, timingObstacle, freezeObstacle, dependencyObstacle, bakeObstacle]
   const possible = [
     ...[approvalObstacle, baseObstacle, afterStateObstacle],
+    ...[failedCheckObstacle, pendingCheckObstacle],
     ...(setsClock(change) ? [] : timed),
     deadlineObstacle,
   ]

@@ -35,6 +35,7 @@ export function transition(
   )
   row.state = to
   row.updatedIndex = index
+  if (!isOpen(row)) delete row.checkReads
   if (isClosed(to)) {
     const at = context.state.logTime
     row.closed = reason === undefined ? { at, index } : { at, index, reason }

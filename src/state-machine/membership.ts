@@ -108,6 +108,7 @@ function levelAimedAt(message: Message | 'tick', check: LevelCheck): number {
       return levelOf(message.body.ops)
     case 'approve':
     case 'activate':
+    case 'check':
     // A rollback may remove the freeze or rule that blocked the new level.
     case 'rollback':
     case 'detect':

@@ -2,7 +2,7 @@
  * Checks the limits that keep one person's messages from harming all readers of a change. The leader checks them before
  * the log at every level. From feature level 11 on, every node checks them at apply.
  */
-import { limits, restoreId } from '../approval/index.js'
+import { limits, restoreId, validateCheckReport } from '../approval/index.js'
 import { refusal, type Refusal } from '../base/errors.js'
 import type { Admitted, Message } from './admit.js'
 import { checkSameEpoch } from './epoch/earlier-changes.js'
@@ -13,6 +13,10 @@ export function checkMessageLimits(state: State, { message, parts }: Admitted): 
   if (message.word === 'propose' && message.body.changeId === restoreId) {
     const text = 'A change id of only zeros is reserved for restores. Use a random id.'
     return refusal('BODY_INVALID', text, { field: 'changeId' })
+  }
+  if (message.word === 'check') {
+    const { reportDigest } = message.body
+    return reportDigest === undefined ? null : validateCheckReport(parts.get(reportDigest) ?? null)
   }
   const ended = checkGrantUse(state, message)
   if (ended !== null) return ended

@@ -11,7 +11,7 @@ import { clockPath, hasFeature, limits, type Hex16, type Id } from '../approval/
 import { notAfterAheadMs } from './apply-context.js'
 import type { CommandResult } from './events.js'
 import type { Admitted, Message } from './admit.js'
-import { revisionRowId, seenRowId, type FirstResult } from './state/records.js'
+import { checkRowId, revisionRowId, seenRowId, type FirstResult } from './state/records.js'
 import type { State } from './state/state.js'
 
 export function firstResultOf(state: State, admitted: Admitted): FirstResult | undefined {
@@ -27,6 +27,10 @@ export function firstResultOf(state: State, admitted: Admitted): FirstResult | u
   }
   if (message.word === 'risk') {
     return state.riskIndex.of(changeId).find((row) => row.messageDigest === messageDigest)?.result
+  }
+  if (message.word === 'check') {
+    const row = state.checks.get(checkRowId(message.body))
+    return row?.messageDigest === messageDigest ? row.result : undefined
   }
   if (message.word === 'detect') {
     const rows = state.detectionIndex.of(changeId)

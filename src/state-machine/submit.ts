@@ -9,6 +9,7 @@ import { machineText } from '../base/refusals/machine-texts.js'
 import { envelopeFromJson, messageDigest } from '../signing/index.js'
 import { notAfterAheadMs, type ApplyContext } from './apply-context.js'
 import { checkSeen } from './challenge.js'
+import { reportCheck } from './checks/report.js'
 import { takeCounter } from './signature-counter.js'
 import { act, decide } from './decide.js'
 import { ratify } from './emergency.js'
@@ -58,6 +59,8 @@ function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused
       return pauseOrResume(context, admitted, message.body)
     case 'risk':
       return attachRisk(context, admitted, message.body)
+    case 'check':
+      return reportCheck(context, admitted, message.body)
     case 'detect':
       return 'node' in message.body
         ? checkNode(context, admitted, message.body)
@@ -95,6 +98,7 @@ const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
   stage: ['approve'],
   ratify: ['approve'],
   risk: ['analyse'],
+  check: ['check'],
   detect: ['detect'],
   ack: [],
 }

@@ -67,6 +67,7 @@ export async function loneMachine(
     stage: submit,
     acknowledge: submit,
     attachRisk: submit,
+    reportCheck: submit,
     proposeStream: () => ({ submit, end: () => Promise.resolve() }),
     preview: (message) =>
       Promise.resolve({

@@ -4,15 +4,16 @@ import * as config from '../../src/client/config/index.js'
 import * as client from '../../src/client/index.js'
 import * as openfeature from '../../src/client/openfeature/index.js'
 
-const clientNames = `composeAck composeAction composeDecision composeProposal composePropose
+const clientNames =
+  `composeAck composeAction composeCheck composeDecision composeProposal composePropose
   composeReadToken composeReadTokenAsync composeSamples composeStage connect createWriteCheck
   currentCa
   diffOps diffWayBack earlierObjections featureLevelMax generateIdentity kindOfPaths messageLifeMs
-  nextRevisionOf openComment openEvidence openReport openRevision openRisk openSealed
+  nextRevisionOf openCheckResult openComment openEvidence openReport openRevision openRisk openSealed
   outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf
   requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
-  /\s+/,
-)
+    /\s+/,
+  )
 
 await t.test('the entries of the package export what they have exported', (t) => {
   t.same(Object.keys(config), ['CountersignError', 'openConfig'])

@@ -20,10 +20,10 @@ function answerOf(harness: StateMachineHarness, changeId: string): ChangeAnswer 
       envelope: envelopeToJson(one.envelope),
       detached: one.detached.map(toBase64),
     }))
-  const { revisions, decisions, actions, reports } = change
+  const { revisions, decisions, actions, reports, checks: _checks, ...rest } = change
   return {
     change: {
-      ...change,
+      ...rest,
       revisions: shown(revisions),
       decisions: shown(decisions),
       actions: shown(actions),

@@ -12,7 +12,7 @@ import (
 // refused: it may change what a message means, so nothing with one is approved or called valid.
 
 const (
-	featureLevelMax = 11
+	featureLevelMax = 12
 	// A cluster that was founded at this level has never made a receipt without its lineage.
 	levelOfLineage = 11
 
@@ -204,6 +204,7 @@ var (
 		"need?":     lines,
 		"veto?":     lines,
 		"keys?":     oneOf("device-bound"),
+		"checks?":   uniqueListOf(record(fields{"name": id, "by": uniqueListOf(id, 1, 4, "")}), 1, 8, "name"),
 		"distinct?": oneOf("rule", "global"),
 		"risk?": record(
 			fields{"medium?": record(fields{"need": lines}), "high?": record(fields{"need": lines})},
@@ -224,6 +225,11 @@ var (
 )
 
 func ruleFitsItsKind(rule object) bool {
+	isSystem := func(glob string) bool { return strings.HasPrefix(glob+"/", "/sys/") }
+	isOrdinary := !rule.has("kind") || rule.text("kind") == "ordinary"
+	if rule.has("checks") && (!isOrdinary || every(rule.texts("paths"), isSystem)) {
+		return false
+	}
 	if rule.text("kind") != "emergency" {
 		return !rule.hasAny("ttl", "ratify")
 	}
@@ -263,7 +269,7 @@ var (
 		"algorithm":      anyText,
 		"authenticator?": anyValue,
 		"publicKey":      anyBytes,
-		"uses":           setOf(oneOf("propose", "approve", "detect", "analyse"), 1, 4, ""),
+		"uses":           setOf(oneOf("propose", "approve", "detect", "analyse", "check"), 1, 4, ""),
 		"proof?":         func(proof any) bool { return isIJSON(proof, valueDepthMax-1) },
 		"status":         oneOf("active", "revoked"),
 	}, func(key object) bool { return keyIDOf(key) == key.text("keyId") })

@@ -1,4 +1,4 @@
-/** Decodes signed bodies, and defines the shapes of all but the proposal (propose.ts). */
+/** Decodes signed bodies, and defines the shapes of all but the proposal (propose.ts) and a check's result (check.ts). */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
@@ -27,6 +27,7 @@ import { limits } from '../limits.js'
 import type {
   AckBody,
   ActionBody,
+  CheckBody,
   DecisionBody,
   DetectBody,
   NodeDetectBody,
@@ -36,6 +37,7 @@ import type {
   StageBody,
   StampBody,
 } from '../types.js'
+import { checkResultBody } from './check.js'
 import { laterDetection, laterProposeField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, proposeBody } from './propose.js'
@@ -163,6 +165,7 @@ export type SignedBody =
   | { readonly word: 'withdraw' | 'activate' | 'rollback'; readonly body: ActionBody }
   | { readonly word: 'stage'; readonly body: StageBody }
   | { readonly word: 'risk'; readonly body: RiskBody }
+  | { readonly word: 'check'; readonly body: CheckBody }
   | { readonly word: 'detect'; readonly body: DetectBody | NodeDetectBody }
   | { readonly word: 'ack'; readonly body: AckBody }
   | { readonly word: 'stamp'; readonly body: StampBody }
@@ -182,6 +185,7 @@ export const bodyForms: Partial<Record<PayloadWord, Check>> = {
   rollback: actionBody,
   stage: stageBody,
   risk: riskBody,
+  check: checkResultBody,
   detect: detectBody,
   ack: ackBody,
   stamp: stampBody,

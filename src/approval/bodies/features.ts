@@ -95,6 +95,7 @@ const levelOfWord: Partial<Record<PayloadWord, number>> = {
   detect: features.automaticRollback,
   ratify: features.emergencies,
   stage: features.stages,
+  check: features.checks,
 }
 
 const levelOfKind: Partial<Record<ChangeKind, number>> = {

@@ -22,6 +22,7 @@ import {
   required,
   setOfStrings,
   within,
+  type Check,
   type FieldsOf,
 } from '../forms/shape.js'
 import type { KeyUse, Person, PersonKey, PersonKind } from './types.js'
@@ -44,10 +45,22 @@ const plainFields: FieldsOf<Omit<PersonKey, 'authenticator'>> = {
 const plainKey = object<Omit<PersonKey, 'authenticator'>>(plainFields, checkId)
 
 /** signing/ validates `algorithm` and `authenticator`. */
+const fields = { ...plainFields, algorithm: required(anyJson), authenticator: optional(anyJson) }
+
+/** The shape before the feature level that adds checks. */
+const keyWithoutChecks = object<PersonKey>(fields, checkId)
+
+const use = oneOf('propose', 'approve', 'detect', 'analyse', 'check')
+
 export const key = object<PersonKey>(
-  { ...plainFields, algorithm: required(anyJson), authenticator: optional(anyJson) },
+  { ...fields, uses: required(setOfStrings(use, { min: 1, max: 4 })) },
   checkId,
 )
+
+function keyAt(level: number): Check {
+  if (!hasFeature(level, 'authenticators')) return plainKey
+  return hasFeature(level, 'checks') ? key : keyWithoutChecks
+}
 
 function checkId(one: PersonKey, at: string): Refusal | null {
   const decoded = decodePersonKey(one)
@@ -66,7 +79,7 @@ export const keyRow: DocumentKind<PersonKey> = {
   nameField: 'keyId',
   change: 'identity',
   level: features.basics,
-  check: (level) => (hasFeature(level, 'authenticators') ? key : plainKey),
+  check: keyAt,
   mayDelete: false,
   mayFollow: (after, _keyId, input) => checkKey(after, input),
   weakens: (after, keyId, { before }) => !isAsTight(before.key(keyId), after),
@@ -75,7 +88,7 @@ export const keyRow: DocumentKind<PersonKey> = {
 const usesOf: Readonly<Record<PersonKind, readonly KeyUse[]>> = {
   human: ['approve', 'propose'],
   agent: ['propose'],
-  service: ['analyse', 'detect'],
+  service: ['analyse', 'detect', 'check'],
 }
 
 /** Checks a key's uses against its owner's kind. For example, agents never approve and humans never detect. */
@@ -87,6 +100,10 @@ export function checkUses(
 ): Refusal | null {
   if (one.authenticator !== undefined && owner.kind !== 'human') {
     return invalid(within(at, 'algorithm'), `must be ed25519: ${owner.id} is of kind ${owner.kind}`)
+  }
+  // A check runs a command on content that nobody has approved yet, so its key is the easiest to steal.
+  if (one.uses.includes('check') && one.uses.length > 1) {
+    return invalid(within(at, 'uses'), 'may hold nothing beside check')
   }
   // A service may hold `propose`, but only for changes that carry proof from another cluster.
   const mayBring = owner.kind === 'service' && hasFeature(level, 'federation')

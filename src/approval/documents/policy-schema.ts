@@ -71,6 +71,19 @@ export const policySchema = {
         veto: lines,
         distinct: { enum: ['rule', 'global'] },
         keys: { enum: ['device-bound'] },
+        checks: {
+          type: 'array',
+          minItems: 1,
+          maxItems: 8,
+          items: {
+            ...closed,
+            required: ['name', 'by'],
+            properties: {
+              name,
+              by: { type: 'array', minItems: 1, maxItems: 4, uniqueItems: true, items: name },
+            },
+          },
+        },
         risk: { ...closed, minProperties: 1, properties: { medium: tier, high: tier } },
         windows: {
           type: 'array',
@@ -119,6 +132,7 @@ export const policySchema = {
           windows: false,
           weakeningDelay: false,
           origins: false,
+          checks: false,
           propose: { type: 'object', properties: { agents: { const: 'never' } } },
         },
       },

@@ -8,7 +8,7 @@ import { fieldText } from '../../base/refusals/approval-texts.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
 import { features, hasFeature } from '../bodies/features.js'
 import { duration, durationMs } from '../forms/duration.js'
-import { glob } from '../forms/path.js'
+import { glob, isSystemPath } from '../forms/path.js'
 import {
   by,
   choose,
@@ -29,7 +29,7 @@ import {
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
 import { tightensPolicy } from '../rules/weakening.js'
-import type { Line, PolicyDocument, Rule, RuleOrigin, Window } from './types.js'
+import type { Line, PolicyDocument, Rule, RuleCheck, RuleOrigin, Window } from './types.js'
 import type { DocumentKind } from './document-kind.js'
 
 type DecodedPolicy =
@@ -81,7 +81,7 @@ const rollbackInverse = object<Extract<Rule['rollback'], { readonly plan: 'inver
   freeze: optional(duration),
 })
 
-const ruleFields: FieldsOf<Omit<Rule, 'origins' | 'keys'>> = {
+const ruleFields: FieldsOf<Omit<Rule, 'origins' | 'keys' | 'checks'>> = {
   id: required(id),
   note: optional(note(limits.noteCharactersMax)),
   kind: optional(oneOf('ordinary', 'rollback', 'emergency')),
@@ -141,6 +141,23 @@ const origin = object<RuleOrigin>({
 
 const origins = listOf(origin, { min: 1, max: limits.ruleOriginsMax })
 
+const check = object<RuleCheck>({
+  name: required(id),
+  by: required(uniqueListOf(id, itself, { min: 1, max: limits.servicesPerCheckMax })),
+})
+
+const checks = uniqueListOf(check, by('name'), { min: 1, max: limits.checksPerRuleMax })
+
+/** Refuses checks that no change would wait for, because their author would rely on them. */
+function checkChecks(one: Rule, at: string): Refusal | null {
+  if (one.checks === undefined) return null
+  if ((one.kind ?? 'ordinary') !== 'ordinary') {
+    return invalid(within(at, 'checks'), 'is for ordinary rules only')
+  }
+  if (!one.paths.every(isSystemPath)) return null
+  return invalid(within(at, 'checks'), 'never applies under /sys/, and the rule has no other path')
+}
+
 function checkRule(one: Rule, at: string): Refusal | null {
   if (one.kind !== 'emergency') {
     const extra = (['ttl', 'ratify'] as const).find((name) => one[name] !== undefined)
@@ -162,18 +179,25 @@ const documentOf = (rule: Check): Check =>
 
 const withOrigins = { ...ruleFields, origins: optional(origins) }
 
+const withKeys = { ...withOrigins, keys: optional(oneOf('device-bound')) }
+
 export const policyDocument = documentOf(
-  object<Rule>({ ...withOrigins, keys: optional(oneOf('device-bound')) }, checkRule),
+  object<Rule>(
+    { ...withKeys, checks: optional(checks) },
+    (one, at) => checkRule(one, at) ?? checkChecks(one, at),
+  ),
 )
-const policyWithoutKeys = documentOf(object<Omit<Rule, 'keys'>>(withOrigins, checkRule))
+const policyWithoutChecks = documentOf(object<Omit<Rule, 'checks'>>(withKeys, checkRule))
+const policyWithoutKeys = documentOf(object<Omit<Rule, 'keys' | 'checks'>>(withOrigins, checkRule))
 const policyWithoutOrigins = documentOf(
-  object<Omit<Rule, 'origins' | 'keys'>>(ruleFields, checkRule),
+  object<Omit<Rule, 'origins' | 'keys' | 'checks'>>(ruleFields, checkRule),
 )
 
 /** Below its feature level a field is unknown, as it is to older builds. */
 function documentAt(level: number): Check {
   if (!hasFeature(level, 'federation')) return policyWithoutOrigins
-  return hasFeature(level, 'authenticators') ? policyDocument : policyWithoutKeys
+  if (!hasFeature(level, 'authenticators')) return policyWithoutKeys
+  return hasFeature(level, 'checks') ? policyDocument : policyWithoutChecks
 }
 
 export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {

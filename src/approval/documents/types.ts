@@ -17,7 +17,7 @@ export interface Person {
   readonly accounts?: readonly string[]
 }
 
-export type KeyUse = 'propose' | 'approve' | 'detect' | 'analyse'
+export type KeyUse = 'propose' | 'approve' | 'detect' | 'analyse' | 'check'
 
 export interface PersonKey {
   readonly keyId: Hex32
@@ -83,6 +83,14 @@ export interface Rule {
   readonly origins?: readonly RuleOrigin[]
   /** Every approval of a change under this rule needs a key that cannot be copied (feature level 10). */
   readonly keys?: 'device-bound'
+  /** The checks that a change of configuration must pass before it takes effect (feature level 12). */
+  readonly checks?: readonly RuleCheck[]
+}
+
+export interface RuleCheck {
+  readonly name: Id
+  /** The services that may sign its result. One must pass the change, and none may fail it. */
+  readonly by: readonly Id[]
 }
 
 /** The approvals that replace `need` for a change with proof from another cluster. */

@@ -17,6 +17,7 @@ import { limits } from '../limits.js'
 import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id, Path, Tier } from '../types.js'
 import { asksForDeviceBound } from './approvals.js'
+import { checkSigners } from './checks.js'
 import { ruleByOrigin, ruleMatches } from './effective.js'
 import {
   candidatesIn,
@@ -60,6 +61,7 @@ export function checkAfterState(
       checkApprovalCount(inspection, rule) ??
       checkRatifyCount(inspection, rule) ??
       checkRollbackLines(inspection, rule) ??
+      checkSigners(inspection, rule) ??
       checkSatisfiable(inspection, rule) ??
       checkOrigins(inspection, rule)
     if (fault !== null) return fault

@@ -47,6 +47,7 @@ function tightensRule(before: Rule, after: Rule, defaults: Deadlines): boolean {
     keepsLines(before.risk?.high?.need, after.risk?.high?.need) &&
     keepsLines(before.ratify?.need, after.ratify?.need) &&
     keepsVetoes(before.veto, after.veto) &&
+    keepsChecks(before.checks, after.checks) &&
     !(before.distinct === 'global' && after.distinct !== 'global') &&
     (before.keys === undefined || after.keys === before.keys) &&
     notLonger(before.open, after.open ?? defaults.loosest?.open, defaults.open) &&
@@ -85,6 +86,13 @@ function keepsVetoes(before: readonly Line[] = [], after: readonly Line[] = []):
     const count = countOf(after, line.group)
     return count > 0 && count <= line.count
   })
+}
+
+/** Checks that every old check remains, and that no further service can pass it. */
+function keepsChecks(before: Rule['checks'] = [], after: Rule['checks'] = []): boolean {
+  return before.every((old) =>
+    after.some(({ name, by }) => name === old.name && isSubset(by, old.by)),
+  )
 }
 
 function countOf(lines: readonly Line[], group: Id): number {

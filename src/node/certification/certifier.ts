@@ -195,6 +195,7 @@ function mayWaitMs(event: MachineEvent): number {
     case 'proposed':
     case 'revisionSuperseded':
     case 'riskReported':
+    case 'checked':
     case 'decided':
       return openStepsMs
     case 'stateChanged':

@@ -5,9 +5,11 @@ import {
   decodeBody,
   featureLevelMax,
   globMatchesSegments,
+  globsOverlap,
   isSystemPath,
   namesOf,
   parsedGlobs,
+  parseGlob,
   type Group,
   type Id,
   type ParsedGlob,
@@ -28,7 +30,7 @@ import type {
   WatchSubscription,
 } from '../../node/ports/index.js'
 import { pathsInLineage } from '../../audit/receipt/index.js'
-import type { Command } from '../../state-machine/index.js'
+import type { ChangeView, Command } from '../../state-machine/index.js'
 import { readWhenDue } from '../reading/index.js'
 import { refusedBecause, type Documents, type NotCounted, type ReaderIdentity } from './callers.js'
 
@@ -180,7 +182,8 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     },
     change(changeId, asker, revisions) {
       admitChange(changeId)
-      return reads.change(changeId, asker, revisions)
+      const change = reads.change(changeId, asker, revisions)
+      return change && withReadableChecks(change, permissions)
     },
     pathsOf: (changeId) => (isChangeVisible(changeId) ? reads.pathsOf(changeId) : []),
     milestones: (changeId) => (isChangeVisible(changeId) ? reads.milestones(changeId) : {}),
@@ -220,6 +223,17 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     },
     status: () => reads.status(),
   }
+}
+
+/** The text of a check's result may quote any value that the check read, also outside the change. */
+function withReadableChecks(change: ChangeView, { seesAllBelow }: ReadPermissions): ChangeView {
+  const checks = change.checks?.map((check) => ({
+    ...check,
+    results: check.results.map((result) =>
+      result.reads.every(seesAllBelow) ? result : { ...result, detached: [] },
+    ),
+  }))
+  return checks === undefined ? change : { ...change, checks }
 }
 
 function changeNamedIn(command: Command): string | undefined {
@@ -275,6 +289,8 @@ interface ReadPermissions {
   /** True if this reader may read every path. */
   readonly seesAll: boolean
   readonly sees: (path: Path) => boolean
+  /** Reports whether this reader may read the path, and every path that could exist below it. */
+  readonly seesAllBelow: (path: Path) => boolean
   /** Throws TOKEN_NEEDED or NOT_A_READER for a restricted path, whether or not the path exists. */
   readonly admit: (paths: readonly Path[]) => void
   /** Like `admit`, for the paths of a change. The error does not reveal which path is restricted. */
@@ -293,6 +309,13 @@ function permissionsOf(documents: Documents, reader: ReaderIdentity): ReadPermis
   return {
     seesAll: globs.length === 0,
     sees,
+    seesAllBelow(path) {
+      // A path that leaves no room for the wildcard counts as restricted.
+      const below = parseGlob(path === '/' ? '/**' : `${path}/**`)
+      return (
+        isSystemPath(path) || (below !== null && !globs.some((one) => globsOverlap(one, below)))
+      )
+    },
     admit(paths) {
       const hidden = paths.find((path) => !sees(path))
       if (hidden !== undefined) throw accessDenied(hidden, { person, problem }, { path: hidden })

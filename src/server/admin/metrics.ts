@@ -266,6 +266,7 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
       break
     case 'revisionSuperseded':
     case 'riskReported':
+    case 'checked':
     case 'paused':
     case 'resumed':
     case 'detected':

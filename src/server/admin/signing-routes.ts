@@ -29,7 +29,12 @@ import {
   type PayloadWord,
   type Verify,
 } from '../../signing/index.js'
-import type { ChangeView, EntryView } from '../../state-machine/index.js'
+import type {
+  ChangeView,
+  CheckResultView,
+  CheckView,
+  EntryView,
+} from '../../state-machine/index.js'
 import { isNoise, type NodeReads } from '../access/index.js'
 import { admit, Encoded, fromThrown, readFor, sendJson } from '../http/index.js'
 import { changesPage, readInTurns } from '../reading/index.js'
@@ -43,12 +48,19 @@ type SignedJson<T> = Omit<T, 'envelope' | 'detached'> & {
   readonly detached: readonly string[]
 }
 
+type CheckJson = Omit<CheckView, 'results'> & {
+  readonly results: readonly SignedJson<CheckResultView>[]
+}
+
 export interface ChangeAnswer {
-  readonly change: Omit<ChangeView, 'revisions' | 'decisions' | 'actions' | 'reports'> & {
+  readonly change: Omit<
+    ChangeView,
+    'revisions' | 'decisions' | 'actions' | 'reports' | 'checks'
+  > & {
     readonly [K in 'revisions' | 'decisions' | 'actions' | 'reports']: readonly SignedJson<
       ChangeView[K][number]
     >[]
-  }
+  } & { readonly checks?: readonly CheckJson[] }
   /** The current entries at the change's paths or, once it is active, the entries that it replaced. */
   readonly before: readonly Pick<EntryView, 'path' | 'modRevision' | 'content' | 'changeId'>[]
   /** The members of each group in the change's rules, limited to the caller and the people who have signed. */
@@ -156,13 +168,16 @@ function groupsAround(
   )
 }
 
-function shown(change: ChangeView): ChangeAnswer['change'] {
+function shown({ checks, ...change }: ChangeView): ChangeAnswer['change'] {
   return {
     ...change,
     revisions: change.revisions.map(withText),
     decisions: change.decisions.map(withText),
     actions: change.actions.map(withText),
     reports: change.reports.map(withText),
+    ...(checks && {
+      checks: checks.map((check) => ({ ...check, results: check.results.map(withText) })),
+    }),
   }
 }
 

@@ -64,6 +64,7 @@ export function changesService(
     stage: submitting(methods.stage, typesOf.stage),
     acknowledge: submitting(methods.acknowledge, typesOf.acknowledge),
     attachRisk: submitting(methods.attachRisk, typesOf.attachRisk),
+    reportCheck: submitting(methods.reportCheck, typesOf.reportCheck),
     proposeStream: bidiStream(context, methods.proposeStream, (call) => {
       serveSubmitStream(call, { ...context, node })
     }),
@@ -173,6 +174,7 @@ const typesOf = {
   stage: ['stage'],
   acknowledge: ['ack'],
   attachRisk: ['risk'],
+  reportCheck: ['check'],
 } as const satisfies Record<string, readonly PayloadWord[]>
 
 /** The stream and previews accept every message type. */

@@ -149,6 +149,10 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
       const body = { changeId, revision, tier, person }
       return { type: 'risk', subj: changeSubject(changeId), body }
     }
+    case 'checked': {
+      const { kind: _kind, ...body } = event
+      return { type: 'checked', subj: changeSubject(body.changeId), body }
+    }
     case 'stateChanged': {
       // The `activated` leaf records this transition.
       if (event.to === 'ACTIVE') return null
@@ -216,8 +220,9 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
   }
 }
 
+/** The checks have leaves of their own. They stay out of this one, which clusters at older levels read as proof. */
 function activated(
-  { rulesDigest, counted, grant, stages, ...facts }: Activation,
+  { rulesDigest, counted, grant, stages, checks: _checks, ...facts }: Activation,
   { governance }: State,
 ): LeafContent {
   const changesNodes = facts.written.some(({ path }) => path.startsWith('/sys/nodes/'))

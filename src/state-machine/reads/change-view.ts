@@ -1,6 +1,7 @@
 import { isOpen, limits, type Id, type Path } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
+import { checkViews } from '../checks/standing.js'
 import {
   evaluateRatifications,
   mayRatify,
@@ -34,6 +35,7 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
   const activation = context.state.activationOf(change)
   const review = reviewSummary(change)
   const rollout = rolloutSummary(context, change)
+  const checks = checkViews(context, change).map(({ name, state }) => ({ name, state }))
   return {
     changeId: change.changeId,
     kind: change.kind,
@@ -52,6 +54,7 @@ export function summaryOf(context: ReadContext, change: ChangeRow): ChangeSummar
       : (activation?.counted.length ?? 0),
     ...(activation !== undefined && { activatedIndex: activation.index }),
     ...definedFields({ review, rollout }),
+    ...(checks.length > 0 && { checks }),
   }
 }
 
@@ -84,7 +87,13 @@ export function changeView(
   const rollout = rolloutView(context, change)
   const lastSeq =
     requester === undefined ? undefined : lastSeqOf(context.state, changeId, requester)
-  const { review: _review, rollout: _rollout, ...summary } = summaryOf(context, change)
+  const checks = checkViews(context, change)
+  const {
+    review: _review,
+    rollout: _rollout,
+    checks: _checks,
+    ...summary
+  } = summaryOf(context, change)
   return withinBudget({
     ...summary,
     rulesDigest: digest,
@@ -104,9 +113,10 @@ export function changeView(
       useDeadline: Math.min(useDeadline, lifeDeadline ?? useDeadline),
     }),
     ...definedFields({ approvedAt, closed }),
-    ...(activation !== undefined && { activation: withoutGrant(activation) }),
+    ...(activation !== undefined && { activation: shownActivation(activation) }),
     explanation: explain(context, change),
     ...definedFields({ wayBack, review, rollout }),
+    ...(checks.length > 0 && { checks }),
     nextSeq: (lastSeq ?? 0) + 1,
     ...(change.challenge && { challenge: change.challenge }),
   })
@@ -136,13 +146,20 @@ function withinBudget(view: ChangeView): ChangeView {
     ...view,
     decisions: fit(view.decisions),
     actions: fit(view.actions),
+    ...(view.checks && {
+      checks: view.checks.map((check) => ({ ...check, results: fit(check.results) })),
+    }),
     revisions: fit(view.revisions, ({ superseded }) => !superseded),
     reports: fit(view.reports, ({ counts }) => counts),
   }
 }
 
-/** The grant is left out because the rollback view already shows it. */
-function withoutGrant({ grant: _grant, ...activation }: Activation): Activation {
+/** The grant and the checks are left out because they have views of their own. */
+function shownActivation({
+  grant: _grant,
+  checks: _checks,
+  ...activation
+}: Activation): Activation {
   return activation
 }
 

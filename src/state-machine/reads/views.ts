@@ -5,6 +5,7 @@
 import type {
   ChangeKind,
   ChangeState,
+  CheckOutcome,
   DecisionWord,
   EffectiveRule,
   GrantRule,
@@ -180,6 +181,43 @@ export interface RiskReportView {
   readonly counts: boolean
 }
 
+/** `outdated`: it had passed, and then a value that it read was written. */
+export type CheckState = 'passed' | 'failed' | 'outdated' | 'missing'
+
+export interface CheckSummary {
+  readonly name: Id
+  readonly state: CheckState
+}
+
+/** A check that the rules require. A name appears twice if two rules accept different services for it. */
+export interface CheckView extends CheckSummary {
+  /** The services that may sign it. */
+  readonly by: readonly Id[]
+  /** The latest result of each of these services for the current revision. */
+  readonly results: readonly CheckResultView[]
+}
+
+export interface CheckResultView {
+  readonly person: Id
+  readonly outcome: CheckOutcome
+  readonly attempt: number
+  /** The log index of the state that the check saw. */
+  readonly basedOn: Revision
+  /** The paths that it read, each with all below it. */
+  readonly reads: readonly Path[]
+  readonly index: Revision
+  readonly at: Ms
+  readonly messageDigest: Hex32
+  readonly envelope: Envelope
+  /** The text and link as received. Empty for a reader who may not read all of `reads`. */
+  readonly detached: readonly Uint8Array[]
+  readonly counts: boolean
+  /** The first write to `reads` after `basedOn`. From then on a pass does not count, and a fail still does. */
+  readonly outdatedIndex?: Revision
+  /** Set if the result does not count because of its service or key. */
+  readonly whyNot?: Refusal
+}
+
 export interface SeatView {
   readonly policy: Id
   readonly rule: Id
@@ -245,6 +283,8 @@ export interface ChangeSummary {
   readonly review?: ReviewSummary
   /** Set for a staged change that was activated. */
   readonly rollout?: RolloutSummary
+  /** The checks that an open change needs, or that an activated one passed. Absent if there are none. */
+  readonly checks?: readonly CheckSummary[]
 }
 
 /** The times at which a change reached the states that its author waits for. */
@@ -315,6 +355,7 @@ export interface ChangeView extends ChangeSummary {
   readonly review?: ReviewView
   /** Set for a staged change, unless it was closed before activation. */
   readonly rollout?: RolloutView
+  readonly checks?: readonly CheckView[]
   /** The next `seq` that the person named in the query may use on this change. */
   readonly nextSeq: number
   /** The value of `seen` for a decision on the current revision, from feature level 11 on. */

@@ -38,6 +38,8 @@ export class ChangeIndex {
   readonly waiting = new Set<Hex16>()
   /** The emergency changes that must be ratified, in no defined order. */
   readonly underReview = new Set<Hex16>()
+  /** The open changes with a check result that a write could outdate, in no defined order. */
+  readonly reading = new Set<Hex16>()
   private readonly openByAuthor = new Map<Id, number>()
   private readonly openByPath = new Map<Path, Set<Hex16>>()
 
@@ -71,6 +73,7 @@ export class ChangeIndex {
     if (isUnderReview(row)) this.underReview.add(row.changeId)
     if (!isOpen(row)) return
     this.open.add(row.changeId)
+    if (row.checkReads !== undefined) this.reading.add(row.changeId)
     if (row.state === 'APPROVED') this.approved.add(row.changeId)
     this.openByAuthor.set(row.author, this.openedBy(row.author) + 1)
   }
@@ -88,6 +91,7 @@ export class ChangeIndex {
     this.underReview.delete(row.changeId)
     if (!isOpen(row)) return
     this.open.delete(row.changeId)
+    this.reading.delete(row.changeId)
     this.approved.delete(row.changeId)
     const left = this.openedBy(row.author) - 1
     if (left === 0) this.openByAuthor.delete(row.author)

@@ -5,6 +5,7 @@
 import type {
   ChangeKind,
   ChangeState,
+  CheckOutcome,
   DecisionWord,
   Hex16,
   Hex32,
@@ -88,6 +89,8 @@ export interface ChangeRow {
   readonly origin?: { readonly from: Id; readonly changeId: Hex16; readonly index: Revision }
   /** The paths that it asserts without writing them. */
   readonly asserted?: readonly Path[]
+  /** While it is open: the paths whose next write outdates a result of its checks, sorted (feature level 12). */
+  readonly checkReads?: readonly Path[]
   /** The log time of revision 1. Cool-offs are checked against it. Later revisions keep it. */
   readonly openedAt: Ms
   readonly openedIndex: Revision
@@ -210,6 +213,27 @@ export interface RiskRow {
   readonly tier: Tier
   readonly person: Id
   readonly keyId: Hex32
+  readonly index: Revision
+  readonly at: Ms
+  readonly messageDigest: Hex32
+  readonly envelope: Envelope
+  readonly detached: readonly Uint8Array[]
+  readonly result: Accepted
+}
+
+/**
+ * `check/<changeId>@<revision>@<name>@<person>`: a service's latest result of one check (feature level 12). Earlier
+ * results are only in the audit log.
+ */
+export interface CheckRow {
+  readonly person: Id
+  readonly keyId: Hex32
+  readonly outcome: CheckOutcome
+  readonly attempt: number
+  readonly basedOn: Revision
+  readonly reads: readonly Path[]
+  /** The first write to `reads` after `basedOn`. */
+  readonly outdatedIndex?: Revision
   readonly index: Revision
   readonly at: Ms
   readonly messageDigest: Hex32
@@ -446,6 +470,15 @@ export function signedRows<
 
 export const revisionRowId = (changeId: Hex16, revision: number): string =>
   `${changeId}@${padded(revision, 4)}`
+
+type OfRevision = Pick<ChangeRow, 'changeId' | 'revision'>
+
+/** The prefix of the ids of one revision's check results. */
+export const checkRowsOf = ({ changeId, revision }: OfRevision): string =>
+  `${revisionRowId(changeId, revision)}@`
+
+export const checkRowId = (of: OfRevision & { readonly name: Id; readonly person: Id }): string =>
+  `${checkRowsOf(of)}${of.name}@${of.person}`
 
 /** The id of a decision, a risk report or a detection. Those of one change sort in log order. */
 export const entryOfChangeRowId = (changeId: Hex16, index: Revision): string =>

@@ -29,6 +29,7 @@ import {
   treeRowId,
   type ChangeRow,
   type CheckpointRow,
+  type CheckRow,
   type DecisionRow,
   type DetectionRow,
   type EntryRow,
@@ -59,7 +60,7 @@ import { WriteIndex } from './write-index.js'
 const metaId = 'state'
 const mebibyte = 1024 * 1024
 
-function signed<Row extends RevisionRow | DecisionRow | RiskRow | DetectionRow>(
+function signed<Row extends RevisionRow | DecisionRow | RiskRow | CheckRow | DetectionRow>(
   tag: string,
 ): TableOptions<Row> {
   return { codec: signedRows(), layout: byChange(tag) }
@@ -82,6 +83,7 @@ export class State {
   readonly revisions: Table<RevisionRow>
   readonly decisions: Table<DecisionRow>
   readonly risks: Table<RiskRow>
+  readonly checks: Table<CheckRow>
   readonly detections: Table<DetectionRow>
   readonly nodeReports: Table<NodeReportRow>
   readonly episodes: Table<EpisodeRow>
@@ -147,6 +149,7 @@ export class State {
     this.revisions = table('revision', signed('r'))
     this.decisions = table('decision', signed('d'))
     this.risks = table('risk', signed('k'))
+    this.checks = table('check', signed('h'))
     this.detections = table('detection', signed('t'))
     this.nodeReports = table('word')
     this.episodes = table('episode')

@@ -69,13 +69,16 @@ function opened(
   }
 }
 
-export function changeIn(json: ChangeAnswer['change']): ChangeView {
+export function changeIn({ checks, ...json }: ChangeAnswer['change']): ChangeView {
   return {
     ...json,
     revisions: json.revisions.map(withBytes),
     decisions: json.decisions.map(withBytes),
     actions: json.actions.map(withBytes),
     reports: json.reports.map(withBytes),
+    ...(checks && {
+      checks: checks.map((check) => ({ ...check, results: check.results.map(withBytes) })),
+    }),
   }
 }
 

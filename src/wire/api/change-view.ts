@@ -3,6 +3,8 @@ import type {
   Activation,
   ChangeSummary,
   ChangeView,
+  CheckSummary,
+  CheckView,
   DecisionView,
   Explanation,
   ReviewSummary,
@@ -124,6 +126,36 @@ const action = message(() => v1.Action, {
   message: spread(signedMessage),
 }) satisfies Converts<ActionView>
 
+// ---- checks -----------------------------------------------------------------------------------
+
+const checkState = {
+  name: text,
+  state: named('check.state', word('passed', 'failed', 'outdated', 'missing')),
+}
+
+const checkSummary = message(() => v1.Check, checkState) satisfies Converts<CheckSummary>
+
+const check = message(() => v1.Check, {
+  ...checkState,
+  by: texts,
+  results: list(
+    message(() => v1.CheckResult, {
+      person: text,
+      outcome: word('pass', 'fail'),
+      attempt: number,
+      basedOn: uint64,
+      reads: texts,
+      index: uint64,
+      at: uint64,
+      messageDigest: text,
+      message: spread(signedMessage),
+      counts: flag,
+      outdatedIndex: optional(uint64),
+      whyNot: optional(refused),
+    }),
+  ),
+}) satisfies Converts<CheckView>
+
 // ---- outcome ----------------------------------------------------------------------------------
 
 const closed = message(() => v1.Closed, { at: uint64, index: uint64, reason: optional(refused) })
@@ -224,13 +256,19 @@ export const changeSummary = message(() => v1.ChangeSummary, {
   activatedIndex: optional(uint64),
   review: optional(reviewSummary),
   rollout: optional(rolloutSummary),
+  checks: optional(list(checkSummary)),
 }) satisfies Converts<ChangeSummary>
 
-/** The summary without review and rollout, which the full change carries in more detail. */
-const ownSummary = custom<Omit<ChangeSummary, 'review' | 'rollout'>, V1Summary>(
+/** The summary without review, rollout and checks, which the full change carries in more detail. */
+const ownSummary = custom<Omit<ChangeSummary, 'review' | 'rollout' | 'checks'>, V1Summary>(
   changeSummary.toWire,
   (wire, name) => {
-    const { review: _review, rollout: _rollout, ...own } = changeSummary.fromWire(wire, name)
+    const {
+      review: _review,
+      rollout: _rollout,
+      checks: _checks,
+      ...own
+    } = changeSummary.fromWire(wire, name)
     return own
   },
 )
@@ -255,6 +293,7 @@ export const change = message(() => v1.Change, {
   wayBack: optional(rollback),
   review: optional(review),
   rollout: optional(rollout),
+  checks: optional(list(check)),
   nextSeq: uint64,
   challenge: optional(message(() => v1.Challenge, { size: uint64, root: text })),
 }) satisfies Converts<ChangeView>

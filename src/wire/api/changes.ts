@@ -159,6 +159,7 @@ export const changesMethods = {
   stage: submit('Stage'),
   acknowledge: submit('Acknowledge'),
   attachRisk: submit('AttachRisk'),
+  reportCheck: submit('ReportCheck'),
   get: unary(
     'Changes/Get',
     request(() => v1.GetChangeRequest, {

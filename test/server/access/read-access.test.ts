@@ -54,7 +54,7 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
 /** They write, or hold nothing of the configuration. */
 const others = [
   ...['propose', 'proposeStream', 'decide', 'withdraw', 'activate', 'rollback', 'stage'],
-  ...['acknowledge', 'attachRisk', 'getCheckpoint'],
+  ...['acknowledge', 'attachRisk', 'reportCheck', 'getCheckpoint'],
 ]
 
 async function firstOf(client: CountersignClient, prefix: string): Promise<unknown> {

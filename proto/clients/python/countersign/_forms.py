@@ -13,7 +13,7 @@ from ._shapes import (
     Form, any_value, base64_of, either, integer, list_of, matching, one_of, record, rises, set_of, text, unique_list_of,
 )
 
-FEATURE_LEVEL_MAX = 11
+FEATURE_LEVEL_MAX = 12
 #: A cluster that was founded at this level has never made a receipt without its lineage.
 LEVEL_OF_LINEAGE = 11
 EPOCH_PATH = '/sys/cluster/epoch'
@@ -182,6 +182,9 @@ _window = record(
 
 
 def _fits_its_kind(rule: dict[str, Any]) -> bool:
+    is_only_system = all(each == '/sys' or each.startswith('/sys/') for each in rule['paths'])
+    if 'checks' in rule and (rule.get('kind', 'ordinary') != 'ordinary' or is_only_system):
+        return False
     if rule.get('kind') != 'emergency':
         return rule.keys().isdisjoint({'ttl', 'ratify'})
     return (
@@ -199,6 +202,7 @@ _rule = {
     'need?': _lines,
     'veto?': _lines,
     'keys?': one_of('device-bound'),
+    'checks?': unique_list_of(record({'name': name, 'by': unique_list_of(name, 1, 4)}), 1, 8, by='name'),
     'distinct?': one_of('rule', 'global'),
     'risk?': record({'medium?': record({'need': _lines}), 'high?': record({'need': _lines})}, bool),
     'windows?': list_of(_window, 1, 16),
@@ -245,7 +249,7 @@ key = record(
         'algorithm': text(),
         'authenticator?': any_value,
         'publicKey': base64_of(),
-        'uses': set_of(one_of('propose', 'approve', 'detect', 'analyse'), 1, 4),
+        'uses': set_of(one_of('propose', 'approve', 'detect', 'analyse', 'check'), 1, 4),
         'proof?': any_value,
         'status': one_of('active', 'revoked'),
     },

@@ -1,0 +1,79 @@
+/**
+ * A result names the paths whose values the check read, and the index at which it read them. A later write there
+ * outdates it, so two changes that each pass alone cannot take effect together unchecked.
+ */
+import {
+  isSystemPath,
+  limits,
+  type CheckBody,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import type { ApplyContext } from '../apply-context.js'
+import { activationRowId, checkRowsOf, type ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+
+/**
+ * Returns the index of a write that outdates a result on its arrival, or undefined. The search is bounded: a result
+ * that is too many activations behind is outdated in any case.
+ */
+export function outdatedOnArrival(
+  state: State,
+  { basedOn, reads }: CheckBody,
+): Revision | undefined {
+  if (reads === undefined) return undefined
+  let looked = 0
+  for (const id of state.writeIndex.activationsFrom(activationRowId(basedOn + 1, 0))) {
+    const activation = state.activations.get(id)
+    if (activation === undefined) continue
+    if (++looked > limits.checkActivationsBehindMax) return activation.index
+    const touched = withAncestors(activation.written.map(({ path }) => path))
+    if (reads.some((path) => touched.has(path))) return activation.index
+  }
+  return undefined
+}
+
+/** Marks the results that read one of these paths as outdated. */
+export function outdateChecks({ state, index }: ApplyContext, written: readonly Path[]): void {
+  const { reading } = state.changeIndex
+  if (reading.size === 0) return
+  const touched = withAncestors(written)
+  const isTouched = (reads: readonly Path[] = []): boolean => reads.some((one) => touched.has(one))
+  for (const changeId of [...reading].sort(compareCodeUnits)) {
+    const change = state.changes.get(changeId)
+    if (change === undefined || !isTouched(change.checkReads)) continue
+    for (const id of state.checks.firstIds(checkRowsOf(change))) {
+      const row = state.checks.get(id)
+      if (row === undefined || row.outdatedIndex !== undefined || !isTouched(row.reads)) continue
+      state.checks.put(id, { ...row, outdatedIndex: index })
+    }
+    noteResults(state, change, index)
+  }
+}
+
+/** Updates the change's row after one of its results was written. */
+export function noteResults(state: State, change: ChangeRow, index: Revision): void {
+  const reads = state.checks.firstIds(checkRowsOf(change)).flatMap((id) => {
+    const row = state.checks.get(id)
+    return row === undefined || row.outdatedIndex !== undefined ? [] : row.reads
+  })
+  const { checkReads: _before, ...rest } = change
+  state.changes.put(change.changeId, {
+    ...rest,
+    updatedIndex: index,
+    ...(reads.length > 0 && { checkReads: [...new Set(reads)].sort(compareCodeUnits) }),
+  })
+}
+
+/** Returns every entry of `reads` that would cover one of these paths. The root covers nothing under `/sys/`. */
+function withAncestors(paths: readonly Path[]): ReadonlySet<Path> {
+  const found = new Set<Path>()
+  for (const path of paths) {
+    if (!isSystemPath(path)) found.add('/')
+    for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) {
+      found.add(path.slice(0, end))
+    }
+  }
+  return found
+}

@@ -1,0 +1,97 @@
+/** Applies a service's signed result of a check. A result can block a change, and never counts as an approval. */
+import { limits, type CheckBody } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { activateReady } from '../activation.js'
+import type { Admitted } from '../admit.js'
+import type { ApplyContext } from '../apply-context.js'
+import { checkContent, findOpenChange } from '../decide.js'
+import { refuse, type Refused } from '../refused.js'
+import { checkRowId, type Accepted, type ChangeRow, type CheckRow } from '../state/records.js'
+import { noteResults, outdatedOnArrival } from './outdating.js'
+import { checksRequiredOf } from './standing.js'
+
+export function reportCheck(
+  context: ApplyContext,
+  { messageDigest, envelope, detached }: Admitted,
+  body: CheckBody,
+): Accepted | Refused {
+  const { state, index } = context
+  const found = findOpenChange(context, body)
+  if (found.kind === 'refused') return found
+  const { change } = found
+  const id = checkRowId(body)
+  const refused =
+    checkContent(change, body) ??
+    checkSigner(context, change, body) ??
+    checkScope(context, change, body) ??
+    checkAttempt(state.checks.get(id), body)
+  if (refused !== null) return refuse(refused)
+  const { changeId, revision, name, person, keyId, outcome, attempt, basedOn, reads = [] } = body
+  const row: CheckRow = {
+    ...{ person, keyId, outcome, attempt, basedOn, reads },
+    ...{ index, at: state.logTime, messageDigest, envelope, detached },
+    ...definedFields({ outdatedIndex: outdatedOnArrival(state, body) }),
+    result: { kind: 'accepted', changeId, revision, index },
+  }
+  state.checks.put(id, row)
+  noteResults(state, change, index)
+  context.events.push({ kind: 'checked', changeId, revision, name, outcome, attempt, person })
+  if (outcome === 'pass') activateReady(context, [changeId], 'auto')
+  const after = state.changes.get(changeId) ?? change
+  const result: Accepted = {
+    ...row.result,
+    state: after.state,
+    ...(after.activation !== undefined && { activatedAt: index }),
+  }
+  state.checks.put(id, { ...row, result })
+  return result
+}
+
+function checkSigner(context: ApplyContext, change: ChangeRow, body: CheckBody): Refusal | null {
+  const { name, person } = body
+  const named = checksRequiredOf(context, change).filter((check) => check.name === name)
+  const services = [...new Set(named.flatMap(({ by }) => by))]
+  if (!services.includes(person)) {
+    const message =
+      named.length === 0
+        ? `No rule requires the check ${name} of this change.`
+        : `Only ${services.join(' or ')} may sign the check ${name}, and ${person} may not.`
+    return refusal('NOT_A_CHECKER', message, { check: name, person, by: services })
+  }
+  // A service can be an author by bringing a change from another cluster.
+  if (!change.authorSet.includes(person)) return null
+  return refusal('SELF_APPROVAL', `${person} is an author of this change, so it cannot check it.`, {
+    person,
+  })
+}
+
+/** A rollback plan with its own values takes effect without a further check, so a pass must cover it. */
+function checkScope(context: ApplyContext, change: ChangeRow, body: CheckBody): Refusal | null {
+  if (body.basedOn >= context.index) {
+    const message = `The result is based on the index ${body.basedOn}, which the log has not reached.`
+    return refusal('BODY_INVALID', message, { field: 'basedOn' })
+  }
+  const hasOwnPlan = context.reader.body(change).rollback?.ops !== undefined
+  if (!hasOwnPlan || body.outcome === 'fail' || body.rollbackPlan === 'checked') return null
+  const message =
+    'The rollback plan of this change has values of its own. Check them too, and say so in the result.'
+  return refusal('BODY_INVALID', message, { field: 'rollbackPlan' })
+}
+
+/** Attempts are numbered without gaps, so a pass that was held back or copied cannot follow a later fail. */
+function checkAttempt(
+  before: CheckRow | undefined,
+  { attempt, outcome, name, person }: CheckBody,
+): Refusal | null {
+  const next = (before?.attempt ?? 0) + 1
+  if (attempt !== next) {
+    const message = `The next result of ${person} for the check ${name} is attempt ${next}, not ${attempt}.`
+    return refusal('REPLAYED', message, { attempt, next })
+  }
+  const most = limits.checkAttemptsMax
+  // A service can always take its pass back.
+  if (attempt <= most || (outcome === 'fail' && before?.outcome === 'pass')) return null
+  const message = `${person} has signed the check ${name} ${most} times for this revision, which is the limit. Revise the change.`
+  return refusal('QUOTA_EXCEEDED', message, { quota: 'checks', most })
+}

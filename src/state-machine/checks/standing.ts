@@ -1,0 +1,108 @@
+/** Determines which results of checks count at the current index, and whether they block a change. */
+import { requiredChecks, type RuleCheck } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import type { ReadContext } from '../apply-context.js'
+import type { PassedCheck } from '../events.js'
+import type { CheckResultView, CheckState, CheckView } from '../reads/views.js'
+import { checkRowId, type ChangeRow, type CheckRow } from '../state/records.js'
+
+export function checksRequiredOf({ reader }: ReadContext, change: ChangeRow): readonly RuleCheck[] {
+  return requiredChecks(reader.binding(change).rules, reader.body(change))
+}
+
+/** Returns the checks that an open change needs, or that an activated one passed. */
+export function checkViews(context: ReadContext, change: ChangeRow): readonly CheckView[] {
+  if (change.state === 'OPEN' || change.state === 'APPROVED') return standing(context, change)
+  const passed = context.state.activationOf(change)?.checks ?? []
+  return passed.map(({ name, by, counted }) => ({
+    name,
+    by,
+    state: 'passed',
+    results: latestResults(context, change, { name, by }).map((row) =>
+      resultView(row, counted.includes(row.messageDigest)),
+    ),
+  }))
+}
+
+/** Returns the record of the checks for a change that is being activated. */
+export function passedChecks(context: ReadContext, change: ChangeRow): readonly PassedCheck[] {
+  return standing(context, change).map(({ name, by, results }) => ({
+    name,
+    by,
+    counted: results.filter(({ counts }) => counts).map(({ messageDigest }) => messageDigest),
+  }))
+}
+
+export function failedCheckObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  const failed = standing(context, change).filter(({ state }) => state === 'failed')
+  if (failed.length === 0) return null
+  return refusal('CHECK_FAILED', `These checks failed: ${namesOf(failed)}.`, detailsOf(failed))
+}
+
+export function pendingCheckObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  const pending = standing(context, change).filter(
+    ({ state }) => state === 'missing' || state === 'outdated',
+  )
+  if (pending.length === 0) return null
+  const which = pending.map(({ name, by }) => `${name} (by ${by.join(' or ')})`).join(', ')
+  return refusal('CHECK_PENDING', `Waiting for these checks: ${which}.`, detailsOf(pending))
+}
+
+function namesOf(checks: readonly CheckView[]): string {
+  return [...new Set(checks.map(({ name }) => name))].join(', ')
+}
+
+function detailsOf(checks: readonly CheckView[]): Refusal['details'] {
+  return { checks: checks.map(({ name, by, state }) => ({ name, by, state })) }
+}
+
+function standing(context: ReadContext, change: ChangeRow): readonly CheckView[] {
+  return checksRequiredOf(context, change).map((check) => {
+    const results = latestResults(context, change, check).map((row) => {
+      const whyNot = whySignerFails(context, row)
+      // A fail keeps blocking when other values move. Only its service can take it back.
+      const isCurrent = row.outcome === 'fail' || row.outdatedIndex === undefined
+      return { ...resultView(row, whyNot === null && isCurrent), ...(whyNot && { whyNot }) }
+    })
+    return { ...check, state: stateOf(results), results }
+  })
+}
+
+/** One service's pass never outweighs another's fail, so a stolen key cannot silence an honest one. */
+function stateOf(results: readonly CheckResultView[]): CheckState {
+  const counting = results.filter(({ counts }) => counts)
+  if (counting.some(({ outcome }) => outcome === 'fail')) return 'failed'
+  if (counting.length > 0) return 'passed'
+  return results.some(({ whyNot }) => whyNot === undefined) ? 'outdated' : 'missing'
+}
+
+function latestResults(
+  { state }: ReadContext,
+  { changeId, revision }: ChangeRow,
+  { name, by }: RuleCheck,
+): readonly CheckRow[] {
+  return by.flatMap(
+    (person) => state.checks.get(checkRowId({ changeId, revision, name, person })) ?? [],
+  )
+}
+
+function whySignerFails({ state }: ReadContext, { person, keyId }: CheckRow): Refusal | null {
+  const status = state.governance.person(person)?.status ?? 'removed'
+  if (status !== 'active') return refusal('PERSON_INACTIVE', `${person} is ${status}.`, { person })
+  const key = state.governance.key(keyId)
+  if (key?.status !== 'active') {
+    return refusal('KEY_REVOKED', `The key of ${person} is revoked.`, { keyId })
+  }
+  if (key.uses.includes('check')) return null
+  return refusal('KEY_USE', `The key of ${person} may not sign checks.`, { keyId })
+}
+
+function resultView(row: CheckRow, counts: boolean): CheckResultView {
+  const { person, outcome, attempt, basedOn, index, at, messageDigest, envelope, detached } = row
+  return {
+    ...{ person, outcome, attempt, basedOn, index, at, messageDigest, envelope, detached, counts },
+    reads: row.reads,
+    ...definedFields({ outdatedIndex: row.outdatedIndex }),
+  }
+}
