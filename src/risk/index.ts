@@ -26,9 +26,10 @@ export {
 } from './basis/basis.js'
 export { gatherBasis } from './basis/gather-basis.js'
 
-export { findDeprecatedNames, checkSettings, checkValues } from './values/check-change.js'
+export { checkSettings } from './values/check-settings.js'
+export { findDeprecatedNames } from './values/deprecated-names.js'
 export type { Setting } from './values/setting.js'
-export type { KnownSecret } from './security/find-faults.js'
+export type { KnownSecret } from './security/secrets.js'
 export { findConflicts } from './conflicts.js'
 export type { Invariant } from './joint-breaks.js'
 export { previewRollback, planRollback } from './rollback.js'

@@ -3,3 +3,4 @@
  * most commands import risk/index.ts and need none of them.
  */
 export { findSecurityFaults } from './security/find-faults.js'
+export { checkValues } from './values/check-change.js'

@@ -7,13 +7,12 @@ import {
   gatherBasis,
   previewRollback,
   checkExtent,
-  checkValues,
   recallEarlierChanges,
   type Analyses,
   type KnownSecret,
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
-import { findSecurityFaults } from '../../risk/rules.js'
+import { checkValues, findSecurityFaults } from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({

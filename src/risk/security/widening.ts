@@ -1,219 +1,209 @@
 /**
- * Reports a change that widens access. A list of networks, names or permissions is wider than another if it covers
- * everything in the other and more. Replacing one network by an unrelated one is not reported.
+ * Reports a change that widens access. One more host or customer on a list is daily work, and only remarked on. An entry
+ * that takes in an old one and more, a wildcard, or a further right raises the tier.
  */
+import { isScalar, type Place, type Scalar } from '../changes/differences.js'
+import { findingAt } from '../changes/wording.js'
+import { memoized } from '../memoized.js'
 import type { Finding, Severity } from '../subject.js'
-import { finding, hasAny, type ChangedField, type Scalar } from './changed-fields.js'
+import { finding, hasAny, listed, nameAbove, wordSet, type ChangedField } from './changed-fields.js'
+import { containsNetwork, parseNetwork, type Network } from './networks.js'
 
 export function findWidening(field: ChangedField): Finding | null {
-  return widerMode(field) ?? widerNetwork(field) ?? widerNames(field)
-}
-
-const modeWords = ['mode', 'chmod', 'perm', 'perms', 'permission', 'permissions', 'umask']
-
-function widerMode(field: ChangedField): Finding | null {
-  if (!hasAny(field.name, modeWords)) return null
-  const rights = (values: readonly Scalar[] | undefined): number | null => {
-    const mode = values?.length === 1 ? parseMode(values[0] ?? null) : null
-    // A umask lists the permissions that are removed.
-    return mode !== null && field.name.includes('umask') ? ~mode & 0o777 : mode
-  }
-  const after = rights(field.after)
-  if (after === null) return null
-  // Without an old mode, assume 2775, so that only setuid and write access for all are reported.
-  const before = rights(field.before) ?? 0o2775
-  const gained = after & ~before & 0o6077
-  if (gained === 0) return null
-  const everyone = (gained & 0o002) !== 0
-  return finding(field, {
-    rule: 'security.wider-mode',
-    severity: everyone || gained > 0o777 ? 'high' : 'medium',
-    what: everyone ? 'lets every user of the machine write' : 'gives permissions to more users',
-    advice: 'Give the permissions only to the user or group that needs them.',
-  })
-}
-
-const accessWords = [
-  ...['allow', 'allowed', 'allowlist', 'whitelist', 'permit', 'permitted', 'trust', 'trusted'],
-  ...[
-    'access',
-    'acl',
-    'source',
-    'sources',
-    'ingress',
-    'cidr',
-    'cidrs',
-    'origin',
-    'origins',
-    'cors',
-  ],
-  ...['bind', 'listen', 'role', 'roles', 'group', 'groups', 'scope', 'scopes', 'grant', 'grants'],
-  ...[
-    'privilege',
-    'privileges',
-    'capabilities',
-    'principal',
-    'principals',
-    'admins',
-    'permissions',
-  ],
-]
-const denyWords = [
-  ...['deny', 'denied', 'denylist', 'block', 'blocked', 'blocklist', 'blacklist'],
-  ...['forbid', 'forbidden', 'ban', 'banned', 'exclude', 'excluded', 'reject', 'rejected'],
-]
-
-function widerNetwork(field: ChangedField): Finding | null {
-  const lists = readLists(field, (value) =>
-    typeof value === 'string' ? parseNetwork(value) : null,
-  )
-  if (lists === null || !isAbove(lists, containsNetwork)) return null
-  const { before, after } = lists
-  const all = after.some(({ prefix }) => prefix === 0)
-  // Adding servers to a list grants no access. Widening a network does, whatever the field is called.
-  const wider = after.some((now) =>
-    before.some((old) => now.prefix < old.prefix && containsNetwork(now, old)),
-  )
-  if (!all && !wider && !hasAny(field.words, [...accessWords, ...denyWords])) return null
-  if (before.length === 0 && !all && !isDenial(field)) return null
-  return finding(field, {
-    rule: 'security.wider-network',
-    severity: severityOfNetworks(after, all),
-    what: all ? 'allows every address' : 'allows more addresses than before',
-    advice: 'Allow only the networks that need access.',
-  })
-}
-
-function severityOfNetworks(after: readonly Network[], all: boolean): Severity {
-  if (!all) return 'medium'
-  return after.some(({ prefix, bare }) => prefix === 0 && !bare) ? 'high' : 'medium'
-}
-
-function widerNames(field: ChangedField): Finding | null {
-  if (!hasAny(field.words, [...accessWords, ...denyWords])) return null
-  const lists = readLists(field, (value) =>
-    typeof value === 'string' && value !== '' ? value : null,
-  )
-  if (lists === null || !isAbove(lists, takesIn)) return null
-  const { before, after } = lists
-  const all = after.some((name) => isEverybody(name) && !before.includes(name))
-  if (before.length === 0 && !all && !isDenial(field)) return null
-  const found = finding(field, {
-    rule: 'security.wider-access',
-    severity: all ? 'high' : 'medium',
-    what: all ? 'allows everybody or everything' : 'allows more than before',
-    advice: 'List only those who need access, with the fewest permissions that work.',
-  })
-  const group = /^\/sys\/groups\/([^/]+)$/.exec(field.path)?.[1]
-  if (group === undefined || field.inside !== 'members') return found
-  // The default message truncates long lists, and could hide the new member.
-  const added = after.filter((name) => !before.includes(name))
-  return { ...found, message: `adds ${added.join(', ')} to the group ${group}` }
-}
-
-interface Lists<T> {
-  readonly before: readonly T[]
-  readonly after: readonly T[]
-}
-
-/** Parses the old and new lists, or returns null if any item cannot be parsed. They are swapped for a deny list. */
-function readLists<T>(field: ChangedField, read: (value: Scalar) => T | null): Lists<T> | null {
-  const all = (values: readonly Scalar[] | undefined): readonly T[] | null => {
-    const known = (values ?? []).map(read).filter((value) => value !== null)
-    return known.length === (values ?? []).length ? known : null
-  }
-  const [before, after] = [all(field.before), all(field.after)]
-  if (before === null || after === null) return null
-  if (isDenial(field)) return { before: after, after: before }
+  const role = roleOf(field)
   // A deleted list falls back to the program's default, which is unknown here.
-  return field.after === undefined ? null : { before, after }
+  if (field.after === undefined && role !== 'denies') return null
+  const [old, now] = [entriesOf(field.before), entriesOf(field.after)]
+  // An entry that leaves a deny list gains access.
+  const [before, after] = role === 'denies' ? [now, old] : [old, now]
+  const lists = { before, after }
+  const isNetworks = [...before, ...after].every((entry) => parseNetwork(entry) !== null)
+  if (isNetworks) return widerNetworks(field, role, lists)
+  // The lines of a script or of prose are no entries.
+  const isText = [...before, ...after].some((entry) => /\s\S{1,80}\s\S{1,80}\s/.test(entry))
+  return role === undefined || isText ? null : widerNames(field, role, lists)
 }
 
-function isDenial({ name }: ChangedField): boolean {
-  return hasAny(name, denyWords)
-}
+/** What a list does to those on it. */
+type Role = 'denies' | 'admits' | 'grants'
 
-function isAbove<T>({ before, after }: Lists<T>, covers: (outer: T, inner: T) => boolean): boolean {
-  const keepsAll = before.every((old) => after.some((now) => covers(now, old)))
-  return keepsAll && after.some((now) => !before.some((old) => covers(old, now)))
-}
+const denyWords = wordSet(
+  'deny denied denylist block blocked blocklist blacklist disallow disallowed drop',
+  'forbid forbidden ban banned reject rejected',
+)
+const admitWords = wordSet(
+  'allow allowed allowlist whitelist permit permitted trust trusted authorized access acl',
+  'origin origins cors group groups members principal principals',
+)
+const grantWords = wordSet(
+  'role roles scope scopes grant grants privilege privileges capabilities cap permissions admins verbs',
+)
+const exemptWords = wordSet('exclude excluded except exempt skip bypass ignore ignored public')
+const guardWords = wordSet('auth authentication authorization csrf waf mfa')
+const networkWords = wordSet('source sources ingress inbound cidr cidrs bind listen')
+const outboundWords = wordSet('egress outbound destination route routes')
 
-/** An IP network (RFC 4632, RFC 4291). */
-interface Network {
-  readonly bits: 32 | 128
-  readonly address: bigint
-  readonly prefix: number
-  /** True if written as a single address, without a prefix length. */
-  readonly bare: boolean
-}
-
-/** Returns null if the text is not a network. A bare `0.0.0.0` or `::` means every address, as in a listen address. */
-function parseNetwork(text: string): Network | null {
-  const [written = '', length, ...more] = text.split('/')
-  if (more.length > 0) return null
-  const bits = written.includes(':') ? 128 : 32
-  const address = bits === 32 ? parseV4(written) : parseV6(written)
-  if (address === null) return null
-  if (length === undefined) {
-    return { bits, address, prefix: address === 0n ? 0 : bits, bare: true }
+function roleOf(place: Place): Role | undefined {
+  const { name, words } = place
+  const near = [...nameAbove(place), ...name]
+  if (hasAny(name, exemptWords)) {
+    if (hasAny(words.slice(-6), guardWords)) return 'admits'
+    return hasAny(near, admitWords) || name.includes('except') ? 'denies' : undefined
   }
-  const prefix = /^\d{1,3}$/.test(length) ? Number(length) : bits + 1
-  return prefix <= bits ? { bits, address, prefix, bare: false } : null
+  // `cidr_block` and `ipBlock` are nouns.
+  const verbs = near.filter(
+    (word, at) => word !== 'block' || !/^(cidr|ip)$/.test(near[at - 1] ?? ''),
+  )
+  if (hasAny(verbs, denyWords) && !hasAny(name, admitWords)) return 'denies'
+  const isStatement = words.includes('statement') && /^(action|resource)s?$/.test(name.join())
+  const isAdmins = name.includes('admin') && /^(users|groups|emails)$/.test(name.at(-1) ?? '')
+  const isGrant = hasAny(name, grantWords) || near.join().endsWith('capabilities,add')
+  const role =
+    isStatement || isAdmins || isGrant ? 'grants' : hasAny(near, admitWords) ? 'admits' : undefined
+  return role !== undefined && isInDenyRule(place) ? 'denies' : role
 }
 
-function containsNetwork(outer: Network, inner: Network): boolean {
-  if (outer.bits !== inner.bits || outer.prefix > inner.prefix) return false
-  const host = BigInt(outer.bits - outer.prefix)
-  return outer.address >> host === inner.address >> host
+/** Returns true inside a record such as `{action: deny, source: ...}`. */
+function isInDenyRule({ record, parent }: Place): boolean {
+  return [record, parent?.record].some((sides) =>
+    ['action', 'Action', 'effect', 'Effect', 'access', 'policy'].some((key) => {
+      const value = sides?.after?.[key]
+      return isScalar(value) && /^(deny|drop|reject|block)$/i.test(String(value))
+    }),
+  )
 }
 
-function parseV4(text: string): bigint | null {
-  const parts = text.split('.')
-  if (parts.length !== 4) return null
-  let address = 0n
-  for (const part of parts) {
-    if (!/^\d{1,3}$/.test(part) || Number(part) > 255) return null
-    address = (address << 8n) | BigInt(part)
+function entriesOf(values: readonly Scalar[] = []): readonly string[] {
+  return values.filter((value) => typeof value === 'string').filter((text) => text !== '')
+}
+
+interface Lists<Entry> {
+  readonly before: readonly Entry[]
+  readonly after: readonly Entry[]
+}
+
+interface Gain<Entry> {
+  /** The new entries that no old one covers. */
+  readonly added: readonly Entry[]
+  /** Those of them that cover an old one. */
+  readonly wider: readonly Entry[]
+  /** Whether all old entries remain. Otherwise the list may have been replaced by an unrelated one. */
+  readonly keepsAll: boolean
+}
+
+/** Each new entry is compared with all old ones, so only this many are, the broadest first. */
+const comparedMax = 50
+
+function gainOf(
+  { before, after }: Lists<string>,
+  covers: (outer: string, inner: string) => boolean,
+  breadthOf: (entry: string) => number,
+): Gain<string> {
+  const [old, now] = [new Set(before), new Set(after)]
+  const added = [...now]
+    .filter((entry) => !old.has(entry))
+    .map((entry) => ({ entry, breadth: breadthOf(entry) }))
+    .sort((a, b) => b.breadth - a.breadth)
+    .map(({ entry }) => entry)
+    .filter((entry, at) => at >= comparedMax || !before.some((known) => covers(known, entry)))
+  return {
+    added,
+    wider: added.slice(0, comparedMax).filter((entry) => before.some((one) => covers(entry, one))),
+    keepsAll: before.every((entry) => now.has(entry)),
   }
-  return address
 }
 
-function parseV6(text: string): bigint | null {
-  const halves = text.split('::')
-  if (halves.length > 2) return null
-  const [head, tail] = halves.map((half) => (half === '' ? [] : half.split(':')))
-  const written = [...(head ?? []), ...(tail ?? [])]
-  const missing = 8 - written.length
-  if (tail === undefined ? missing !== 0 : missing < 1) return null
-  const groups = [...(head ?? []), ...new Array<string>(missing).fill('0'), ...(tail ?? [])]
-  let address = 0n
-  for (const group of groups) {
-    if (!/^[0-9a-f]{1,4}$/i.test(group)) return null
-    address = (address << 16n) | BigInt(`0x${group}`)
+function widerNetworks(
+  field: ChangedField,
+  named: Role | undefined,
+  lists: Lists<string>,
+): Finding | null {
+  if (named !== 'denies' && isInDenyRule(field)) return null
+  const known = new Map([...lists.before, ...lists.after].map((text) => [text, parseNetwork(text)]))
+  const read = (text: string): Network => known.get(text) as Network
+  const { added, wider, keepsAll } = gainOf(
+    lists,
+    (outer, inner) => containsNetwork(read(outer), read(inner)),
+    (entry) => -read(entry).prefix,
+  )
+  const broadest = added[0] === undefined ? undefined : read(added[0])
+  if (broadest === undefined) return null
+  const say = (severity: Severity, what: string): Finding =>
+    finding(field, {
+      ruleId: 'security.wider-network',
+      severity,
+      what,
+      advice: 'Allow only the networks that need access.',
+    })
+  const isNew = lists.before.length === 0 && named !== 'denies'
+  if (broadest.prefix === 0) {
+    // Outgoing traffic is open unless a rule says otherwise, and a container usually listens on every address.
+    const isUsual = isNew && (broadest.bare || hasAny(field.words, outboundWords))
+    return say(isUsual ? 'low' : broadest.bare ? 'medium' : 'high', 'allows every address')
   }
-  return address
+  // Widening a network grants access, whatever the field is called. Adding servers to a list does not.
+  if (wider.length > 0) return say('medium', 'allows more addresses than before')
+  if (isNew || !keepsAll || (named === undefined && !hasAny(field.words, networkWords))) return null
+  const isLarge = broadest.prefix <= (broadest.bits === 32 ? 12 : 32)
+  const isGrave = isLarge || (named === 'denies' && isMostly(added, lists))
+  return say(isGrave ? 'medium' : 'low', 'allows more addresses than before')
+}
+
+/** Returns true if a deny list loses at least half of its entries. */
+function isMostly(added: readonly string[], { after }: Lists<string>): boolean {
+  return added.length * 2 >= after.length
+}
+
+function widerNames(field: ChangedField, role: Role, lists: Lists<string>): Finding | null {
+  const { before, after } = lists
+  const covers = (outer: string, inner: string): boolean => takesIn(outer, inner, role)
+  const isAll = (entry: string): boolean => isEverybody(entry, role)
+  const { added, wider, keepsAll } = gainOf(lists, covers, (entry) =>
+    isAll(entry) ? 2 : Number(entry.includes('*')),
+  )
+  const ruleId = 'security.wider-access'
+  const advice = 'List only those who need access, with the fewest permissions that work.'
+  const isNew = before.length === 0 && role !== 'denies'
+  if (added.some((entry) => (isNew ? isAnybody(entry) : isAll(entry)))) {
+    const what = 'allows everybody or everything'
+    return finding(field, { ruleId, severity: isNew ? 'medium' : 'high', what, advice })
+  }
+  if (wider.length > 0) {
+    return finding(field, { ruleId, severity: 'medium', what: 'allows more than before', advice })
+  }
+  if (added.length === 0 || isNew || !keepsAll) return null
+  const isGrave = role === 'grants' || (role === 'denies' && isMostly(added, { before, after }))
+  const what = `${role === 'denies' ? 'no longer denies' : 'also allows'} ${listed(field, added)}`
+  return findingAt(field, { ruleId, severity: isGrave ? 'medium' : 'low', what, advice })
 }
 
 /** Roles and permissions from the least to the most powerful. An unlisted name covers only itself. */
-const ranks: readonly (readonly string[])[] = [
-  ['none', 'nobody', 'deny'],
-  ['read', 'reader', 'readonly', 'view', 'viewer', 'guest', 'get', 'list'],
-  ['write', 'writer', 'readwrite', 'edit', 'editor', 'maintainer', 'update'],
-  ['admin', 'administrator', 'root', 'owner', 'superuser', 'sudo', 'all', 'any', 'everyone'],
+const ranks: readonly ReadonlySet<string>[] = [
+  wordSet('none nobody deny'),
+  wordSet('read reader readonly view viewer guest get list'),
+  wordSet('write writer readwrite edit editor maintainer update'),
+  wordSet('admin administrator clusteradmin sysadmin root owner superuser sudo all any everyone'),
 ]
 const highest = ranks.length - 1
 
 /** `*.example.com` covers `www.example.com`, `repo:write` covers `repo:read`, and `admin` covers every role. */
-function takesIn(outer: string, inner: string): boolean {
-  if (outer === inner || matchesStar(outer, inner)) return true
+function takesIn(outer: string, inner: string, role: Role): boolean {
+  if (outer === inner || matchesStar(outer, inner) || isEverybody(outer, role)) return true
   const [a, b] = [splitRight(outer), splitRight(inner)]
-  if (a.rank === highest && a.scope === '') return true
   return a.scope === b.scope && b.rank >= 0 && a.rank > b.rank
 }
 
-/** Returns true for a wildcard or a role of the highest rank. */
-function isEverybody(name: string): boolean {
-  return name === '*' || splitRight(name).rank === highest
+/** Returns true for a wildcard, or a cloud's name for the public. */
+function isAnybody(name: string): boolean {
+  return /^((https?:\/\/)?\.?\*|\*:\*|\/\*\*?|all(authenticated)?users)$/i.test(name)
+}
+
+/** An `admin` on a list of users is only one more user. */
+function isEverybody(name: string, role: Role): boolean {
+  if (isAnybody(name) || /^(all|any|everyone)$/i.test(name)) return true
+  if (role !== 'grants') return false
+  const { scope, rank } = splitRight(name)
+  return rank === highest && /^(roles\/)?$/.test(scope)
 }
 
 function matchesStar(pattern: string, name: string): boolean {
@@ -224,33 +214,11 @@ function matchesStar(pattern: string, name: string): boolean {
   return longEnough && name.startsWith(before) && name.endsWith(after)
 }
 
-function splitRight(name: string): { readonly scope: string; readonly rank: number } {
+const splitRight = memoized((name): { readonly scope: string; readonly rank: number } => {
   const at = Math.max(name.lastIndexOf(':'), name.lastIndexOf('/'), name.lastIndexOf('.'))
   const right = name
     .slice(at + 1)
     .toLowerCase()
     .replace(/[-_ ]/g, '')
-  return { scope: name.slice(0, at + 1), rank: ranks.findIndex((words) => words.includes(right)) }
-}
-
-/** Parses a 12-bit file mode. `0640`, `0o640`, 640 and `rw-r-----` are equivalent. Returns null for anything else. */
-function parseMode(value: Scalar): number | null {
-  if (typeof value === 'number') return parseOctal(String(value))
-  if (typeof value !== 'string') return null
-  return parseLetters(value) ?? parseOctal(value.replace(/^0o/i, ''))
-}
-
-/** YAML 1.2 reads 640 as a decimal number, but its author means the octal digits. */
-function parseOctal(digits: string): number | null {
-  return /^[0-7]{3,5}$/.test(digits) ? parseInt(digits, 8) & 0o7777 : null
-}
-
-function parseLetters(text: string): number | null {
-  const letters = text.length === 10 ? text.slice(1) : text
-  if (!/^([r-][w-][xsS-]){2}[r-][w-][xtT-]$/.test(letters)) return null
-  let mode = 0
-  for (const letter of letters) mode = (mode << 1) | (letter === '-' ? 0 : 1)
-  if (/[sS]/.test(letters.slice(0, 3))) mode |= 0o4000
-  if (/[sS]/.test(letters.slice(3, 6))) mode |= 0o2000
-  return mode
-}
+  return { scope: name.slice(0, at + 1), rank: ranks.findIndex((words) => words.has(right)) }
+})

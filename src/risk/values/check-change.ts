@@ -1,35 +1,23 @@
-import {
-  validateAgainst,
-  schemasOver,
-  workOfEntry,
-  type SchemaDocument,
-} from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { Edit, Finding, PastChange, Subject } from '../subject.js'
-import { checkIdle, checkNeighbours, idleSettings } from './check-neighbours.js'
-import { checkValue } from './check-value.js'
-import { learnValues } from './known-values.js'
-import { checkOrders, isBroken, learnOrders, ordersByName } from './order.js'
-import { checkNames } from './names.js'
-import { settingsOf, shownValue, type Setting } from './setting.js'
+import { didHarm } from './accepted-values.js'
+import { checkLeaves } from './check-leaves.js'
+import { checkNeighbours } from './check-neighbours.js'
+import { shownValue } from './setting.js'
 
 /** Checks that the values of a change are plausible for their keys, based on values that were accepted before. */
 export function checkValues(whole: Subject): readonly Finding[] {
   // Documents under /sys/ have their own schemas.
   const edits = whole.edits.filter(({ path }) => !path.startsWith('/sys/'))
   const subject = { ...whole, edits }
-  const { history } = subject
-  const written = edits.flatMap(({ path, after }) => settingsOf(path, after))
-  const names = new Set(written.map(({ name }) => name))
-  const known = learnValues(acceptedValues(subject), (name) => names.has(name))
   return [
     ...edits.flatMap((edit) => checkKind(edit)),
-    ...checkFailedBefore(edits, history),
-    ...written.flatMap((setting) => checkValue(known, setting) ?? []),
-    ...checkNeighbours(subject),
+    ...checkFailedBefore(edits, subject.history),
+    ...checkLeaves(whole),
+    ...checkNeighbours(subject).map((finding) => atPath(finding, edits)),
     ...checkCoChanges(subject),
-  ].map((finding) => atPath(finding, edits))
+  ]
 }
 
 /** Moves a finding about a member to the path that contains it, and puts the member's name into the message. */
@@ -41,52 +29,12 @@ function atPath(finding: Finding, edits: readonly Edit[]): Finding {
   return { ...finding, path: holder.path, message: `${member}: ${finding.message}` }
 }
 
-const failed = (past: PastChange): boolean =>
-  past.outcome === 'rolled-back' || past.outcome === 'blamed'
-
-/** Returns the current values and the past values that did no harm. Each write counts once. */
-function acceptedValues({ edits, configuration, history }: Subject): readonly Setting[] {
-  const accepted: Setting[] = []
-  const take = (settings: readonly Setting[]): void => {
-    for (const setting of settings) accepted.push(setting)
-  }
-  const changed = new Set<string>()
-  for (const past of history) {
-    for (const { path } of past.edits) changed.add(path)
-    if (!failed(past)) take(writtenBy(past))
-  }
-  const rest = new Map(
-    edits.flatMap(({ path, before }) => (changed.has(path) ? [] : [[path, before] as const])),
-  )
-  // Learn only from the same environment, such as `/prod/`.
-  for (const top of new Set(
-    edits.map(({ path }) => path.slice(0, path.indexOf('/', 1) + 1) || '/'),
-  )) {
-    for (const [path, value] of configuration.under(top)) {
-      if (!changed.has(path)) take(settingsOf(path, value))
-      rest.delete(path)
-    }
-  }
-  // A large environment may be only partly loaded, so add the old values of the edited keys, which matter most.
-  for (const [path, value] of rest) take(settingsOf(path, value))
-  return accepted
-}
-
-/** Cached, because every analysis sees the same history. */
-const writtenBefore = new WeakMap<readonly Edit[], readonly Setting[]>()
-
-function writtenBy({ edits }: PastChange): readonly Setting[] {
-  let settings = writtenBefore.get(edits)
-  if (settings === undefined) {
-    settings = edits.flatMap(({ path, after }) => settingsOf(path, after))
-    writtenBefore.set(edits, settings)
-  }
-  return settings
-}
-
 /** Reports a change of type, such as from 30 to `"30"`, which many programs do not accept. */
 function checkKind({ path, before, after }: Edit): readonly Finding[] {
   if (before == null || after == null || typeof before === typeof after) return []
+  // Only a string can hold the thousandths of a CPU.
+  const isCpu = /cpu[^/]*(\/[^/]*)?$/i.test(path)
+  if (isCpu && [before, after].every(isCpuAmount)) return []
   return [
     {
       ruleId: 'values.kind',
@@ -98,13 +46,17 @@ function checkKind({ path, before, after }: Edit): readonly Finding[] {
   ]
 }
 
+function isCpuAmount(value: Json): boolean {
+  return typeof value === 'number' || (typeof value === 'string' && /^[\d.]+m?$/.test(value))
+}
+
 function checkFailedBefore(
   edits: readonly Edit[],
   history: readonly PastChange[],
 ): readonly Finding[] {
   const after = new Map(edits.map((edit) => [edit.path, JSON.stringify(edit.after)]))
   const harmful = new Map<string, PastChange>()
-  for (const past of history.filter(failed)) {
+  for (const past of history.filter(didHarm)) {
     for (const { path, after: then } of past.edits) {
       const now = after.get(path)
       if (now !== undefined && now === JSON.stringify(then)) harmful.set(path, past)
@@ -164,68 +116,4 @@ function companions(changes: readonly PastChange[]): ReadonlyMap<string, number>
     }
   }
   return times
-}
-
-/** Checks a whole configuration against known good configurations of the same system. */
-export function checkSettings(
-  settings: readonly Setting[],
-  good: readonly (readonly Setting[])[],
-): readonly Finding[] {
-  const known = learnValues(good.flat())
-  const usual = new Set(good.flatMap((other) => idleSettings(other).map(({ by }) => by.name)))
-  const names = settings.map(({ name }) => name)
-  const orders = [
-    ...ordersByName(names).filter((order) => good.every((other) => !breaks(other, order))),
-    ...learnOrders(good),
-  ]
-  return [
-    ...settings.flatMap((setting) => checkValue(known, setting) ?? []),
-    ...checkNames(names, known.names()),
-    ...checkOrders(new Map(settings.map((setting) => [setting.name, setting])), orders),
-    ...checkIdle(settings, usual),
-  ]
-}
-
-function breaks(settings: readonly Setting[], [less, more]: readonly [string, string]): boolean {
-  const find = (name: string) => settings.find((setting) => setting.name === name)
-  const low = find(less)
-  const high = find(more)
-  return low !== undefined && high !== undefined && isBroken(low, high)
-}
-
-const schemasFolder = '/sys/schemas/'
-
-/** Reports names that the change sets or modifies and that a schema marks as deprecated (docs/policies.md#schemas). */
-export function findDeprecatedNames({
-  edits,
-  configuration,
-}: Pick<Subject, 'edits' | 'configuration'>): readonly Finding[] {
-  const schemas = new Map<string, SchemaDocument>()
-  for (const [path, value] of configuration.under(schemasFolder)) {
-    schemas.set(path.slice(schemasFolder.length), value as unknown as SchemaDocument)
-  }
-  if (schemas.size === 0) return []
-  const work = workOfEntry()
-  return edits.flatMap(({ path, before, after }) =>
-    schemasOver(schemas, path, work).flatMap((name): readonly Finding[] => {
-      const schema = schemas.get(name)?.schema ?? true
-      const namesIn = (value: Json | undefined) =>
-        value === undefined ? [] : validateAgainst(schema, value, work).deprecated
-      const previous = new Map(
-        namesIn(before).map(({ place, value }) => [place, canonicalText(value)]),
-      )
-      return namesIn(after)
-        .filter(({ place, value }) => previous.get(place) !== canonicalText(value))
-        .map(({ place, replacedBy }) => ({
-          ruleId: 'values.deprecated',
-          severity: 'low',
-          path,
-          message: `${place === '' ? 'this key' : place} is deprecated (schema ${name})`,
-          advice:
-            replacedBy === undefined
-              ? 'Ask the owners of the schema what to use instead.'
-              : `Use ${replacedBy} instead.`,
-        }))
-    }),
-  )
 }

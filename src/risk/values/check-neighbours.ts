@@ -46,7 +46,10 @@ function checkBelow(
   const written = edits.flatMap(({ path, after: value }) =>
     parentOf(path) === parent ? settingsOf(path, value) : [],
   )
-  const isWritten = new Set(written.map(({ name }) => name))
+  const old = new Map(leavesOf(before).map(({ name, text }) => [name, text]))
+  const isWritten = new Set(
+    written.filter(({ name, text }) => old.get(name) !== text).map(({ name }) => name),
+  )
   const orders = [
     ...ordersByName([...byName.keys()]),
     ...learnOrders(versionsOf(before, past), (name) => isWritten.has(name)),
@@ -56,7 +59,10 @@ function checkBelow(
     ...checkOrders(byName, orders).filter(({ path = '' }) => isWritten.has(path)),
     ...checkNames(added, before.keys()),
     // Keys that remain when their switch is turned off are fine. Only keys written by the same change are reported.
-    ...checkIdle(written, new Set()),
+    ...checkIdle(
+      written.filter((setting) => isOff(setting) || isWritten.has(setting.name)),
+      new Set(),
+    ),
   ]
 }
 

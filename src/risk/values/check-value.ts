@@ -1,9 +1,10 @@
 import { compareCodeUnits } from '../../signing/index.js'
+import { inSameUnit, readQuantity } from '../quantities/read-quantity.js'
 import type { Finding } from '../subject.js'
 import { describedChoices, isSecret, mentionsNumber, shownValue, type Setting } from './setting.js'
 import { brokenPath, mismatch, mismatchOf, type Form, type Mismatch } from './forms.js'
-import type { KnownValues } from './known-values.js'
-import { isTypoOf } from './names.js'
+import { isFreeText, isProse, type KnownValues } from './known-values.js'
+import { isTypoOf, wordsOf } from './names.js'
 import { amountOf, readSwitch, readValue } from './read-value.js'
 
 /** Checks that a value is plausible for its key. A value that was accepted before always passes. */
@@ -34,7 +35,9 @@ function findMismatch(
     (form === undefined ? undefined : mismatchOf(form, text)) ??
     brokenPath(text) ??
     rangeMismatch(setting, accepted, form) ??
-    (form === 'switch' || isSecret(setting) ? undefined : choiceMismatch(text, accepted))
+    (form === 'switch' || isSecret(setting)
+      ? undefined
+      : choiceMismatch(setting, accepted, 'files'))
   )
 }
 
@@ -53,20 +56,39 @@ function checkByDescription({ text, note = '' }: Setting): 'listed' | Mismatch |
       )
 }
 
-/** Reports a word that was never accepted for this key, if the accepted words are likely to be the only valid ones. */
-function choiceMismatch(text: string, accepted: readonly string[]): Mismatch | undefined {
+/**
+ * Reports a word that is nearly an accepted one, or that is new although the accepted ones seem to be all there are.
+ * Known-good files are independent examples, so even one word that they all share is evidence. The history of one key
+ * needs several words that came back.
+ */
+export function choiceMismatch(
+  { name, text }: Setting,
+  accepted: readonly string[],
+  source: 'files' | 'history',
+): Mismatch | undefined {
   const choices = [...new Set(accepted)].sort(compareCodeUnits)
-  if (choices.length === 0 || !choices.every(isWord)) return undefined
+  if (choices.length === 0 || !choices.every(isWord) || isProse(name)) return undefined
   const fault = (advice: string) => mismatch('choice', 'is not a known value of this key', advice)
-  const meant = choices.find((word) => isTypoOf(word, text) || isCutFrom(word, text))
+  const meant = choices.find((word) => isTypoOf(word, text))
   if (meant !== undefined) return fault(`Did you mean ${meant}?`)
+  if (isFreeText(name)) return undefined
+  const near = choices.find(
+    (word) => isCutFrom(word, text) || word.toLowerCase() === text.toLowerCase(),
+  )
+  if (near !== undefined) {
+    // Programs often take both `postgres` and `postgresql`, or both `info` and `INFO`.
+    return { ...fault(`Did you mean ${near}?`), ...(source === 'history' && { isGuess: true }) }
+  }
+  if (source === 'history' && choices.length < 2) return undefined
   const known = `Known values: ${choices.join(', ')}.`
-  if (!choices.some((word) => styleOf(word) === styleOf(text))) return fault(known)
+  const isOtherStyle = !choices.some((word) => styleOf(word) === styleOf(text))
+  if (source === 'files' && isOtherStyle) return fault(known)
   const times = new Map<string, number>()
   for (const word of accepted) times.set(word, (times.get(word) ?? 0) + 1)
   // The share of values seen only once estimates the probability that the next one is new (Good-Turing).
   const once = [...times.values()].filter((count) => count === 1).length
-  return accepted.length >= 3 && once * 3 <= accepted.length ? fault(known) : undefined
+  const examplesMin = source === 'files' ? 3 : 6
+  return accepted.length >= examplesMin && once * 3 <= accepted.length ? fault(known) : undefined
 }
 
 function isCutFrom(a: string, b: string): boolean {
@@ -82,8 +104,8 @@ function styleOf(text: string): string {
 }
 
 /** Reports a number of the right kind that is far outside the key's usual range. */
-function rangeMismatch(
-  { text, note = '' }: Setting,
+export function rangeMismatch(
+  { name, text, note = '' }: Setting,
   accepted: readonly string[],
   form: Form | undefined,
 ): Mismatch | undefined {
@@ -99,7 +121,9 @@ function rangeMismatch(
     const advice = 'Check the unit and the number of digits.'
     return mismatch('range', 'does not fit into a 32-bit integer, which most systems use', advice)
   }
-  return magnitudeMismatch(amount, known)
+  return form === 'port' || form === 'named port'
+    ? undefined
+    : magnitudeMismatch(ratiosTo({ name, text }, accepted))
 }
 
 /** Negative numbers down to this one are often special codes, such as -1 for "no limit". */
@@ -114,16 +138,26 @@ const narrow: ReadonlySet<Form> = new Set<Form>(['count', 'duration', 'extent'])
  * Compares the value's ratio to the median with the interquartile ratio of the accepted values. A factor of 1000
  * usually means a wrong unit.
  */
-function magnitudeMismatch(amount: number, known: readonly number[]): Mismatch | undefined {
-  const sorted = known.filter((value) => value > 0).sort((a, b) => a - b)
+function magnitudeMismatch(ratios: readonly number[]): Mismatch | undefined {
+  const sorted = ratios.toSorted((a, b) => a - b)
   const at = (share: number): number => sorted[Math.floor(share * (sorted.length - 1))] ?? 1
-  if (amount <= 0 || sorted.length === 0) return undefined
   const median = at(0.5)
   const spread = at(0.75) / at(0.25)
-  const ratio = amount > median ? amount / median : median / amount
-  if (ratio < Math.max(wrongUnitFactor, spread ** 3)) return undefined
-  const why = `is ${Math.round(ratio)} times ${amount > median ? 'more' : 'less'} than usual`
+  const factor = median < 1 ? 1 / median : median
+  if (factor < Math.max(wrongUnitFactor, spread ** 3)) return undefined
+  const why = `is ${Math.round(factor)} times ${median < 1 ? 'more' : 'less'} than usual`
   return mismatch('range', why, 'Check the unit and the number of digits.')
+}
+
+/** Divides each accepted value by the new one. Those in no comparable unit are left out: 30 may well mean `30s`. */
+function ratiosTo({ name, text }: Setting, accepted: readonly string[]): readonly number[] {
+  const words = wordsOf(name)
+  const now = readQuantity(text, words)
+  return accepted.flatMap((value) => {
+    const old = readQuantity(value, words)
+    const [known = 0, amount = 0] = (old && now && inSameUnit(old, now)) ?? []
+    return known > 0 && amount > 0 ? known / amount : []
+  })
 }
 
 /** Tuning changes a value by less than this factor, and a wrong unit (ms for s, KB for MB) by more. */

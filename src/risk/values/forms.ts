@@ -33,6 +33,8 @@ export function mismatchOf(form: Form, text: string): Mismatch | undefined {
   return kind === 'empty' || kind === 'reference' ? undefined : checksByForm[form](text)
 }
 
+export const fits = (form: Form, text: string): boolean => mismatchOf(form, text) === undefined
+
 const checksByForm: Readonly<Record<Form, (text: string) => Mismatch | undefined>> = {
   switch: (text) =>
     readSwitch(text) !== undefined || /^[01]$/.test(text) || isListOfParts(text)
@@ -57,7 +59,7 @@ const checksByForm: Readonly<Record<Form, (text: string) => Mismatch | undefined
     /^(?=.*[a-z])[a-z\d-]{1,15}$/.test(text) ? undefined : portMismatch(text),
   'port mappings': (text) => eachOf(text, mappingMismatch),
   host: (text) => eachOf(text, hostMismatch),
-  url: (text) => eachOf(text, urlMismatch),
+  url: (text) => eachOf(text, severalHosts.test(text) ? hostMismatch : urlMismatch),
   path: (text) => eachOf(text, pathMismatch),
   permissions: (text) =>
     fileMode.test(text)
@@ -88,6 +90,9 @@ const checksByForm: Readonly<Record<Form, (text: string) => Mismatch | undefined
       ? undefined
       : mismatch('choice', 'is not a TLS version', 'Write TLSv1.2 or TLSv1.3.'),
 }
+
+/** One URL of a cluster: `mongodb://a,b,c/db`. */
+const severalHosts = /^[a-z][a-z0-9+.-]*:\/\/[^/,]+(,[\w.-]+(:\d+)?)+(\/|$)/i
 
 const fileMode =
   /^([0-7]{1,5}|0o[0-7]+|([r-][w-][xsStT-]){3}|[ugoa]*[+=-][rwxXst]+(,[ugoa]*[+=-][rwxXst]+)*)$/
@@ -197,6 +202,7 @@ function urlMismatch(text: string): Mismatch | undefined {
   // `jdbc:mysql://host` has nested schemes.
   const inner = text.replace(/^([a-z][a-z0-9+.-]*:)+(?=[a-z][a-z0-9+.-]*:\/\/)/i, '')
   if (/^[a-z][a-z0-9+.-]*:\/\/[^/?#]/i.test(inner)) return hostMismatch(inner)
+  if (/^(urn|mailto|data|arn|tel):\S/i.test(text)) return undefined
   // `file:/tmp/x`, `unix:///run/x` and a bare path are valid without a host.
   return /^([a-z][a-z0-9+.-]*:)?\/(\/\/)?[^/\s]|^\/$/i.test(text)
     ? undefined
@@ -225,6 +231,8 @@ export interface Mismatch {
   /** The rest of a sentence that starts with the value: "is not a number". */
   readonly why: string
   readonly advice: string
+  /** Set if the value is only unusual. */
+  readonly isGuess?: true
 }
 
 export function mismatch(rule: Mismatch['rule'], why: string, advice: string): Mismatch {

@@ -1,7 +1,7 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import { memoized } from '../memoized.js'
 import { describesSwitch, type Setting } from './setting.js'
-import { mismatchOf, type Form } from './forms.js'
+import { fits, type Form } from './forms.js'
 import { wordsOf } from './names.js'
 import { readSwitch, readValue, type Reading } from './read-value.js'
 
@@ -13,13 +13,8 @@ export interface KnownValues {
   formOf(setting: Setting): Form | undefined
 }
 
-/** Values are kept only for the names that `isAsked` selects. Other examples only inform about similarly named keys. */
-export function learnValues(
-  examples: readonly Setting[],
-  isAsked: (name: string) => boolean = () => true,
-): KnownValues {
-  const asked = examples.filter(({ name }) => isAsked(name))
-  const byName = groupedBy(asked, ({ name }) => name)
+export function learnValues(examples: readonly Setting[]): KnownValues {
+  const byName = groupedBy(examples, ({ name }) => name)
   let bySubject: ReadonlyMap<string, readonly Setting[]> | undefined
   /** Cached, because an import has hundreds of similarly named keys. */
   const forms = new Map<string, Form | undefined>()
@@ -29,14 +24,15 @@ export function learnValues(
   return {
     names: () => byName.keys(),
     accepted,
-    formOf({ name, text, note = '' }) {
-      const byName = describesSwitch(note) ? 'switch' : formByName(name)
-      const isDual = dualSubjects.has(subjectOf(name)) && readSwitch(text) !== undefined
-      const suggested = isDual ? undefined : byName
+    formOf(setting) {
+      const { name, text } = setting
+      const suggested = suggestedForm(setting)
       const own = accepted(name)
       if (own.length > 0) {
-        const isRight = suggested !== undefined && own.every((value) => fits(suggested, value))
-        return isRight ? suggested : formByValues(own)
+        if (suggested !== undefined && own.every((value) => fits(suggested, value)))
+          return suggested
+        const form = formByValues(own)
+        return isNumeric(form) ? numericForm(name, form) : form
       }
       // A structured value is deliberate, whatever the key's name suggests.
       if (/[=\n]/.test(text) || beginsWithWord(text)) return undefined
@@ -49,6 +45,20 @@ export function learnValues(
       return forms.get(key)
     },
   }
+}
+
+/** Returns the form that the key's description or name suggests. */
+export function suggestedForm({ name, text, note = '' }: Setting): Form | undefined {
+  if (dualSubjects.has(subjectOf(name)) && readSwitch(text) !== undefined) return undefined
+  return describesSwitch(note) ? 'switch' : formByName(name)
+}
+
+const isNumeric = (form: Form | undefined): form is Form => form === 'count' || form === 'number'
+
+/** A number does not show all that its key takes: a CPU limit may be `500m`, and an image's tag any text. */
+function numericForm(name: string, form: Form): Form | undefined {
+  if (isFreeText(name)) return undefined
+  return wordsOf(name).slice(-2).includes('cpu') ? 'amount' : form
 }
 
 /** Infers a form from keys with the same subject. `suggested` is the form that the key's own name suggests. */
@@ -73,10 +83,8 @@ function beginsWithWord(text: string): boolean {
 /** Similarly named keys needed to infer a form. */
 const alikeMin = 3
 
-const fits = (form: Form, text: string): boolean => mismatchOf(form, text) === undefined
-
 /** Returns the narrowest form that fits all the values. */
-function formByValues(texts: readonly string[]): Form | undefined {
+export function formByValues(texts: readonly string[]): Form | undefined {
   const kinds = new Set(texts.map((text) => readValue(text).kind))
   kinds.delete('empty')
   kinds.delete('reference')
@@ -97,7 +105,7 @@ const byKinds: readonly (readonly [Form, readonly Reading['kind'][]])[] = [
 ]
 
 /** `.port` holds a port and `-timeout-ms` a duration, in any system. Returns undefined if the name gives no hint. */
-export function formByName(name: string): Form | undefined {
+export const formByName = memoized((name): Form | undefined => {
   const words = headOf(wordsOf(name))
   const phrase = words.join(' ')
   const suggested = byPhrase.find(([pattern]) => pattern.test(phrase))?.[1]
@@ -111,7 +119,7 @@ export function formByName(name: string): Form | undefined {
   if (bounds.has(words.at(-1) ?? '')) return boundedForm(subject)
   if (words.some((word) => switching.has(word))) return 'switch'
   return form ?? (words.some((word) => bounds.has(word)) ? boundedForm(subject) : undefined)
-}
+})
 
 /** Returns the form of a minimum or maximum. A bound on countable things, such as `max.files`, is a whole number. */
 function boundedForm(subject: string): Form | undefined {
@@ -122,9 +130,14 @@ function boundedForm(subject: string): Form | undefined {
 /** Returns the main word of a name: `threads` for `pool.threads.max`. Names with the same subject count as similar. */
 const subjectOf = memoized((name): string => {
   const words = headOf(wordsOf(name))
-  const isSubject = (word: string) => !bounds.has(word) && !grades.has(word) && !/^\d+$/.test(word)
+  const isSubject = (word: string) => !isQualifier(word)
   return words.findLast(isSubject) ?? words.at(-1) ?? ''
 })
+
+/** Returns true for a word that only qualifies the subject of a name, such as `max` or `default`. */
+export function isQualifier(word: string): boolean {
+  return bounds.has(word) || grades.has(word) || /^\d+$/.test(word)
+}
 
 /** Drops prepositional phrases: `connections.per.host` is a number of connections, not a host. */
 function headOf(words: readonly string[]): readonly string[] {
@@ -140,7 +153,7 @@ const byPhrase: readonly (readonly [RegExp, Form])[] = [
   [/\bumask\b/, 'permissions'],
   [/\bno ?delay$/, 'switch'],
   [/\bnum$/, 'extent'],
-  [/\b(target|http get|tcp socket) port$/, 'named port'],
+  [/\b(target|service|ports|http get|tcp socket) port$/, 'named port'],
   [/\bports$/, 'port mappings'],
 ]
 
@@ -168,6 +181,18 @@ const sharesKindWithOthers = (name: string): boolean => !free.has(subjectOf(name
 
 /** Subjects that take any text, even with a bound as in `minimum.version`. */
 const free = list('version name type mode policy user group')
+
+/** Returns true if the key names or describes something, so that its earlier values say nothing about the next. */
+export function isFreeText(name: string): boolean {
+  const subject = subjectOf(name)
+  return labels.has(subject) || prose.has(subject)
+}
+
+/** Returns true if the key holds text for people, in which a changed letter is no fault. */
+export const isProse = (name: string): boolean => prose.has(subjectOf(name))
+
+const labels = list('name id tag version revision commit sha ref branch prefix suffix')
+const prose = list('title description label message text comment note summary')
 
 const bySubject: ReadonlyMap<string, Form> = new Map(
   (

@@ -38,7 +38,7 @@ export function readSwitch(text: string): string | undefined {
 
 /** Matches a placeholder, a function call or a product of numbers. */
 const elsewhere =
-  /\$\{|\{\{|##\w|^@\w+@$|^<\w[^>]*>$|^\$\w|%\(|<%|^[\w.]+\(.*\)$|^\d+(\s*\*\s*\d+)+$/
+  /\$[{(]|\{\{|\{\w+\}|##\w|^@\w+@$|^<\w[^>]*>$|^\$\w|%\(|<%|^[\w.]+\(.*\)$|^\d+(\s*\*\s*\d+)+$/
 
 export function readValue(text: string): Reading {
   if (/^(|none|null|nil|~)$/i.test(text)) return { kind: 'empty' }

@@ -73,7 +73,7 @@ export function describesOff(note: string, text: string): boolean {
   )
 }
 
-const secret = /pass(word|wd|phrase)?(?![a-z])|secret|token|credential|private|api.?key/i
+const secret = /pass(word|wd|phrase)?(?![a-z])|pwd|secret|token|credential|private|api.?key/i
 
 /** Returns true if the key or its value suggests a secret, which must not be shown or compared. */
 export function isSecret({ name, text }: Pick<Setting, 'name' | 'text'>): boolean {

@@ -32,7 +32,9 @@ await check('a network that takes in more is a widening, another one is not', [
   ['/prod/gw/allow', ['10.0.0.0/8'], ['10.0.0.0/8', '::/0'], 'wider-network high'],
   ['/prod/gw/allow', ['10.1.0.0/16'], ['10.0.0.0/8'], 'wider-network medium'],
   ['/prod/gw/peers', ['10.1.0.0/16'], ['10.0.0.0/8'], 'wider-network medium'],
-  ['/prod/gw/allow', ['10.1.0.0/16'], ['10.1.0.0/16', '10.2.0.0/16'], 'wider-network medium'],
+  ['/prod/gw/allow', ['10.1.0.0/16'], ['10.1.0.0/16', '10.2.0.0/16'], 'wider-network low'],
+  ['/prod/gw/allow', ['10.1.0.0/16'], ['10.1.0.0/16', '52.0.0.0/8'], 'wider-network medium'],
+  ['/prod/gw/allow', ['10.1.0.0/16', '172.16.0.1'], ['10.0.0.0/8'], 'wider-network medium'],
   ['/prod/gw/allow', ['2001:db8::/48'], ['2001:db8::/32'], 'wider-network medium'],
   ['/prod/gw/listen', '127.0.0.1', '0.0.0.0', 'wider-network medium'],
   ['/prod/gw/allow', undefined, '0.0.0.0/0', 'wider-network high'],
@@ -96,6 +98,128 @@ await check('protection that is switched off', [
   ['/prod/db/tls_min_version', '1.1', '1.3', ''],
 ])
 
+await check('one more entry on a list is only remarked on', [
+  ['/prod/api/allowed_domains', ['a.example'], ['a.example', 'b.example'], 'wider-access low'],
+  ['/prod/api/allowed_users', ['ann'], ['ann', 'admin'], 'wider-access low'],
+  ['/prod/api/blocked_users', ['a', 'b', 'c'], ['a', 'b'], 'wider-access low'],
+  ['/prod/api/blocked_users', ['a', 'b', 'c'], [], 'wider-access medium'],
+  ['/prod/api/admin_users', ['ann'], ['ann', 'ben'], 'wider-access medium'],
+  ['/prod/ingress/hosts', ['a.example'], ['a.example', 'b.example'], ''],
+  [
+    '/prod/api/add_admin_users',
+    ['if user in staff:'],
+    ['if user in staff:', 'add(user, a, b, c)'],
+    '',
+  ],
+  ['/prod/backup/exclude', ['tmp', 'cache'], [], ''],
+])
+
+await check('hardening is no widening', [
+  ['/prod/pod', { capabilities: {} }, { capabilities: { drop: ['ALL'] } }, ''],
+  ['/prod/pod', { capabilities: { drop: ['NET_RAW'] } }, { capabilities: { drop: ['ALL'] } }, ''],
+  ['/prod/fw/rules', [], [{ action: 'deny', source: '0.0.0.0/0' }], ''],
+  ['/prod/fw', {}, { deny: { cidrs: ['0.0.0.0/0'] } }, ''],
+  [
+    '/prod/fw',
+    {},
+    { egress: [{ cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] }] },
+    'wider-network low',
+  ],
+  ['/prod/ui', { anonymous: { enabled: true } }, { anonymous: { enabled: false } }, ''],
+  ['/prod/db/tls_disabled_protocols', undefined, ['TLSv1', 'TLSv1.1'], ''],
+  ['/prod/db/ssl_protocols', 'all', 'all -TLSv1 -SSLv3', ''],
+  ['/prod/bucket/block_public_access', false, true, ''],
+  ['/prod/fw/default_action', 'allow', 'deny', ''],
+  ['/prod/pod/runAsUser', 0, 1000, ''],
+])
+
+await check('a word of security in a name does not make it a protection', [
+  ['/prod/cert-manager', {}, { webhook: { enabled: false } }, ''],
+  ['/prod/ui', {}, { auth: { gitlab: { enabled: false } } }, ''],
+  ['/prod/ui/auto_login', true, false, ''],
+  ['/prod/ui/auth_debug', true, false, ''],
+  ['/prod/ui/hsts_preload', true, false, 'tls-off low'],
+  ['/prod/ui/ssl_session_timeout', 5, 10, ''],
+  ['/prod/pay/sandbox', true, false, ''],
+  ['/prod/pod/defaultMode', 256, 288, 'wider-mode medium'],
+  ['/prod/pod/defaultMode', 420, 256, ''],
+  ['/sys/groups/operators', { members: ['ann'] }, { members: ['ann', 'ben'] }, ''],
+])
+
+await check('weakenings inside lists and texts', [
+  [
+    '/prod/ui',
+    { anonymous: { enabled: false } },
+    { anonymous: { enabled: true } },
+    'authentication-off high',
+  ],
+  [
+    '/prod/ui/auth',
+    { oidc: { enabled: true } },
+    { oidc: { enabled: false } },
+    'authentication-off medium',
+  ],
+  ['/prod/ui/require_login', true, false, 'authentication-off high'],
+  ['/prod/db/validate_certs', true, false, 'certificate-off high'],
+  ['/prod/db/encryption_at_rest', true, false, 'tls-off high'],
+  ['/prod/db/ssl_protocols', 'TLSv1.2', 'TLSv1 TLSv1.2', 'old-protocol high'],
+  ['/prod/db/url', 'pg://db/a?sslmode=require', 'pg://db/a?sslmode=disable', 'tls-off high'],
+  ['/prod/db/url', 'https://db.example', 'http://db:8080', 'tls-off medium'],
+  ['/prod/app/env', 'A=1\nCORS_ORIGINS=a.example\n', 'A=1\nCORS_ORIGINS=*\n', 'wider-access high'],
+  ['/prod/app/env', [], [{ name: 'DB_PASSWORD', value: 'correct horse' }], 'secret high'],
+  ['/prod/auth/skip_paths', ['/health'], ['/health', '/*'], 'wider-access high'],
+])
+
+await check('rights on the host, public resources, and refusals that end', [
+  ['/prod/pod/privileged', false, true, 'privileged high'],
+  ['/prod/pod', {}, { allowPrivilegeEscalation: true }, 'privileged medium'],
+  ['/prod/pod/runAsNonRoot', true, false, 'privileged high'],
+  ['/prod/pod/runAsRoot', false, true, 'privileged high'],
+  ['/prod/pod/runAsUser', 1000, 0, 'privileged high'],
+  ['/prod/pod/runAsUser', undefined, 0, 'privileged low'],
+  ['/prod/pod/readOnlyRootFilesystem', true, false, 'privileged medium'],
+  [
+    '/prod/pod/capabilities',
+    { add: ['CHOWN'] },
+    { add: ['CHOWN', 'SYS_ADMIN'] },
+    'wider-access high',
+  ],
+  ['/prod/bucket/acl', 'private', 'public-read', 'public high'],
+  ['/prod/bucket/BlockPublicAcls', true, false, 'public high'],
+  ['/prod/db/publicly_accessible', false, true, 'public high'],
+  ['/prod/lb/scheme', 'internal', 'internet-facing', 'public high'],
+  ['/prod/bucket/members', ['group:ops'], ['group:ops', 'allUsers'], 'wider-access high'],
+  [
+    '/prod/iam',
+    { Statement: [{ Action: 's3:Get' }] },
+    { Statement: [{ Action: '*' }] },
+    'wider-access high',
+  ],
+  ['/prod/api/cors_allow_all_origins', false, true, 'wider-access high'],
+  ['/prod/fw/default_action', 'deny', 'allow', 'deny-to-allow high'],
+  ['/prod/filter/mode', 'block', 'monitor', 'deny-to-allow medium'],
+])
+
+const random = 'q9Zt4LxB7vKp2RwN8sYd5HfJ'
+
+await check('names and public addresses are no keys', [
+  ['/prod/ui/host', '', 'www.{{ .Values.s3PublicBucketSuffix }}', ''],
+  ['/prod/ui/setting', '', 'useS3CompatibleBucketPolicy', ''],
+  ['/prod/ui/search', '', 'https://vpc-q9zt4lxb7vkp2rwn8syd5hfj.es.example.com', ''],
+  ['/prod/ui/tenant', '', '3f2b8c1e-9d4a-4e7b-a6c5-0b1d2e3f4a5b', ''],
+  ['/prod/ui/logo_url', '', `https://files.example.com/${random}`, ''],
+  ['/prod/ui/header', '', `https://files.example.com/${random}/top.png`, ''],
+  ['/prod/ui/banner', '', `See <a href="https://forms.example.com/${random}">this</a>`, ''],
+  ['/prod/ui/survey', '', `https://forms.example.com/${random}`, 'random-text low'],
+  ['/prod/ui/notify', '', `https://hooks.example.com/${random}`, 'random-text medium'],
+  ['/prod/ui/feed', '', `https://example.com/a.html?token=${random}`, 'random-text medium'],
+  ['/prod/ui/errors', '', `https://${random}@errors.example.com/7`, 'random-text medium'],
+  ['/prod/ui/notes', [random], [random, 'more'], ''],
+  ['/prod/ui/env', 'A=1\nB=2\n', `A=1\n# ${random}\nB=2\n`, 'random-text medium'],
+  ['/prod/ui/env', 'A=1\nB=2\n', `A=1\nB=2\nIMAGE_TAG=${random}\n`, ''],
+  ['/prod/db/existingSecret', undefined, 'database-login', ''],
+])
+
 await check('secrets in plain text', [
   ['/prod/db/password', undefined, 'correct horse', 'secret high'],
   ['/prod/db', { user: 'a' }, { user: 'a', apiKey: 'k-1234567' }, 'secret high'],
@@ -156,14 +280,8 @@ await t.test('a known secret is told once, with what to do', (t) => {
   t.end()
 })
 
-await t.test('a new member of a group is named, however long the list is', async (t) => {
-  const members = ['alice', 'bob', 'carol', 'dave']
-  const edit = {
-    path: '/sys/groups/operators',
-    before: { members },
-    after: { members: [...members, 'erin'] },
-  }
-  t.match(findSecurityFaults({ edits: [edit] }), [
-    { ruleId: 'security.wider-access', message: /^adds erin to the group operators$/ },
-  ])
+await t.test('an added entry is named, however long the list is', async (t) => {
+  const before = Array.from({ length: 20_000 }, (_, at) => `${at}.example`)
+  const edit = { path: '/prod/api/allowed_hosts', before, after: [...before, 'new.example'] }
+  t.match(findSecurityFaults({ edits: [edit] }), [{ message: /^also allows new.example$/ }])
 })

@@ -1,11 +1,6 @@
 import t from 'tap'
-import {
-  checkValues,
-  type Edit,
-  type Outcome,
-  type PastChange,
-  type Subject,
-} from '../../../src/risk/index.js'
+import { type Edit, type Outcome, type PastChange, type Subject } from '../../../src/risk/index.js'
+import { checkValues } from '../../../src/risk/rules.js'
 import type { Json } from '../../../src/signing/index.js'
 
 type Values = Readonly<Record<string, Json>>
@@ -66,11 +61,80 @@ await t.test('members of an object are keys too', async (t) => {
   t.same(
     checkValues(subject).map(({ path, message }) => [path, message]),
     [
-      ['/prod/pay/pool', 'ports: 80,99999 is outside the port range'],
+      ['/prod/pay/pool', 'ports[1]: 99999 is outside the port range'],
       ['/prod/pay/pool', 'min: 9 is more than /prod/pay/pool.max, which is 5'],
       ['/prod/pay/pool', 'max: 5 is less than /prod/pay/pool.min, which is 9'],
     ],
   )
+})
+
+/** Returns the findings of one edit, as `rule severity`. `earlier` are the values before `before`. */
+function rated(
+  key: string,
+  before: Json | undefined,
+  after: Json,
+  ...earlier: readonly Json[]
+): string {
+  const path = `/prod/shop/${key}`
+  const values = before === undefined ? [] : [...earlier, before]
+  const history = values.map((value, at) => ({
+    ...past({}),
+    edits: [{ path, before: values[at - 1], after: value }],
+  }))
+  const now = before === undefined ? {} : { [path]: before }
+  return checkValues(change(now, { [path]: after }, history))
+    .map(({ ruleId, severity }) => `${ruleId.replace('values.', '')} ${severity}`)
+    .join(', ')
+}
+
+await t.test('one earlier word is not the whole set of choices', async (t) => {
+  t.equal(rated('storage', 'hostPath', 'nfs'), '')
+  t.equal(rated('server', 'files1', '10.1.2.3'), '')
+  t.equal(rated('balance', 'round_robin', 'round_robbin'), 'choice medium')
+  t.equal(rated('engine', 'mysqldb', 'mysql'), 'choice low')
+  t.equal(rated('title', 'Recieved', 'Received'), '')
+  const rewritten = [1, 2, 3, 4, 5, 6, 7].map((size) => ({ size, plan: 'basic' }))
+  t.equal(rated('db', { size: 8, plan: 'basic' }, { size: 8, plan: 'gold' }, ...rewritten), '')
+  const switched = ['blue', 'green', 'blue', 'green', 'blue']
+  t.equal(rated('slot', 'green', 'teal', ...switched), 'choice medium')
+  t.equal(rated('slot', 'green', 'blue', ...switched), '')
+})
+
+await t.test('a whole number does not exclude a fraction or a unit', async (t) => {
+  t.equal(rated('limits', { cpu: 1 }, { cpu: 0.25 }), '')
+  t.equal(rated('cpu', 2, '1500m'), '')
+  t.equal(rated('image', { tag: 12 }, { tag: '12.4-alpine' }), '')
+  t.equal(rated('timeout', 2, 0.5), '')
+  t.equal(rated('probe', { timeout: 30 }, { timeout: '30s' }), '')
+  t.equal(rated('timeout', '1m', '45s'), '')
+  t.equal(rated('timeout_ms', 2, 0.5), 'type medium')
+  t.equal(rated('replicas', 2, 2.5), 'type medium')
+  t.equal(rated('limits', { cpu: 1 }, { cpu: 'two' }), 'type medium')
+  t.equal(rated('memory', '256Mi', '256Gi'), 'range medium')
+})
+
+await t.test('the items of a list are compared by identity, also inside a text', async (t) => {
+  const debug = { name: 'DEBUG', value: 'false' }
+  const queue = { name: 'QUEUE_URL', value: 'amqp://queue' }
+  t.equal(rated('env', [debug], [queue, debug]), '')
+  t.equal(rated('env', [queue], [debug, { ...queue, value: 'queue' }]), 'address medium')
+  t.equal(rated('command', ['fetch', 'https://a.example'], ['sleep', '5']), '')
+  t.equal(rated('env', 'A=1\nPORT=80\n', 'A=1\nPORT=80800\n'), 'range medium')
+})
+
+await t.test('the name of a new key counts only against an attempt at its form', async (t) => {
+  t.equal(rated('workers', undefined, 'redis://jobs'), '')
+  t.equal(rated('logo_url', undefined, 'logo.png'), '')
+  t.equal(rated('use_proxy', undefined, 'gateway:3128'), '')
+  t.equal(rated('rule', undefined, { ports: [{ port: 'metrics' }] }), '')
+  t.equal(rated('workers', undefined, 'four'), 'type medium')
+  t.equal(rated('host', undefined, '10.0.0.300'), 'address medium')
+  t.equal(rated('timeout', undefined, '3O'), 'unit medium')
+})
+
+await t.test('a change is not blamed for a fault that it mends or leaves alone', async (t) => {
+  t.equal(rated('cache', { enabled: 3 }, { enabled: true }), '')
+  t.equal(rated('pool', { min: 9, max: 5, idle: 1 }, { min: 9, max: 5, idle: 2 }), '')
 })
 
 await t.test('a value that did harm is no example, and is remembered', async (t) => {

@@ -10,6 +10,12 @@ await t.test('what is known of a key counts more than its name', async (t) => {
   t.same(findingsOf({ depth: 'deep' }, { depth: '3' }), ['depth type'])
 })
 
+await t.test('one number does not show all that a CPU limit or a tag can be', async (t) => {
+  t.same(findingsOf({ 'limits.cpu': '0.25' }, { 'limits.cpu': '1' }), [])
+  t.same(findingsOf({ 'limits.cpu': '500m' }, { 'limits.cpu': '1' }), [])
+  t.same(findingsOf({ 'image.tag': 'v2' }, { 'image.tag': '1' }), [])
+})
+
 await t.test('keys that are named alike tell of each other', async (t) => {
   const good = { 'a.quorum': '3', 'b.quorum': '5', 'c.quorum': '7' }
   t.same(findingsOf({ 'd.quorum': 'many' }, good), ['d.quorum type'])

@@ -85,7 +85,15 @@ const values: readonly (readonly [Form, fits: readonly string[], not: readonly s
   ],
   [
     'url',
-    ['http://a/b', 'file:/tmp/x', '/static/', 'redis://:pw@h:1'],
+    [
+      'http://a/b',
+      'file:/tmp/x',
+      '/static/',
+      'redis://:pw@h:1',
+      'mongodb://a,b:2,c/db',
+      'urn:a:b',
+      '{scheme}://x',
+    ],
     ['http:', 'a', 'http://10.0.0.300/'],
   ],
   ['path', ['/a/b/', 'a', 'hdfs://h/x', 'C:\\a'], ['/a//b', '/a\\b']],

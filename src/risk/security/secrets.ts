@@ -1,0 +1,99 @@
+/** Finds secrets in plain text. Every reader of the configuration would see one, and the history keeps it forever. */
+import type { Place, Scalar } from '../changes/differences.js'
+import { findingAt } from '../changes/wording.js'
+import type { Finding, Severity } from '../subject.js'
+import { hasAny, wordSet, type ChangedField } from './changed-fields.js'
+import { randomRuns } from './random-text.js'
+
+/** A token of a well-known format in a new value. `node/` finds these with secretlint. */
+export interface KnownSecret {
+  readonly path: string
+  /** The kind of secret, such as `GitHub token`. Never the secret itself. */
+  readonly what: string
+}
+
+const advice =
+  'Treat this secret as leaked and replace it. Seal the new one (`propose --seal`), or store only a reference to it.'
+
+export function knownSecret({ path, what }: KnownSecret): Finding {
+  const message = `the new value contains a secret in plain text: ${what}`
+  return { ruleId: 'security.secret', severity: 'high', path, message, advice }
+}
+
+/** Goes by the field's name or the value's entropy. `judged` has random strings that were seen in a field of their own. */
+export function findSecret(field: ChangedField, judged?: ReadonlySet<string>): Finding | null {
+  const texts = (field.after ?? []).filter(isSpelledOut)
+  if (isNamedSecret(field) && texts.some(canBeSecret)) {
+    return secretAt(field, 'security.secret', 'high', 'is named like a secret and is in plain text')
+  }
+  // Documents under /sys/ contain public keys and signatures, which look random.
+  if (field.path.startsWith('/sys/') || isPublic(field)) return null
+  const runs = texts.flatMap((text) => randomRuns(text))
+  const old = new Set(runs.length === 0 ? [] : randomTextsIn(field.before))
+  const added = runs.filter(({ text }) => !old.has(text) && judged?.has(text) !== true)
+  const run = added.find(({ mayBeId }) => mayBeId !== true) ?? added[0]
+  if (run === undefined) return null
+  const isDoubtful = run.mayBeId === true && !hasAny(field.name, calledWords)
+  const measure = `${run.text.length} characters, ${run.bits.toFixed(1)} bits each`
+  const what = `contains a random string that looks like a key (${measure})`
+  const found = secretAt(field, 'security.random-text', isDoubtful ? 'low' : 'medium', what)
+  return isDoubtful ? { ...found, advice: 'If knowing this URL gives access, seal it.' } : found
+}
+
+export function randomTextsIn(values: readonly Scalar[] = []): readonly string[] {
+  return values.flatMap((value) => randomRuns(String(value))).map(({ text }) => text)
+}
+
+function secretAt(place: Place, ruleId: string, severity: Severity, what: string): Finding {
+  const found = findingAt(place, { ruleId, severity, what, advice })
+  const name = found.message.slice(0, -what.length).replace(/: $/, '') || 'the new value'
+  return { ...found, message: `${name} ${what}` }
+}
+
+/** Shorter values, and these words, say how a secret is used. */
+function canBeSecret(text: string): boolean {
+  return text.length >= 6 && !/^((en|dis)abled|required|optional)$/i.test(text)
+}
+
+const secretWords = wordSet(
+  'password passwd pwd passphrase secret secrets token tokens credential credentials apikey',
+)
+const keyWords = wordSet('api private access signing encryption secret master')
+/** These last words describe a secret without holding it, as in `password_file`, `token_ttl` and `secret_name`. */
+const aboutWords = wordSet(
+  'file path dir name names ref id url uri endpoint issuer type namespace method mode format prefix',
+  'ttl expiry expires timeout lifetime interval seconds ms length limit scope scopes claim audience',
+  'policy store provider backend manager class header algorithm',
+)
+/** With these words a field names a secret that is stored elsewhere (`existingSecret`), or counts (`max_tokens`). */
+const namingWords = wordSet('public existing external pull max')
+
+function isNamedSecret({ name }: Place): boolean {
+  const last = name.at(-1)
+  if (last === undefined || aboutWords.has(last)) return false
+  const at = name.findIndex((word) => secretWords.has(word))
+  if (name.includes('public') || namingWords.has(name[at - 1] ?? '')) return false
+  return at >= 0 || (last === 'key' && hasAny(name, keyWords))
+}
+
+/** Fields with these words, or below them, are random-looking but public. */
+const publicWords = wordSet(
+  'digest sha sha1 sha256 sha512 hash checksum fingerprint etag commit revision image',
+  'public pub cert certificate ca uuid id',
+)
+/** These words say the same, but only of their own field. */
+const publicNames = wordSet('tag ref version branch logo icon favicon avatar')
+/** A program calls the URL in such a field, so a random part of it is likely to be its credential. */
+const calledWords = wordSet('webhook hook api rpc endpoint dsn ping callback')
+
+function isPublic({ words, name }: Place): boolean {
+  return hasAny(words, publicWords) || hasAny(name, publicNames)
+}
+
+/** Returns true for a string that is not a reference to a secret stored elsewhere. */
+function isSpelledOut(value: Scalar): value is string {
+  return typeof value === 'string' && !reference.test(value)
+}
+
+const reference =
+  /^(\$|\{\{|<|\/|\.\/|ENC\[|arn:|sha\d+[:-]|(vault|secret|secrets|env|file|ref|op|ssm|awssm|gcpsm|kms)(\+[a-z]+)?:)/

@@ -1,0 +1,45 @@
+import {
+  validateAgainst,
+  schemasOver,
+  workOfEntry,
+  type SchemaDocument,
+} from '../../approval/index.js'
+import { canonicalText, type Json } from '../../signing/index.js'
+import type { Finding, Subject } from '../subject.js'
+
+const schemasFolder = '/sys/schemas/'
+
+/** Reports names that the change sets or modifies and that a schema marks as deprecated (docs/policies.md#schemas). */
+export function findDeprecatedNames({
+  edits,
+  configuration,
+}: Pick<Subject, 'edits' | 'configuration'>): readonly Finding[] {
+  const schemas = new Map<string, SchemaDocument>()
+  for (const [path, value] of configuration.under(schemasFolder)) {
+    schemas.set(path.slice(schemasFolder.length), value as unknown as SchemaDocument)
+  }
+  if (schemas.size === 0) return []
+  const work = workOfEntry()
+  return edits.flatMap(({ path, before, after }) =>
+    schemasOver(schemas, path, work).flatMap((name): readonly Finding[] => {
+      const schema = schemas.get(name)?.schema ?? true
+      const namesIn = (value: Json | undefined) =>
+        value === undefined ? [] : validateAgainst(schema, value, work).deprecated
+      const previous = new Map(
+        namesIn(before).map(({ place, value }) => [place, canonicalText(value)]),
+      )
+      return namesIn(after)
+        .filter(({ place, value }) => previous.get(place) !== canonicalText(value))
+        .map(({ place, replacedBy }) => ({
+          ruleId: 'values.deprecated',
+          severity: 'low',
+          path,
+          message: `${place === '' ? 'this key' : place} is deprecated (schema ${name})`,
+          advice:
+            replacedBy === undefined
+              ? 'Ask the owners of the schema what to use instead.'
+              : `Use ${replacedBy} instead.`,
+        }))
+    }),
+  )
+}
