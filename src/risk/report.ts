@@ -2,6 +2,7 @@
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import { compareCodeUnits, type Json } from '../signing/index.js'
 import { ratingOf, readBasis, type Basis, type Rating } from './basis/basis.js'
+import { fitted } from './fitted.js'
 import { planFindings, planSubjects } from './own-plan.js'
 import { severities, type Finding, type Severity, type Subject } from './subject.js'
 
@@ -72,7 +73,9 @@ export function assess(
   const plans = planSubjects(subject)
   const planned = plans.map((each) => rate(each, analysesOfPlan))
   const found = [...own.found, ...planFindings(planned.map((each) => each.found))].sort(bySeverity)
-  const findings = found.slice(0, findingsMax)
+  const findings = found
+    .slice(0, findingsMax)
+    .map((one) => ({ ...one, message: fitted(one.message), advice: fitted(one.advice) }))
   const { scorePpm, reasons } = planned.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
   const { forecast } = own
   const stays = found.flatMap(({ ruleId, path }) =>

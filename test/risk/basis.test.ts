@@ -1,6 +1,7 @@
 /** A report says what it had to go by, and is rated low only if it could judge every path. */
 import t from 'tap'
 import { basisFacts, unjudgedTexts, verdictText } from '../../src/client/review/index.js'
+import { previewedRisk } from '../../src/daemons/mcp/views.js'
 import {
   assess,
   gatherBasis,
@@ -68,6 +69,7 @@ await t.test('what can be judged from the old and the new value', (t) => {
     [edit('db', { port: 5432, pool: 2 }, { port: 5433, pool: 3 }), 'unknown opaque port'],
     [edit('env', 'HOST=a\nPOOL=20\n', 'HOST=b\nPOOL=25\n'), 'unknown opaque HOST'],
     [edit('version', '3.9.4', '3.10.0'), 'unknown code'],
+    [edit('image', undefined, digest('a')), 'unknown code'],
     [edit('build', 41, 42), 'unknown code'],
     [edit('web', { a: 'x', run: digest('a') }, { a: 'y', run: digest('b') }), 'unknown code run'],
     [edit('pool', 20, undefined), 'unknown removed'],
@@ -149,7 +151,7 @@ await t.test('the basis in words', (t) => {
       'based on',
       '1 earlier value; first value of 1 of 2 paths; 1 related value; schema shop (1 of 2 paths); service web; no learned model (0 of 100 outcomes)',
     ],
-    ['safeguards', 'watched by errors; nginx must pass'],
+    ['safeguards', 'watched by errors; check nginx must pass'],
     ['not read', 'older changes; the content of large related values'],
   ])
   t.end()
@@ -164,6 +166,16 @@ await t.test('the basis of many paths is a short summary, without values', (t) =
   t.ok(JSON.stringify(basis).length < 1500)
   t.notMatch(JSON.stringify(basis), token)
   t.match(unjudgedTexts(basis), [/ and 253 more: a name, address or text/])
+  t.end()
+})
+
+await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
+  const told = (one: Edit): Json => previewedRisk(reportOn([one]) as unknown as Json)
+  t.match(told(edit('host', 'a', 'b')), {
+    ...{ rating: 'unknown', tier: 'low', note: /the risk is unknown/ },
+    ...{ notJudged: [/^\/prod\/shop\/host: /], basis: [/1 earlier value/, /no signal/] },
+  })
+  t.match(told(edit('pool', 1, 2)), { rating: 'low', verdict: /does not replace a review/ })
   t.end()
 })
 

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { limits } from '../../src/approval/index.js'
 import {
   assess,
   checkExtent,
@@ -7,7 +8,7 @@ import {
   type Severity,
   type Subject,
 } from '../../src/risk/index.js'
-import type { Json } from '../../src/signing/index.js'
+import { encodeDetached, type Json } from '../../src/signing/index.js'
 
 const subject = (count: number, after?: Json): Subject => ({
   ...{ changeId: '1', title: 'A change', author: 'alice', now: 0, dependsOn: [] },
@@ -64,6 +65,18 @@ await t.test('it says the gravest first, and what cannot be taken back', (t) => 
   )
   t.equal(report.findings.length + report.omitted, findings.length)
   t.same(readReport(report as unknown as Json), report, 'and can be read back')
+  t.end()
+})
+
+await t.test('a report can be signed, whatever its findings quote', (t) => {
+  const text = `${'\u0001'.repeat(599)}${'🐢'.repeat(50_000)}`
+  const findings = Array.from({ length: limits.opsMax }, (_, at) => ({
+    ...finding('way-back.one-way', 'low', `/${at}/`.padEnd(limits.pathBytesMax, 'a')),
+    ...{ message: text, advice: text },
+  }))
+  const report = assess(subject(1), { find: [() => findings] }, 'test')
+  const { bytes } = encodeDetached(report as unknown as Json, '00'.repeat(16))
+  t.ok(bytes.length < limits.commandBytesMax - limits.bodyBytesMax, String(bytes.length))
   t.end()
 })
 

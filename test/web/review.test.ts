@@ -76,6 +76,22 @@ await t.test('all that there is to know about a change', async (t) => {
   t.strictSame(complaints, [])
 })
 
+await t.test('what the analysis could not judge is nowhere called low', async (t) => {
+  const { page, harness, visit } = await reviewing(t)
+  await visit(harness.unjudged(), 'Use the new image')
+  t.match(await page.locator('.byline').innerText(), 'unknown risk')
+  t.match(
+    await page.locator('.risk').innerText(),
+    /could not judge 1 of its 2 paths[^]*Not judged\s+\/prod\/payments\/image: a version[^]*no schema/,
+  )
+  t.match(await page.locator('.said').innerText(), 'analyser could not rate the risk')
+  await looksRight(t, page, 'unjudged')
+  await button(page, 'Approve').click()
+  await page.getByRole('dialog').getByText('The risk is unknown').waitFor()
+  await picture(page, 'review-unjudged-dialog')
+  t.notMatch(await page.locator('body').innerText(), /\blow\b|no findings/i)
+})
+
 await t.test('60 values: a row each, a filter, and the buttons stay in view', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.large(), 'Size all services')

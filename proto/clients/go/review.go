@@ -22,7 +22,8 @@ type Review struct {
 	// Proposal is the whole signed body, with deploy, stages, schedule and so on (docs/protocol.md#message-bodies).
 	Proposal json.RawMessage
 	Rules    json.RawMessage
-	// Risk is low, medium or high, and empty while there is no report.
+	// Risk is the tier: low, medium or high, and empty while there is no report. Show people
+	// "rating" of RiskReport instead, and "unknown" for a low tier without one.
 	Risk string
 	// RiskReport has the findings (docs/risk.md).
 	RiskReport json.RawMessage

@@ -41,7 +41,7 @@ export function verdictText({
   const { paths, judged } = basis
   if (judged < paths) {
     const share = judged === 0 ? 'this change' : `${paths - judged} of its ${paths} paths`
-    return `the automatic analysis could not judge ${share}`
+    return `the automatic analysis could not ${findings.length === 0 ? '' : 'fully '}judge ${share}`
   }
   return findings.length === 0
     ? 'the automatic analysis found nothing, which does not replace a review'
@@ -94,7 +94,7 @@ export function basisFacts(basis: Basis | null): readonly (readonly [name: strin
   ]
   const guards = [
     signals.count === 0 ? 'no signal watches it' : `watched by ${namesText(signals)}`,
-    checks.count === 0 ? 'no check is required' : `${namesText(checks)} must pass`,
+    checks.count === 0 ? 'no check is required' : `${named('check', checks)} must pass`,
   ]
   const leftOut = basis.limits.map((limit) => textFor(limits, limit))
   return [

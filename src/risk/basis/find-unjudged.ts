@@ -5,9 +5,11 @@ import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
 import type { ChangedLeaf, Place, Scalar } from '../changes/differences.js'
 import { shownPlace } from '../changes/wording.js'
+import { fitted } from '../fitted.js'
+import { readQuantity } from '../quantities/read-quantity.js'
 import { isSame, type Edit, type Subject } from '../subject.js'
 import { formByName } from '../values/known-values.js'
-import { readValue } from '../values/read-value.js'
+import { readSwitch } from '../values/read-value.js'
 import { obstacles, type Obstacle } from './basis.js'
 import type { SchemaProbe } from './schema-probe.js'
 
@@ -31,21 +33,23 @@ export function findUnjudged(subject: Subject, known: Known): readonly UnjudgedP
   const note = ({ path, inside }: Pick<Place, 'path' | 'inside'>, why: Obstacle): void => {
     const noted = found.get(path)
     if (isSystemPath(path) || (noted && rank(noted.why) <= rank(why))) return
-    found.set(path, { path, ...(inside !== '' && { field: shownPlace(inside) }), why })
+    found.set(path, { path, ...(inside !== '' && { field: fitted(shownPlace(inside)) }), why })
   }
   for (const path of subject.sealed ?? []) note({ path, inside: '' }, 'sealed')
   for (const edit of subject.edits) {
     const { path, before, after } = edit
     if (isSystemPath(path) || before === after) continue
     const own = leavesAt.get(path) ?? []
-    if (after === undefined) note({ path, inside: '' }, 'removed')
-    else if (before === undefined && (own.length === 0 || !known.schemas.covers(path))) {
+    if (after === undefined) {
+      note({ path, inside: '' }, 'removed')
+      continue
+    }
+    if (before === undefined && (own.length === 0 || !known.schemas.covers(path))) {
       note({ path, inside: '' }, 'new')
-    } else {
-      for (const leaf of own) {
-        const why = obstacleAt(leaf, edit, known)
-        if (why !== undefined) note(leaf, why)
-      }
+    }
+    for (const leaf of own) {
+      const why = obstacleAt(leaf, edit, known)
+      if (why !== undefined) note(leaf, why)
     }
   }
   for (const list of lists) if (list.isReordered) note(list, 'reordered')
@@ -69,6 +73,7 @@ function obstacleAt(leaf: ChangedLeaf, edit: Edit, known: Known): Obstacle | und
   const { schemas, earlier } = known
   const { before, after } = leaf
   if (after === undefined || after === null || after === '') {
+    if (before === undefined) return schemas.describes(edit.after, leaf, after) ? undefined : 'new'
     return schemas.describes(edit.before, leaf, before) ? undefined : 'removed'
   }
   if (typeof after === 'string' && after.trim().includes('\n')) return 'unopened'
@@ -107,5 +112,5 @@ function isMeasurable({ name }: Place, value: Scalar): boolean {
   const text = String(value)
   if (text.length > measurableLengthMax || identifierWords.has(name.at(-1) ?? '')) return false
   if (typeof value === 'number' || schedule.test(text) || isKnownWord(name)) return true
-  return ['bool', 'int', 'fraction', 'percentage', 'measure'].includes(readValue(text).kind)
+  return readSwitch(text) !== undefined || readQuantity(text, name) !== undefined
 }

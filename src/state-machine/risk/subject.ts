@@ -8,6 +8,7 @@ import {
   grantTermsOf,
   kindOfPath,
   overlay,
+  requiredChecks,
   type Hex16,
   type Id,
   type Op,
@@ -43,7 +44,10 @@ type Safeguards = Pick<Subject, 'signals' | 'checks'>
 export function safeguardsOf(state: State, body: ProposeBody, { rules, terms }: BindingRules): Safeguards {
   const grant = grantTermsOf(rules, body, terms)
   const triggers = grant.kind === 'granted' ? grant.terms.triggers : []
-  return { signals: triggers.filter((name) => state.governance.signals.has(name)) }
+  return {
+    signals: triggers.filter((name) => state.governance.signals.has(name)),
+    checks: requiredChecks(rules, body).map(({ name }) => name),
+  }
 }
 
 export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): Proposal {

@@ -1,7 +1,10 @@
 /** The risk report stands there before the question, and the question names the worst of it. */
 import path from 'node:path'
 import t from 'tap'
+import { analysesWith } from '../../../src/node/analysis/analyses.js'
+import { assess } from '../../../src/risk/index.js'
 import type { Json } from '../../../src/signing/index.js'
+import { viewOf } from '../../risk/view.js'
 import { loneMachine } from '../lone-machine.js'
 import { run, type Ran } from '../terminal.js'
 
@@ -49,6 +52,25 @@ await t.test('propose, and every command that proposes', async (t) => {
     t.match(none.stderr, '\nRisk: no report yet.\n')
     t.same(none.asked, [`${question} [y/N] `])
   }
+})
+
+await t.test('what could not be judged is not called low, before or in the question', async (t) => {
+  const analysing: typeof lone = {
+    ...lone,
+    async preview(message) {
+      const { value, revision } = await lone.preview(message)
+      const edits = [{ path: '/prod/b', before: 1, after: undefined }]
+      const subject = { changeId: '1', title: 'y', author: 'alice', now: 0, dependsOn: [], edits }
+      const whole = { ...subject, configuration: viewOf({}), open: [], history: [] }
+      const risk = assess(whole, analysesWith([]), 'test') as unknown as Json
+      return { value: { ...value, risk }, revision }
+    },
+  }
+  const ran = await cs('propose --as alice --title y --set /prod/b=1', analysing)
+  t.match(ran.stderr, /\nRisk: unknown\n[^]*could not fully judge this change\n {4}\/prod\/b: something is/)
+  t.match(ran.stderr, '\n  safeguards: no signal watches it; no check is required\n')
+  t.notMatch(ran.stderr, /\blow\b/)
+  t.same(ran.asked, ['Propose "y"? The risk is unknown. [y/N] '])
 })
 
 await t.test('what the nodes would refuse is refused before anybody is asked', async (t) => {

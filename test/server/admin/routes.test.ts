@@ -191,6 +191,7 @@ await t.test('changes: what, who, where it stands, who could move it', async (t)
         reason: null,
         risk: {
           tier: 'medium',
+          rating: 'medium',
           findings: [{ severity: 'medium', ruleId: 'a.b', path: '/p' }],
           findingCount: 1,
           stays: ['/p'],

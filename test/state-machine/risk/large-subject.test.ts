@@ -94,6 +94,13 @@ await t.test('of a large neighbour only the name is passed on', (t) => {
   t.end()
 })
 
+await t.test('the subject says what was left out', (t) => {
+  t.same(subjectOf({ '/prod/zone/other': 1 }).limits, ['large-values', 'environment'])
+  t.same(subjectOf({ '/prod/flat/other': 1 }).limits, ['folder', 'environment'])
+  t.same(subjectOf({ '/dev/other': 1 }).limits, [])
+  t.end()
+})
+
 await t.test('a snapshot that replaces the state ends the reading', async (t) => {
   const { machine } = await storedCopyOf(harness)
   const steps = machine.reads.proposedSubject(proposal({ '/prod/shop/a': 1 }))

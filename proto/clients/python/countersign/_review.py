@@ -32,7 +32,8 @@ class Review:
     #: The whole signed body, with `deploy`, `stages`, `schedule` and so on (docs/protocol.md#message-bodies).
     proposal: dict[str, Any]
     rules: list[dict[str, Any]]
-    #: low, medium or high. None while there is no report.
+    #: The tier: low, medium or high. None while there is no report. Show people `rating` of `risk_report`
+    #: instead, and "unknown" for a low tier without one.
     risk: str | None
     #: The findings (docs/risk.md).
     risk_report: Any

@@ -1,0 +1,41 @@
+/** The subject of an analysis names only the signals and checks that would really guard the change. */
+import t from 'tap'
+import { atOnce } from '../../../src/base/steps.js'
+import {
+  json,
+  minute,
+  person,
+  StateMachineHarness,
+  type ProposeFields,
+} from '../../support/state-machine/harness.js'
+import { quorum, signalOf, watchedHarness } from '../../support/state-machine/watched-changes.js'
+
+const fields = { by: 'alice', set: { '/prod/a': json(2) } }
+
+await t.test('a signal counts if it is defined and the change can be rolled back', (t) => {
+  const harness = watchedHarness()
+  const signalsOf = (more: Partial<ProposeFields> = {}) =>
+    atOnce(harness.machine.reads.proposedSubject(harness.proposeCommand({ ...fields, ...more })))
+      ?.signals
+  t.same(signalsOf(), [], 'the rule watches a signal that nobody has defined')
+  harness.carry({ by: 'alice', set: { '/sys/signals/errors': signalOf(['east']) } }, quorum)
+  t.same(signalsOf(), ['errors'])
+  t.same(signalsOf({ rollback: { plan: 'none' } }), [])
+  t.end()
+})
+
+await t.test('the required checks, in a preview and for an open change', (t) => {
+  const harness = new StateMachineHarness({
+    people: [
+      ...['alice', 'bob', 'carol'].map((name) => person(name)),
+      person('runner', { kind: 'service' }),
+    ],
+    prod: { checks: [{ name: 'nginx', by: ['runner'] }] },
+    genesis: { featureLevel: 12 },
+  })
+  harness.tick(minute)
+  const { reads } = harness.machine
+  t.same(atOnce(reads.proposedSubject(harness.proposeCommand(fields)))?.checks, ['nginx'])
+  t.same(atOnce(reads.subject(harness.propose(fields).changeId))?.checks, ['nginx'])
+  t.end()
+})
