@@ -137,15 +137,18 @@ await t.test('the basis in words', (t) => {
     ],
     ['safeguards', 'no signal watches it; no check is required'],
   ])
-  const { basis } = reportOn([edit('pool', 1, 2), { path: '/prod/b', before: undefined, after: 1 }], {
-    values: {
-      ...schemaOf(true),
-      '/prod/shop/idle': 1,
-      '/prod/shop/deeper/idle': 1,
-      '/sys/services/web': { name: 'web', reads: ['/prod/**'], calls: [] },
+  const { basis } = reportOn(
+    [edit('pool', 1, 2), { path: '/prod/b', before: undefined, after: 1 }],
+    {
+      values: {
+        ...schemaOf(true),
+        '/prod/shop/idle': 1,
+        '/prod/shop/deeper/idle': 1,
+        '/sys/services/web': { name: 'web', reads: ['/prod/**'], calls: [] },
+      },
+      ...{ signals: ['errors'], checks: ['nginx'], limits: ['history', 'large-values'] },
     },
-    ...{ signals: ['errors'], checks: ['nginx'], limits: ['history', 'large-values'] },
-  })
+  )
   t.same(basisFacts(basis), [
     [
       'based on',

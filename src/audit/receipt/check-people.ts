@@ -268,7 +268,8 @@ function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck 
   const unsigned = checkAnalyser(risk, body.person, past)
   if (unsigned !== null) return wrong(unsigned)
   // A receipt has only the tier, and `low` does not say whether the analysis could judge the change.
-  const found = tier === 'low' ? '; the risk report required no further approvals' : `; risk tier ${tier}`
+  const found =
+    tier === 'low' ? '; the risk report required no further approvals' : `; risk tier ${tier}`
   return { kind: 'ok', tier, found }
 }
 

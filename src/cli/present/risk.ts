@@ -1,7 +1,14 @@
 import { isOpen } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { openReport } from '../../client/index.js'
-import { basisFacts, severityText, shownReport, signedRating, unjudgedTexts, verdictText } from '../../client/review/index.js'
+import {
+  basisFacts,
+  severityText,
+  shownReport,
+  signedRating,
+  unjudgedTexts,
+  verdictText,
+} from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { readReport, type Finding, type Rating, type RiskReport } from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'

@@ -82,7 +82,9 @@ const limits: Readonly<Record<InputLimit, string>> = {
 }
 
 /** Returns what the report went by, what else guards the change, and what the analysis left out. */
-export function basisFacts(basis: Basis | null): readonly (readonly [name: string, text: string])[] {
+export function basisFacts(
+  basis: Basis | null,
+): readonly (readonly [name: string, text: string])[] {
   if (basis === null) return []
   const { paths, documents, signals, checks, learned } = basis
   const sources = [

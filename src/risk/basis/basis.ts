@@ -1,9 +1,17 @@
 /** What a report had to go by, and the word that people are shown for its risk (docs/risk.md#what-a-report-went-by). */
 import { listOf, membersOf, textOf } from '../../base/unknown-json.js'
-import type { InputLimit, Severity } from '../subject.js'
+import type { Severity } from '../subject.js'
 
 /** The reasons that no rule can tell a good value from a bad one. Those that hide the most come first. */
-export const obstacles = ['sealed', 'unopened', 'code', 'opaque', 'new', 'removed', 'reordered'] as const
+export const obstacles = [
+  'sealed',
+  'unopened',
+  'code',
+  'opaque',
+  'new',
+  'removed',
+  'reordered',
+] as const
 export type Obstacle = (typeof obstacles)[number]
 
 /** The paths that could not be judged for one reason. */
@@ -47,7 +55,7 @@ export interface Basis {
   readonly checks: Coverage
   /** The model counts once it has learned from `needed` outcomes. */
   readonly learned: { readonly outcomes: number; readonly needed: number }
-  /** Each is an {@link InputLimit}. A later build may name others. */
+  /** Each is an `InputLimit`. A later build may name others. */
   readonly limits: readonly string[]
 }
 

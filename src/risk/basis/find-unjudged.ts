@@ -87,9 +87,14 @@ function obstacleAt(leaf: ChangedLeaf, edit: Edit, known: Known): Obstacle | und
   return before === undefined ? 'new' : 'opaque'
 }
 
-const codeWords = new Set('version image tag digest sha sha256 commit revision ref build release checksum ami chart'.split(' '))
+const codeWords = new Set(
+  'version image tag digest sha sha256 commit revision ref build release checksum ami chart'.split(
+    ' ',
+  ),
+)
 const identifierWords = new Set('id uid gid port account number code pin key'.split(' '))
-const digestOrVersion = /\bsha\d+:[0-9a-f]{8}|^[0-9a-f]{40,128}$|^v?\d{1,9}\.\d{1,9}\.\d{1,9}([+-][\w.+-]{1,80})?$/
+const digestOrVersion =
+  /\bsha\d+:[0-9a-f]{8}|^[0-9a-f]{40,128}$|^v?\d{1,9}\.\d{1,9}\.\d{1,9}([+-][\w.+-]{1,80})?$/
 
 /** A rule can compare two versions, but the risk is in what they stand for. */
 function namesCode({ name }: Place, value: Scalar): boolean {

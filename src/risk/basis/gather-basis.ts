@@ -25,7 +25,10 @@ export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'lear
   return {
     paths: paths.length,
     judged: paths.length - own.length - planned.length,
-    unjudged: [...grouped(own), ...grouped(planned).map((one) => ({ ...one, inPlan: true as const }))],
+    unjudged: [
+      ...grouped(own),
+      ...grouped(planned).map((one) => ({ ...one, inPlan: true as const })),
+    ],
     documents: edits.length - plain.length,
     firstValues: counts.filter((count) => count === 0).length,
     earlierValues: counts.reduce((sum, count) => sum + count, 0),

@@ -41,7 +41,11 @@ export interface Proposal {
 type Safeguards = Pick<Subject, 'signals' | 'checks'>
 
 /** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
-export function safeguardsOf(state: State, body: ProposeBody, { rules, terms }: BindingRules): Safeguards {
+export function safeguardsOf(
+  state: State,
+  body: ProposeBody,
+  { rules, terms }: BindingRules,
+): Safeguards {
   const grant = grantTermsOf(rules, body, terms)
   const triggers = grant.kind === 'granted' ? grant.terms.triggers : []
   return {
@@ -56,7 +60,16 @@ export function proposalOf({ state, reader }: ReadContext, change: ChangeRow): P
   const safeguards = safeguardsOf(state, body, reader.binding(change))
   const { changeId, title, author } = change
   const planOps = rollback?.ops ?? []
-  return { changeId, title, author, ops, planOps, dependsOn, parts: reader.parts(change), safeguards }
+  return {
+    changeId,
+    title,
+    author,
+    ops,
+    planOps,
+    dependsOn,
+    parts: reader.parts(change),
+    safeguards,
+  }
 }
 
 /** Gives up if a snapshot replaces the state, because the old state's store is then closed. */

@@ -5,7 +5,13 @@
 import type { Path, Revision } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
-import { editWeight, weightOf, type Edit, type InputLimit, type PastChange } from '../../risk/index.js'
+import {
+  editWeight,
+  weightOf,
+  type Edit,
+  type InputLimit,
+  type PastChange,
+} from '../../risk/index.js'
 import type { Json } from '../../signing/index.js'
 import { Cache } from '../state/cache.js'
 import { valueIn } from '../state/config-tree.js'
@@ -44,7 +50,8 @@ export function* surroundingsOf(
   const { writeIndex } = state
   const { limits } = values
   const cut = (limit: InputLimit) => (): void => void limits.add(limit)
-  const documentsIn = (prefix: string) => first(valuesMax, writeIndex.paths(prefix), cut('documents'))
+  const documentsIn = (prefix: string) =>
+    first(valuesMax, writeIndex.paths(prefix), cut('documents'))
   const services = [...documentsIn(servicesPrefix)]
   yield* values.take(services, weightMax, cut('documents'))
   yield* values.take(documentsIn(schemasPrefix), weightMax, cut('documents'))

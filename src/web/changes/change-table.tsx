@@ -51,7 +51,11 @@ export function ChangeTable<Row extends ChangeRow>({
   )
 }
 
-const tagOfRating: Readonly<Record<string, string>> = { unknown: 'tag', medium: 'tag warn', high: 'tag bad' }
+const tagOfRating: Readonly<Record<string, string>> = {
+  unknown: 'tag',
+  medium: 'tag warn',
+  high: 'tag bad',
+}
 
 function Named({ change }: { readonly change: ChangeRow }) {
   const { changeId, kind, title, author, paths, pathCount, risk } = change

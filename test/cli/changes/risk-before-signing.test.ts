@@ -67,7 +67,10 @@ await t.test('what could not be judged is not called low, before or in the quest
     },
   }
   const ran = await cs('propose --as alice --title y --set /prod/b=1', analysing)
-  t.match(ran.stderr, /\nRisk: unknown\n[^]*could not fully judge this change\n {4}\/prod\/b: something is/)
+  t.match(
+    ran.stderr,
+    /\nRisk: unknown\n[^]*could not fully judge this change\n {4}\/prod\/b: something is/,
+  )
   t.match(ran.stderr, '\n  safeguards: no signal watches it; no check is required\n')
   t.notMatch(ran.stderr, /\blow\b/)
   t.same(ran.asked, ['Propose "y"? The risk is unknown. [y/N] '])
