@@ -1,5 +1,6 @@
 import type { Command } from 'commander'
 import {
+  canSignChecks,
   decodeGenesis,
   featureLevelMax,
   governedBy,
@@ -40,9 +41,10 @@ export function define(command: Command, open: OpenSession): void {
       }
       const name = nameOf(file, options.name)
       const { document, policy } = await readPolicy(session.resolve(file), file)
-      const against = await checkPolicy(session, options, name, policy)
+      const { against, governed } = await checkPolicy(session, options, name, policy)
       const remarks = [
         ...ineffectiveFields(policy),
+        ...(governed === undefined ? [] : checkRemarks(governed, policy)),
         ...(against === 'cluster' ? await watchRemarks(await session.client(), policy) : []),
       ]
       const canonical = encodeCanonical(document)
@@ -78,8 +80,8 @@ async function checkPolicy(
   options: Options,
   name: string,
   policy: PolicyDocument,
-): Promise<'cluster' | 'genesis' | 'form'> {
-  if (options.offline === true) return 'form'
+): Promise<{ readonly against: 'cluster' | 'genesis' | 'form'; readonly governed?: Governed }> {
+  if (options.offline === true) return { against: 'form' }
   const { genesis, governed } =
     options.genesis === undefined
       ? await fromCluster(session)
@@ -87,7 +89,7 @@ async function checkPolicy(
   const after = overlay(governed, [{ kind: 'policy', name, value: policy }])
   const fault = checkAfterState(after, genesis.floor, 'policy', featureLevelMax)
   if (fault !== null) throw CountersignError.fromRefusal(fault)
-  return options.genesis === undefined ? 'cluster' : 'genesis'
+  return { against: options.genesis === undefined ? 'cluster' : 'genesis', governed }
 }
 
 async function fromCluster(
@@ -120,6 +122,20 @@ function ineffectiveFields(policy: PolicyDocument): PolicyRemark[] {
   return policy.rules
     .filter(({ rollback }) => rollback?.plan === 'inverse' && !bakes)
     .map(({ id }) => ({ rule: id, field: 'rollback', message }))
+}
+
+function checkRemarks(governed: Governed, policy: PolicyDocument): PolicyRemark[] {
+  return policy.rules.flatMap(({ id, checks = [] }) =>
+    checks.flatMap(({ name, by }) => {
+      const unable = by.filter((service) => !canSignChecks(governed, service))
+      const effect = unable.length === by.length ? `, so no change can pass ${name}` : ''
+      return unable.map((service) => ({
+        rule: id,
+        field: 'checks',
+        message: `${service} is not active or has no active key with the use \`check\`${effect}`,
+      }))
+    }),
+  )
 }
 
 async function watchRemarks(

@@ -104,6 +104,8 @@ export const webhookEvents = [
   'change.rejected',
   'change.expiring',
   'change.closed',
+  'check.failed',
+  'check.overdue',
   'node.isolated',
   'node.released',
   'node.replaced',

@@ -17,6 +17,9 @@ export const patienceMs = 60_000
 /** No approval notice is sent for a change that programs approve within this time. */
 export const approvalPatienceMs = 5000
 
+/** An approved change is announced as overdue when it has waited this long for the result of a check. */
+export const checkPatienceMs = 5 * 60 * 1000
+
 /** The number of newest incidents, and of newest changes, that are scanned for notices. */
 export const scannedMax = 100
 

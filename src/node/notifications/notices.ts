@@ -5,6 +5,7 @@ import type { Json } from '../../signing/index.js'
 import type {
   ChangeSummary,
   ChangeView,
+  CheckState,
   HealingView,
   IncidentSummary,
   LiveChange,
@@ -15,6 +16,7 @@ import type { WebhookEvent } from '../config/index.js'
 import type { ConfigReads } from '../ports/index.js'
 import {
   approvalPatienceMs,
+  checkPatienceMs,
   expiryNoticeMsMax,
   scannedMax,
   noticeLifeMs,
@@ -249,6 +251,35 @@ function stepsOf(reads: ConfigReads, change: ChangeSummary, nowMs: number): read
       data: () => ({ state }),
     },
     expiryOf(reads, change, { ...milestones, nowMs }),
+    ...checkStepsOf(change, { ...milestones, nowMs }),
+  ]
+}
+
+/** These name the checks and leave out their texts, which may quote values. */
+function checkStepsOf(
+  { changeId, title, checks = [] }: ChangeSummary,
+  { checkFailedAt, waitsForCheckSince = Infinity, nowMs }: Milestones & { readonly nowMs: number },
+): readonly Step[] {
+  const namesIn = (...states: readonly CheckState[]): string[] => [
+    ...new Set(checks.filter(({ state }) => states.includes(state)).map(({ name }) => name)),
+  ]
+  const [failed, pending] = [namesIn('failed'), namesIn('missing', 'outdated')]
+  const overdueAt = waitsForCheckSince + checkPatienceMs
+  return [
+    {
+      type: 'check.failed',
+      at: checkFailedAt,
+      text: () =>
+        `${named(changeId, title)} has failed these checks: ${failed.join(', ')}. Run "countersign show ${shortId(changeId)}" to see why.`,
+      data: () => ({ checks: failed }),
+    },
+    {
+      type: 'check.overdue',
+      at: overdueAt <= nowMs ? overdueAt : undefined,
+      text: () =>
+        `${named(changeId, title)} is approved, and still waits for these checks: ${pending.join(', ')}. See whether their services are running.`,
+      data: () => ({ checks: pending }),
+    },
   ]
 }
 

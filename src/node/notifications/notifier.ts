@@ -54,7 +54,9 @@ export class Notifier {
     // Node.js compiles its HTTP client at the first use, which would stall a leader for tens of milliseconds.
     new Headers()
     this.#applied = this.#options.node.onApplied(({ events }) => {
-      for (const event of events) if (event.kind === 'stateChanged') this.#touch(event.changeId)
+      for (const event of events) {
+        if (event.kind === 'stateChanged' || event.kind === 'checked') this.#touch(event.changeId)
+      }
       if (this.#isGathering || !events.some(isUrgent)) return
       this.#isGathering = true
       this.#scanAfter(gatherMs)

@@ -11,20 +11,6 @@ export function checksRequiredOf({ reader }: ReadContext, change: ChangeRow): re
   return requiredChecks(reader.binding(change).rules, reader.body(change))
 }
 
-/** Returns the checks that an open change needs, or that an activated one passed. */
-export function checkViews(context: ReadContext, change: ChangeRow): readonly CheckView[] {
-  if (change.state === 'OPEN' || change.state === 'APPROVED') return standing(context, change)
-  const passed = context.state.activationOf(change)?.checks ?? []
-  return passed.map(({ name, by, counted }) => ({
-    name,
-    by,
-    state: 'passed',
-    results: latestResults(context, change, { name, by }).map((row) =>
-      resultView(row, counted.includes(row.messageDigest)),
-    ),
-  }))
-}
-
 /** Returns the record of the checks for a change that is being activated. */
 export function passedChecks(context: ReadContext, change: ChangeRow): readonly PassedCheck[] {
   return standing(context, change).map(({ name, by, results }) => ({
@@ -41,12 +27,14 @@ export function failedCheckObstacle(context: ReadContext, change: ChangeRow): Re
 }
 
 export function pendingCheckObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
-  const pending = standing(context, change).filter(
-    ({ state }) => state === 'missing' || state === 'outdated',
-  )
+  const pending = standing(context, change).filter(isPending)
   if (pending.length === 0) return null
   const which = pending.map(({ name, by }) => `${name} (by ${by.join(' or ')})`).join(', ')
   return refusal('CHECK_PENDING', `Waiting for these checks: ${which}.`, detailsOf(pending))
+}
+
+export function isPending({ state }: CheckView): boolean {
+  return state === 'missing' || state === 'outdated'
 }
 
 function namesOf(checks: readonly CheckView[]): string {
@@ -57,7 +45,7 @@ function detailsOf(checks: readonly CheckView[]): Refusal['details'] {
   return { checks: checks.map(({ name, by, state }) => ({ name, by, state })) }
 }
 
-function standing(context: ReadContext, change: ChangeRow): readonly CheckView[] {
+export function standing(context: ReadContext, change: ChangeRow): readonly CheckView[] {
   return checksRequiredOf(context, change).map((check) => {
     const results = latestResults(context, change, check).map((row) => {
       const whyNot = whySignerFails(context, row)
@@ -77,7 +65,7 @@ function stateOf(results: readonly CheckResultView[]): CheckState {
   return results.some(({ whyNot }) => whyNot === undefined) ? 'outdated' : 'missing'
 }
 
-function latestResults(
+export function latestResults(
   { state }: ReadContext,
   { changeId, revision }: ChangeRow,
   { name, by }: RuleCheck,
@@ -98,7 +86,7 @@ function whySignerFails({ state }: ReadContext, { person, keyId }: CheckRow): Re
   return refusal('KEY_USE', `The key of ${person} may not sign checks.`, { keyId })
 }
 
-function resultView(row: CheckRow, counts: boolean): CheckResultView {
+export function resultView(row: CheckRow, counts: boolean): CheckResultView {
   const { person, outcome, attempt, basedOn, index, at, messageDigest, envelope, detached } = row
   return {
     ...{ person, outcome, attempt, basedOn, index, at, messageDigest, envelope, detached, counts },

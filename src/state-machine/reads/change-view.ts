@@ -1,7 +1,7 @@
 import { isOpen, limits, type Id, type Path } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { bodyOf, type ReadContext } from '../apply-context.js'
-import { checkViews } from '../checks/standing.js'
+import { checkMilestones, checkViews, skippedChecks } from '../checks/view.js'
 import {
   evaluateRatifications,
   mayRatify,
@@ -68,6 +68,7 @@ export function milestonesOf(context: ReadContext, change: ChangeRow): Milestone
     ...(activation && { activatedAt: activation.at }),
     ...(closed && { closedAt: closed.at }),
     ...(expiresAt !== undefined && { expiresAt }),
+    ...checkMilestones(context, change),
   }
 }
 
@@ -87,7 +88,7 @@ export function changeView(
   const rollout = rolloutView(context, change)
   const lastSeq =
     requester === undefined ? undefined : lastSeqOf(context.state, changeId, requester)
-  const checks = checkViews(context, change)
+  const checks = [...checkViews(context, change), ...skippedChecks(context, change)]
   const {
     review: _review,
     rollout: _rollout,

@@ -25,6 +25,7 @@ import { shortId } from '../../base/short-id.js'
 import { utcText } from '../../risk/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { atTopTier, authorSetOf, type BindingRules, type ReadContext } from '../apply-context.js'
+import { standing } from '../checks/standing.js'
 import type { Command } from '../commands.js'
 import type { Activation } from '../events.js'
 import { allObstacles, bakesUnder, deadlineOf, freezesOver } from '../guard.js'
@@ -220,7 +221,8 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
   const at = change.state === 'APPROVED' ? mayActivateAt(context, change) : undefined
   if (at !== undefined && at > context.state.logTime && at < (deadline ?? Infinity)) {
     const isManual = context.reader.body(change).activate === 'manual'
-    return { at, what: isManual ? 'opens' : 'activates' }
+    const isChecked = standing(context, change).every(({ state }) => state === 'passed')
+    return { at, what: isManual || !isChecked ? 'opens' : 'activates' }
   }
   // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.
   const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
@@ -233,6 +235,9 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
  */
 export function explainRefusal(context: ReadContext, command: Command, refusal: Refusal): Refusal {
   if (isTooEarly(context, refusal)) return withLevel(context, refusal)
+  if (isCheckTooEarly(context, command, refusal)) {
+    return withLevel(context, refusal, 'Checks and their keys', features.checks)
+  }
   const isUncovered =
     refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
   // Only check 12 gives `floor` in its details. The same code also refuses unsatisfiable policies.
@@ -279,12 +284,23 @@ function isTooEarly({ state }: ReadContext, { code, message }: Refusal): boolean
   return fields.some((field) => message.endsWith(`${field} is not a known field`))
 }
 
-function withLevel({ state }: ReadContext, refusal: Refusal): Refusal {
-  const needed = String(features.authenticators)
+function isCheckTooEarly({ state }: ReadContext, command: Command, refusal: Refusal): boolean {
+  if (refusal.code !== 'BODY_INVALID' || hasFeature(state.governance, 'checks')) return false
+  if (refusal.message.endsWith('].checks is not a known field')) return true
+  if (command.kind !== 'submit' || !/uses\[\d\] must be one of/.test(refusal.message)) return false
+  return new TextDecoder().decode(command.envelope.body).includes('"uses":["check"]')
+}
+
+function withLevel(
+  { state }: ReadContext,
+  refusal: Refusal,
+  what = 'Passkeys, security keys and rules with `keys`',
+  needed: number = features.authenticators,
+): Refusal {
   const next = `Upgrade all nodes and edges, then propose /sys/cluster/featureLevel=${needed}.`
   return {
     ...refusal,
-    message: `Passkeys, security keys and rules with \`keys\` need feature level ${needed}. This cluster is at level ${state.governance.featureLevel}.`,
+    message: `${what} need feature level ${needed}. This cluster is at level ${state.governance.featureLevel}.`,
     details: { ...refusal.details, next },
   }
 }

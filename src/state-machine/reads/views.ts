@@ -181,8 +181,11 @@ export interface RiskReportView {
   readonly counts: boolean
 }
 
-/** `outdated`: it had passed, and then a value that it read was written. */
-export type CheckState = 'passed' | 'failed' | 'outdated' | 'missing'
+/**
+ * `outdated`: it had passed, and then a value that it read was written. `skipped`: an ordinary change would need it,
+ * and this is an emergency that is open or not yet ratified. Summaries leave those out.
+ */
+export type CheckState = 'passed' | 'failed' | 'outdated' | 'missing' | 'skipped'
 
 export interface CheckSummary {
   readonly name: Id
@@ -295,6 +298,10 @@ export interface Milestones {
   readonly closedAt?: Ms
   /** Set for an open change. */
   readonly expiresAt?: Ms
+  /** Set while a failed check blocks it: the time of the latest such result. */
+  readonly checkFailedAt?: Ms
+  /** Set while it is approved, no check has failed, and one has no current result. */
+  readonly waitsForCheckSince?: Ms
 }
 
 export interface RollbackStep {

@@ -2,6 +2,7 @@
 import { isOpen, nextOpening, windowEnd } from '../../approval/index.js'
 import type { Hex16, Id, Ms, Revision } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
+import { standing } from '../checks/standing.js'
 import { evaluateApprovals, type Approvals } from '../counted-approvals.js'
 import { evaluateRatifications, mayRatify, ratifyingBinding } from '../emergency.js'
 import { deadlineOf, frozenUntil } from '../guard.js'
@@ -17,7 +18,7 @@ export interface WaitingChange {
   readonly openedIndex: Revision
   readonly isEmergency: boolean
   /** `time`: the change is approved, but a window, a delay, a freeze or another change blocks it. */
-  readonly needs: 'approval' | 'activation' | 'ratification' | 'time'
+  readonly needs: 'approval' | 'activation' | 'ratification' | 'check' | 'time'
   /** The people whose signature would advance it. For an activation, only authors and approvers are listed. */
   readonly from: readonly Id[]
   /** When it expires, or an emergency change is rolled back. Absent until its first Tick. */
@@ -69,6 +70,9 @@ function waitOf(context: ReadContext, change: ChangeRow): Wait | undefined {
   const times = timesOf(context, change)
   if (change.state === 'OPEN') {
     return { needs: 'approval', from: approversOf(context, change, approvals), ...times }
+  }
+  if (standing(context, change).some(({ state }) => state !== 'passed')) {
+    return { needs: 'check', from: [], ...times }
   }
   const isManual = context.reader.body(change).activate === 'manual'
   return isManual && times.opensAt === undefined

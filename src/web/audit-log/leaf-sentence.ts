@@ -37,6 +37,8 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
   // A leaf has only the tier, and `low` does not say whether the analysis could judge the change.
   risk: ({ tier, person }) =>
     `${text(person)} ${tier === 'low' ? 'signs a risk report' : `reports ${text(tier)} risk`}`,
+  checked: ({ name, outcome, person }) =>
+    `${text(person)} reports that the check ${text(name)} ${outcome === 'pass' ? 'passed' : 'failed'}`,
   state: ({ to, message }) =>
     `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
   activated: ({ written, counted }) =>

@@ -130,7 +130,7 @@ const action = message(() => v1.Action, {
 
 const checkState = {
   name: text,
-  state: named('check.state', word('passed', 'failed', 'outdated', 'missing')),
+  state: named('check.state', word('passed', 'failed', 'outdated', 'missing', 'skipped')),
 }
 
 const checkSummary = message(() => v1.Check, checkState) satisfies Converts<CheckSummary>
