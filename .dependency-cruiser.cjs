@@ -19,7 +19,10 @@ const layers = {
   },
   approval: { pure: true, npm: ['ajv'] },
   audit: { pure: true },
-  risk: { pure: true, npm: ['parse-duration', 'yaml'] },
+  risk: {
+    pure: true,
+    npm: ['yaml', 'parse-duration', 'semver', 'croner', 'ipaddr.js', '@eslint-community/regexpp'],
+  },
   incidents: { pure: true },
   'state-machine': { pure: true },
   wire: { types: ['raft', 'approval', 'audit', 'state-machine'], npm: ['protobufjs'] },

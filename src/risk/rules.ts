@@ -4,3 +4,4 @@
  */
 export { findSecurityFaults } from './security/find-faults.js'
 export { checkValues } from './values/check-change.js'
+export { findQuantityFaults } from './quantities/find-faults.js'

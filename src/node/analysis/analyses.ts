@@ -12,7 +12,7 @@ import {
   type KnownSecret,
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
-import { checkValues, findSecurityFaults } from '../../risk/rules.js'
+import { checkValues, findQuantityFaults, findSecurityFaults } from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
@@ -21,6 +21,7 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
     checkValues,
     findApprovalGaps,
     findDeprecatedNames,
+    findQuantityFaults,
     findSealed,
     recallEarlierChanges,
     (subject) => findSecurityFaults(subject, secrets),

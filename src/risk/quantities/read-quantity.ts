@@ -23,7 +23,9 @@ export interface Quantity {
  */
 export function readQuantity(text: string, name: readonly string[] = []): Quantity | undefined {
   if (text.length > lengthMax) return undefined
-  const single = /^([+-]?(?:\d+(?:[_,]\d{3})*(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?) ?(\D.*)?$/.exec(text)
+  const single = /^([+-]?(?:\d+(?:[_,]\d{3})*(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?) ?(\D.*)?$/.exec(
+    text,
+  )
   const [, digits = '', unit = ''] = single ?? []
   const number = Number(digits.replace(/[_,]/g, ''))
   const one = single === null ? undefined : unit === '' ? unitInName(name) : unitOf(unit, name)

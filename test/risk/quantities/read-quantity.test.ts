@@ -37,7 +37,17 @@ await t.test('time is not compared with size, nor a unit with none', async (t) =
 })
 
 await t.test('other texts are not quantities', async (t) => {
-  for (const text of ['', 'P', '1.2.3', '5parsecs', '1h5x', '10.0.0.0/8', '03:00', '1e999', '2,5']) {
+  for (const text of [
+    '',
+    'P',
+    '1.2.3',
+    '5parsecs',
+    '1h5x',
+    '10.0.0.0/8',
+    '03:00',
+    '1e999',
+    '2,5',
+  ]) {
     t.equal(readQuantity(text), undefined, text)
   }
 })

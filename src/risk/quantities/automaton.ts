@@ -1,0 +1,187 @@
+/**
+ * The position automaton (Glushkov) of a regular expression: one state for each character that the pattern matches. A
+ * backtracking engine tries every path through it, so its ambiguity is the engine's cost (Weber and Seidl, 1991).
+ */
+import type { AST } from '@eslint-community/regexpp'
+
+/** One bit for each ASCII character, and one for all others. */
+export type Characters = bigint
+
+export interface State {
+  readonly characters: Characters
+  /** A state is listed twice if there are two ways to it. */
+  readonly next: State[]
+  /** Those of `next` that do not leave the outermost repetition around this state. */
+  readonly nextInLoop: State[]
+  readonly index: number
+}
+
+/** Bounds the analysis of the patterns of one report. */
+export interface Budget {
+  steps: number
+}
+
+export class TooLarge extends Error {}
+
+export function spend(budget: Budget, steps: number): void {
+  budget.steps -= steps
+  if (budget.steps < 0) throw new TooLarge()
+}
+
+interface Part {
+  readonly first: readonly State[]
+  readonly last: readonly State[]
+  readonly isOptional: boolean
+}
+
+const nothing: Part = { first: [], last: [], isOptional: true }
+
+/** From this many repetitions on, a bound does not keep backtracking cheap. */
+const manyTimes = 10
+
+/** Assertions and backreferences are left out, so the automaton accepts at least what the pattern does. */
+export function statesOf(pattern: AST.Pattern, budget: Budget): readonly State[] {
+  const states: State[] = []
+  const link = (from: readonly State[], to: readonly State[], isInLoop: boolean): void => {
+    spend(budget, 1 + from.length * to.length)
+    for (const state of from) {
+      state.next.push(...to)
+      if (isInLoop) state.nextInLoop.push(...to)
+    }
+  }
+  const choice = (alternatives: readonly AST.Alternative[], isInLoop: boolean): Part => {
+    const parts = alternatives.map(({ elements }) => sequence(elements, isInLoop))
+    return {
+      first: parts.flatMap(({ first }) => first),
+      last: parts.flatMap(({ last }) => last),
+      isOptional: parts.some(({ isOptional }) => isOptional),
+    }
+  }
+  const sequence = (elements: readonly AST.Element[], isInLoop: boolean): Part =>
+    elements.reduce((head, element) => {
+      const tail = partOf(element, isInLoop)
+      link(head.last, tail.first, isInLoop)
+      return {
+        first: head.isOptional ? [...head.first, ...tail.first] : head.first,
+        last: tail.isOptional ? [...head.last, ...tail.last] : tail.last,
+        isOptional: head.isOptional && tail.isOptional,
+      }
+    }, nothing)
+  const repetition = ({ element, min, max }: AST.Quantifier, isInLoop: boolean): Part => {
+    const isGroup = element.type === 'Group' || element.type === 'CapturingGroup'
+    const loops =
+      max > min ? max >= manyTimes || (isInLoop && max > 1) : isGroup && max >= manyTimes
+    const part = partOf(element, isInLoop || loops)
+    if (loops) link(part.last, part.first, true)
+    return { ...part, isOptional: part.isOptional || min === 0 }
+  }
+  const partOf = (element: AST.Element, isInLoop: boolean): Part => {
+    switch (element.type) {
+      case 'Group':
+      case 'CapturingGroup':
+        return choice(element.alternatives, isInLoop)
+      case 'Quantifier':
+        return repetition(element, isInLoop)
+      case 'Assertion':
+        if ('alternatives' in element) choice(element.alternatives, false)
+        return nothing
+      default: {
+        const state = {
+          characters: charactersOf(element),
+          next: [],
+          nextInLoop: [],
+          index: states.length,
+        }
+        states.push(state)
+        return { first: [state], last: [state], isOptional: false }
+      }
+    }
+  }
+  choice(pattern.alternatives, false)
+  return states
+}
+
+function range(from: number, to: number): Characters {
+  return (2n << BigInt(Math.min(to, 128))) - (1n << BigInt(Math.min(from, 128)))
+}
+
+const everything = range(0, 128)
+export const anyInLine = everything & ~range(10, 10)
+const digit = range(48, 57)
+export const space = range(9, 13) | range(32, 32)
+const classes = { digit, space, word: digit | range(65, 90) | range(95, 95) | range(97, 122) }
+
+export function charactersOf(node: AST.Node): Characters {
+  switch (node.type) {
+    case 'Character':
+      return range(node.value, node.value)
+    case 'CharacterClassRange':
+      return range(node.min.value, node.max.value)
+    case 'CharacterSet':
+      if (node.kind === 'any') return anyInLine
+      if (node.kind === 'property') return 0n
+      return node.negate ? everything & ~classes[node.kind] : classes[node.kind]
+    case 'CharacterClass': {
+      const listed = node.elements.map(charactersOf).reduce((all, each) => all | each, 0n)
+      return node.negate ? everything & ~listed : listed
+    }
+    default:
+      return 0n
+  }
+}
+
+/** Returns true if one text can go round a repetition in two ways, which takes exponential time: `(a+)+`, `(a|aa)*`. */
+export function isExponential(states: readonly State[], budget: Budget): boolean {
+  const seen = new Set<number>()
+  const pairs = states.map((state): readonly [State, State] => [state, state])
+  // The list grows while it is read, by each pair of different states that one text leads to.
+  for (const [one, other] of pairs) {
+    spend(budget, one.nextInLoop.length * other.nextInLoop.length)
+    for (const [i, a] of one.nextInLoop.entries()) {
+      for (const [j, b] of other.nextInLoop.entries()) {
+        if ((a.characters & b.characters) === 0n) continue
+        if (a === b && (one !== other || i !== j)) return true
+        const key = a.index * states.length + b.index
+        if (a !== b && !seen.has(key)) pairs.push([a, b])
+        seen.add(key)
+      }
+    }
+  }
+  return false
+}
+
+/**
+ * Returns the most repetitions in a row that can share the same text between them, such as 3 for `.*.*=.*`. The time is
+ * at worst the length of the text to that power. `isAdjacent` says that two of them have nothing in between.
+ */
+export function longestChain(
+  states: readonly State[],
+  budget: Budget,
+): { readonly length: number; readonly isAdjacent: boolean } {
+  const loops = states.filter((state) => state.next.includes(state) && isWide(state.characters))
+  const lengths = new Map<State, number>()
+  let isAdjacent = false
+  for (const [at, loop] of loops.entries()) {
+    spend(budget, at)
+    const before = loops.slice(0, at).filter((earlier) => shares(earlier, loop, budget))
+    isAdjacent ||= before.some(({ next }) => next.includes(loop))
+    lengths.set(loop, 1 + Math.max(0, ...before.map((earlier) => lengths.get(earlier) ?? 0)))
+  }
+  return { length: Math.max(0, ...lengths.values()), isAdjacent }
+}
+
+/** Ordinary text has long runs only of classes with at least as many characters as there are digits. */
+const isWide = (characters: Characters): boolean =>
+  characters.toString(2).replaceAll('0', '').length >= 10
+
+/** Returns true if characters that both repetitions match lead from the first to the second. */
+function shares(first: State, second: State, budget: Budget): boolean {
+  const common = first.characters & second.characters
+  if (!isWide(common)) return false
+  const reached = new Set([first])
+  for (const { next } of reached) {
+    spend(budget, next.length)
+    for (const state of next) if ((state.characters & common) !== 0n) reached.add(state)
+  }
+  return reached.has(second)
+}

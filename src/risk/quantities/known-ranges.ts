@@ -1,0 +1,198 @@
+/** Reports numbers that their quantity cannot have, and numbers whose meaning is known well enough to need no factor. */
+import { memberOf } from '../changes/differences.js'
+import type { Wording } from '../changes/wording.js'
+import { anyOf, change, type ChangedSetting } from './changed-setting.js'
+import { inSameUnit, type Quantity } from './read-quantity.js'
+
+const ranges: readonly (readonly [name: RegExp, least: number, most: number, what: string])[] = [
+  [/(^| )(probability|fraction)$/, 0, 1, 'a probability'],
+  [/(^| )mtu$/, 576, 9216, 'the MTU of a network'],
+  [
+    /(^| )(packet|datagram|udp payload) (len|length|size|bytes)$|(^| )mss$/,
+    0,
+    65_535,
+    'the size of an IP packet',
+  ],
+  [
+    /(^| )((http|response|redirect|expected) (status|code)|status code)$/,
+    100,
+    599,
+    'an HTTP status',
+  ],
+  [/(^| )port$/, 0, 65_535, 'a port'],
+  [/(^| )vlan( id| tag)?$/, 0, 4094, 'a VLAN id'],
+  [/(^| )(hop limit|ip ttl)$/, 1, 255, 'a hop limit'],
+  [/(^| )dscp$/, 0, 63, 'a DSCP value'],
+  [/(^| )(prefix|mask) (len|length)$/, 0, 128, 'a prefix length'],
+  [/^hour$|(^| )((start|end|run|at|utc) hour|hour (utc|of day))$/, 0, 24, 'an hour of the day'],
+  [/(^| )day of month$/, 1, 31, 'a day of the month'],
+  [/(^| )(day of week|weekday)$/, 0, 7, 'a day of the week'],
+  [/(^| )(lat|latitude)$/, -90, 90, 'a latitude'],
+  [/(^| )(lng|lon|longitude)$/, -180, 180, 'a longitude'],
+  [/(^| )(compression|gzip|comp|brotli|zstd) level$/, -7, 22, 'a compression level'],
+  [/(^| )(jpe?g|webp|image) quality$/, 0, 100, 'an image quality'],
+]
+
+/** These percentages are relative to something that may be exceeded. */
+const mayExceed = anyOf(
+  'surge | growth | increase | zoom | scale | overcommit | gc | maximum | markup | burst | cpu quota | factor',
+)
+
+export function checkRange(setting: ChangedSetting): Wording | undefined {
+  const { name, from, to } = setting
+  if (to === undefined) return undefined
+  const isShare = to.amounts.share !== undefined || /(^| )utili[sz]ation$/.test(name)
+  const [, least, most, what] =
+    isShare && !mayExceed.test(name)
+      ? [name, 0, 100, 'a percentage']
+      : (ranges.find(([pattern]) => pattern.test(name)) ?? [])
+  if (least === undefined || most === undefined) return undefined
+  const isOutside = ({ number }: Quantity): boolean => number < least || number > most
+  // An old value outside the range shows that the name means something else, and 0 and -1 often mean "automatic".
+  if (!isOutside(to) || (from !== undefined && from.number > 0 && isOutside(from))) return undefined
+  if (to.number === 0 || (to.number === -1 && from === undefined)) return undefined
+  return change(setting, {
+    ruleId: 'quantity.impossible',
+    severity: 'medium',
+    what: `cannot be ${what}`,
+    advice: `Write a number from ${least} to ${most}.`,
+  })
+}
+
+interface Step {
+  readonly ruleId: string
+  readonly name: RegExp
+  readonly within?: RegExp
+  /** Shares are in percent. */
+  readonly isShare?: true
+  readonly hurts: (from: number, to: number) => boolean
+  readonly what: string
+  readonly advice: string
+}
+
+const share = 'percent\\w* | pct | share | fraction | ratio | rate | weight | probability'
+const staged = 'Go in stages, and watch each one.'
+
+const steps: readonly Step[] = [
+  {
+    ruleId: 'quantity.rollout',
+    name: anyOf('unavailable | disrupt\\w+'),
+    isShare: true,
+    hurts: (from, to) => from <= 50 && to >= 75,
+    what: 'lets most instances go down at once',
+    advice: staged,
+  },
+  {
+    ruleId: 'switch.danger-on',
+    name: anyOf(share),
+    within: anyOf(
+      'faults? | chaos | inject\\w* | abort | (drop|shed|reject) (percent\\w*|pct|rate|ratio|fraction)',
+    ),
+    isShare: true,
+    hurts: (from, to) => to >= 10 && to >= from * 5,
+    what: 'makes a large share of the requests fail on purpose',
+    advice: 'Start with a small share, and set a time at which it ends.',
+  },
+  {
+    ruleId: 'quantity.rollout',
+    name: anyOf(`${share} | rollout | canary | traffic | batch | step | exposure | allocation`),
+    within: anyOf(
+      'roll ?outs? | rolling | canary | ramp\\w* | waves? | stages? | release | deploy\\w* | experiments? | flags? | features? | exposure',
+    ),
+    isShare: true,
+    hurts: (from, to) => from <= 20 && to >= 80,
+    what: 'goes from a few to nearly all in one step',
+    advice: staged,
+  },
+  {
+    ruleId: 'quantity.grown',
+    name: anyOf('discount | off | rebate'),
+    isShare: true,
+    hurts: (from, to) => from <= 50 && to >= 80,
+    what: 'gives nearly everything away',
+    advice: 'Check the number.',
+  },
+  {
+    ruleId: 'quantity.grown',
+    name: anyOf(
+      'utili[sz]ation | target (cpu|memory) | (cpu|memory) target | watermark | (disk|memory|cpu)( \\w+)? (threshold|percent|pct) | ram percentage',
+    ),
+    isShare: true,
+    hurts: (from, to) => from <= 90 && to >= 98,
+    what: 'leaves no room to react before the resource is used up',
+    advice: 'Keep a reserve for the time that a reaction takes.',
+  },
+  {
+    ruleId: 'quantity.status',
+    name: /(^| )(status|status codes?|(response|http) code|respond|return)$/,
+    hurts: (from, to) => from >= 200 && from < 400 && to >= 400 && to < 600,
+    what: 'changes from a success to an error',
+    advice: 'Check which requests get this status.',
+  },
+  {
+    ruleId: 'quantity.layout',
+    name: /(^| )((shards?|partitions?|buckets?|slots?|vnodes) count|(num|number of|total|hash) (shards|partitions|buckets|slots)|shards|modulus|modulo)$/,
+    hurts: (from, to) => from > 0 && to !== from,
+    what: 'changes where keys are looked up, so stored data may not be found',
+    advice: 'Move the data first, unless the system does that itself.',
+  },
+  {
+    ruleId: 'quantity.layout',
+    name: /(^| )(partitions|allocated storage|(pvc|requests|volume|disk|persistence) (storage|size)( gi?b)?)$/,
+    hurts: (from, to) => to < from * 0.9,
+    what: 'usually cannot shrink in place, so it is refused or created again without its data',
+    advice: 'Create a smaller one, and move the data.',
+  },
+  {
+    ruleId: 'quantity.grown',
+    name: /bcrypt|(^| )(salt rounds|work factor|log rounds)$/,
+    hurts: (from, to) => to < 32 && to >= from + 4,
+    what: 'doubles the time of each sign-in with every step',
+    advice: staged,
+  },
+  {
+    ruleId: 'quantity.weights',
+    name: /(^| )local ?pref(erence)?$/,
+    hurts: (from, to) => to >= from * 2,
+    what: 'can draw all traffic to this route',
+    advice: 'Compare it with the preference of the other routes.',
+  },
+]
+
+export function checkStep(setting: ChangedSetting): Wording | undefined {
+  const { name, context, from, to } = setting
+  if (from === undefined || to === undefined) return undefined
+  const step = steps.find(({ name: pattern, within, isShare, hurts }) => {
+    if (!pattern.test(name) || within?.test(context) === false) return false
+    const amounts = isShare ? inPercent(setting, from, to) : inSameUnit(from, to)
+    return amounts !== undefined && hurts(amounts[0], amounts[1])
+  })
+  // A later stage of a rollout is meant to reach all.
+  if (step === undefined || (step.what.startsWith('goes') && isLaterStage(setting)))
+    return undefined
+  const { ruleId, what, advice } = step
+  return change(setting, { ruleId, severity: 'medium', what, advice })
+}
+
+function isLaterStage({ leaf }: ChangedSetting): boolean {
+  const item = leaf.isItem ? leaf : leaf.parent
+  const list = item?.isItem === true ? memberOf(item.record.after, item.key) : undefined
+  if (!Array.isArray(list) || !/^(waves|stages|steps|phases)$/.test(item?.name.at(-1) ?? ''))
+    return false
+  return list[0] !== (leaf.isItem ? leaf.after : leaf.record.after)
+}
+
+/** Returns undefined if the numbers are not shares. Plain numbers up to 1 are fractions, unless the name says percent. */
+function inPercent(
+  { name }: ChangedSetting,
+  from: Quantity,
+  to: Quantity,
+): readonly [number, number] | undefined {
+  const [a, b] = [from.number, to.number]
+  if (to.amounts.share !== undefined) return [a, b]
+  if (to.unit !== '' || b > 100) return undefined
+  const isFraction =
+    a < 1 && b <= 1 && (a > 0 || b < 1 || /(fraction|ratio|rate|probability)$/.test(name))
+  if (isFraction) return [a * 100, b * 100]
+  return /(unavailable|size|count|replicas|seconds|minutes)$/.test(name) ? undefined : [a, b]
+}

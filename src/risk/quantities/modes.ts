@@ -1,0 +1,187 @@
+/** Reports a word that selects a riskier way of working than the old one. */
+import type { Wording } from '../changes/wording.js'
+import { anyOf, change, phraseOf, rounded, type ChangedSetting } from './changed-setting.js'
+
+interface Mode {
+  readonly name: RegExp
+  /** The whole old value, in the words of a name. Any value if absent. */
+  readonly from?: string
+  readonly to: string
+  readonly effect: string
+}
+
+const modes: readonly Mode[] = [
+  {
+    name: anyOf('log\\w* | level | verbosity | severity'),
+    from: 'info|information|notice|warn|warning|error|fatal|critical|none|ddl',
+    to: 'debug\\d?|trace|all|verbose|finest|silly',
+    effect: 'the logs grow many times over, and can expose data',
+  },
+  {
+    name: anyOf(
+      'acks? | consistency | concern | w | durability | \\w*sync\\w* | commit | replication | flush',
+    ),
+    from: 'all|1|majority|(local |each )?quorum|strong|sync|synchronous|always|everysec|full|on|remote \\w+',
+    to: '0|1|(local )?one|any|eventual|async|asynchronous|none|no|off|local',
+    effect: 'confirmed writes can be lost',
+  },
+  {
+    name: anyOf('isolation'),
+    from: 'serializable|repeatable read|read committed',
+    to: 'read uncommitted|none',
+    effect: 'transactions see unfinished writes',
+  },
+  {
+    name: anyOf('reclaim | deletion | delete | removal | cleanup | retention | expir\\w+ | action'),
+    from: 'retain|keep|snapshot|orphan|compact|archive|restrict|soft|transition',
+    to: 'delete|destroy|cascade|purge|hard|expire',
+    effect: 'data is deleted, and a rollback does not bring it back',
+  },
+  {
+    name: anyOf('ddl | hbm2ddl | schema | migrat\\w+'),
+    to: 'create|create drop|drop( \\w+)*|recreate|reset',
+    effect: 'the tables are dropped at the next start',
+  },
+  {
+    name: anyOf('strategy | update | deploy\\w* | rollout'),
+    from: 'rolling( \\w+)?|canary|blue green|gradual|staged|progressive|linear|one at a time',
+    to: 'recreate|all at once|immediate|big bang|all|replace',
+    effect: 'all instances are replaced at once',
+  },
+  {
+    name: anyOf('back ?off | retry | jitter'),
+    from: 'exponential( \\w+)*|full|decorrelated',
+    to: 'none|fixed|constant|immediate',
+    effect: 'clients retry at once, and add load during an outage',
+  },
+  {
+    name: anyOf('default | fallback | otherwise'),
+    from: 'allow|accept|permit|pass',
+    to: 'deny|drop|reject|block',
+    effect: 'everything that no rule names is refused',
+  },
+  {
+    name: anyOf('default | fallback | otherwise | on (error|failure) | fail\\w*'),
+    from: 'deny|drop|reject|block|(fail )?closed?',
+    to: 'allow|accept|permit|pass|(fail )?open',
+    effect: 'what was refused is let through',
+  },
+  {
+    name: anyOf('on (error|failure|timeout) | fail\\w*'),
+    from: 'ignore|allow|(fail )?open',
+    to: 'fail|deny|reject|block|(fail )?closed?',
+    effect: 'when the check itself fails, everything is refused',
+  },
+  {
+    name: anyOf('mode | engine | enforcement'),
+    from: 'monitor|log( only)?|count|detect\\w*( only)?|report( only)?|audit|shadow|simulate|dry run',
+    to: 'block(ing)?|enforc\\w+|deny|prevent\\w*',
+    effect: 'matches that were only recorded are refused',
+  },
+  {
+    name: anyOf('mode | engine | enforcement'),
+    from: 'block(ing)?|enforc\\w+|prevent\\w*|live|production|normal|read write|active',
+    to: 'monitor|log( only)?|detect\\w*( only)?|off|disabled|test|mock|debug|development|maintenance|read ?only',
+    effect: 'it stops doing its normal work',
+  },
+  {
+    name: anyOf('evict\\w+ | maxmemory'),
+    from: '.*(lru|lfu|ttl|random)',
+    to: 'no ?eviction|none',
+    effect: 'writes fail once the memory is full',
+  },
+  {
+    name: anyOf('evict\\w+ | maxmemory'),
+    from: 'no ?eviction',
+    to: 'allkeys \\w+',
+    effect: 'stored data is dropped once the memory is full',
+  },
+  {
+    name: anyOf('restart'),
+    from: 'always|on failure|unless stopped',
+    to: 'never|no',
+    effect: 'a crashed process stays down',
+  },
+  {
+    name: anyOf('concurrency'),
+    from: 'forbid|replace',
+    to: 'allow',
+    effect: 'slow runs pile up',
+  },
+  {
+    name: anyOf('offset reset | start(ing)? (position|offsets?|from)'),
+    to: 'earliest|latest|beginning|trim horizon',
+    effect: 'a consumer without a position repeats or skips all stored messages',
+  },
+  {
+    name: anyOf('storage | store | backend | engine | driver | medium'),
+    to: '(in )?memory|tmpfs|ephemeral|empty ?dir|null|noop|blackhole',
+    effect: 'the data does not survive a restart',
+  },
+  {
+    name: anyOf('capacity | lifecycle | market | provisioning | purchase'),
+    from: 'on ?demand|standard|reserved|regular',
+    to: 'spot|preemptible',
+    effect: 'the provider can take the machines away at any time',
+  },
+  {
+    name: anyOf('charset | encoding | character set'),
+    from: 'utf ?8.*',
+    to: 'latin ?1|(us )?ascii|iso 8859.*|utf8mb3|(windows |cp)1252',
+    effect: 'some characters cannot be stored',
+  },
+  {
+    name: /(^| )(currency|(hash|hashing|sharding|partitioning) (function|algorithm|seed|scheme)|(shard|partition) key|partitioner|seriali[sz](er|ation)( format)?)$/,
+    to: '.+',
+    effect: 'data that is already stored is read differently',
+  },
+]
+
+const compiled = modes.map(({ from = '.+', to, ...rest }) => ({
+  ...rest,
+  from: new RegExp(`^(${from})$`),
+  to: new RegExp(`^(${to})$`),
+}))
+
+export function checkMode(setting: ChangedSetting): Wording | undefined {
+  const { names, name, before, after } = setting
+  if (before === undefined || Math.max(before.length, after.length) > 40) return undefined
+  const [old, now] = [phraseOf(before), phraseOf(after)]
+  if (old === now && before !== '-1') return undefined
+  // The name of a logger says nothing, so the enclosing name counts for levels.
+  const near = /^(debug|trace)$/.test(now) ? names.slice(-3).join(' ') : name
+  const mode = compiled.find(
+    (each) => each.to.test(now) && each.from.test(old) && each.name.test(near),
+  )
+  // Kafka writes "all" as -1.
+  if (mode === undefined || after === '-1') return checkMachine(setting, before)
+  return change(setting, {
+    ruleId: 'switch.mode',
+    severity: 'medium',
+    what: `is a riskier mode: ${mode.effect}`,
+    advice: 'Keep the old mode, or say in your reason why this is safe here.',
+  })
+}
+
+const machine = anyOf('(instance|machine|node|vm) (type|class|size) | flavor | sku | tier')
+
+function checkMachine(setting: ChangedSetting, before: string): Wording | undefined {
+  if (!machine.test(setting.name)) return undefined
+  const factor = coresOf(before) / coresOf(setting.after)
+  if (!(factor >= 4)) return undefined
+  return change(setting, {
+    ruleId: 'quantity.cut',
+    severity: 'medium',
+    what: `is a machine about ${rounded(factor)} times smaller: it may not carry the load`,
+    advice: 'Go down one size at a time, and watch the effect.',
+  })
+}
+
+const sizes = ['nano', 'micro', 'small', 'medium', 'large', 'xlarge']
+
+/** Estimates the size of `m5.4xlarge`, `n2-standard-16` or `Standard_D8s_v5` in cores. NaN for other names. */
+function coresOf(type: string): number {
+  const [, times = '', size = ''] = /[.-](\d*)(nano|micro|small|medium|x?large)$/.exec(type) ?? []
+  if (size !== '') return Number(times || 1) * 2 ** (sizes.indexOf(size) - 3)
+  return Number(/(?:-(?:standard|highmem|highcpu|custom)-|^Standard_[A-Z]+)(\d+)/.exec(type)?.[1])
+}

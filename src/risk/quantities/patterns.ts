@@ -1,0 +1,163 @@
+/** Reports a regular expression that backtracks, does not compile, or matches everything. It is never run. */
+import { RegExpParser, RegExpSyntaxError, type AST } from '@eslint-community/regexpp'
+import { shown, type Wording } from '../changes/wording.js'
+import type { Severity } from '../subject.js'
+import {
+  anyInLine,
+  charactersOf,
+  isExponential,
+  longestChain,
+  space,
+  spend,
+  statesOf,
+  TooLarge,
+  type Budget,
+} from './automaton.js'
+import { anyOf, type ChangedSetting } from './changed-setting.js'
+
+/** Enough for some thousand ordinary patterns. */
+export const newPatternBudget = (): Budget => ({ steps: 1_000_000 })
+
+const lengthMax = 2000
+/** One pattern cannot use up the budget of the others. */
+const stepsMax = 100_000
+
+const regexName = anyOf('regexp?s? | regexes | re')
+const patternName = anyOf(
+  'patterns? | match\\w* | rules? | filters? | expr\\w* | signatures? | rewrite | include | exclude | validat\\w+',
+)
+/** Globs, sentences and code have none of these. */
+const regexSyntax = /\\[dwsSW.]|\(\?[:i]|[\])][*+]|\.[*+]|\]\{\d|^\^|\)\{\d|\|\)?\$?$/
+const unmistakable = /^\^|\\[dws][*+]|\(\?:|[*+]\)[*+]|\][*+]/
+
+export function checkPattern(setting: ChangedSetting, budget: Budget): Wording | undefined {
+  const { leaf, name, before = '', after } = setting
+  if (typeof leaf.after !== 'string') return undefined
+  const isNamed = regexName.test(name)
+  const syntax = patternName.test(setting.names.slice(-2).join(' ')) ? regexSyntax : unmistakable
+  if (!isNamed && !syntax.test(after) && !syntax.test(before)) return undefined
+  const fault = faultOf(after, budget)
+  if (fault === undefined) return undefined
+  // A text that was no sound pattern before may be no pattern at all, such as a glob.
+  const wasSound = before !== '' && syntax.test(before)
+  if (before !== '' && faultOf(before, budget) === fault) return undefined
+  if (fault === invalid && !isNamed && !wasSound && !after.startsWith('^')) return undefined
+  if (fault === matchesAll && (before === '' || leaf.isItem)) return undefined
+  if (fault === unchecked && !isNamed && syntax === unmistakable) return undefined
+  return { ...fault, what: `${shown(leaf, after)} ${fault.what}` }
+}
+
+const fault = (name: string, severity: Severity, what: string, advice: string): Wording => ({
+  ruleId: `pattern.${name}`,
+  severity,
+  what,
+  advice,
+})
+
+const rewrite =
+  'Rewrite it so that each character can be matched in one way only, unless the engine is linear, as RE2 is.'
+const exponential = fault(
+  'backtracking',
+  'high',
+  'can take exponential time on a short text',
+  rewrite,
+)
+const polynomial = fault(
+  'backtracking',
+  'medium',
+  'has repetitions that compete for the same text, so a long text takes very long',
+  rewrite,
+)
+const trailing = fault(
+  'backtracking',
+  'medium',
+  'takes quadratic time on a long run of white space',
+  'Trim the text without a pattern.',
+)
+const invalid = fault(
+  'invalid',
+  'medium',
+  'is not a valid regular expression',
+  'Check its brackets and escapes.',
+)
+const matchesAll = fault(
+  'matches-all',
+  'medium',
+  'matches every text',
+  'Name what it should match, and look for a stray |.',
+)
+const unchecked = fault(
+  'unchecked',
+  'low',
+  'is too large to check for backtracking',
+  'Try it on a long text that almost matches.',
+)
+
+function faultOf(text: string, budget: Budget): Wording | undefined {
+  if (text.length > lengthMax || budget.steps <= 0) return unchecked
+  const granted = Math.min(stepsMax, budget.steps)
+  const own = { steps: granted }
+  try {
+    spend(own, text.length * 4)
+    const pattern = new RegExpParser().parsePattern(inJavaScript(text), 0, undefined, {
+      unicode: false,
+    })
+    if (pattern.alternatives.some(takesAll)) return matchesAll
+    // Possessive repetitions and atomic groups are how other engines avoid backtracking.
+    return /[*+]\+|\(\?>/.test(text.replace(/\\./g, '')) ? undefined : costOf(pattern, own)
+  } catch (error) {
+    if (error instanceof TooLarge || error instanceof RangeError) return unchecked
+    if (!(error instanceof RegExpSyntaxError)) throw error
+    // Other errors may be the syntax of another engine.
+    return /Unterminated|Unmatched|out of order|at end of|Nothing to repeat/.test(error.message)
+      ? invalid
+      : undefined
+  } finally {
+    budget.steps -= granted - Math.max(own.steps, 0)
+  }
+}
+
+/** Rewrites the common syntax of PCRE, Python and RE2 that JavaScript lacks. */
+function inJavaScript(text: string): string {
+  return text
+    .replace(/^~\*? /, '')
+    .replace(/\\Q.*?\\E|\\p\{\w+\}|%\{[\w:]+\}/g, 'x')
+    .replace(/\[:\w+:\]/g, 'x')
+    .replace(/\(\?[a-zA-Z-]+\)/g, '')
+    .replace(/\(\?(P?<\w+>|>|[a-z-]+:)/g, '(?:')
+    .replace(/\\.|([*+?}])\+/g, (whole, quantifier?: string) => quantifier ?? whole)
+    .replace(/^\\A/, '^')
+    .replace(/\\[zZ]$/, '$')
+}
+
+function costOf(pattern: AST.Pattern, budget: Budget): Wording | undefined {
+  const states = statesOf(pattern, budget)
+  if (isExponential(states, budget)) return exponential
+  const { length, isAdjacent } = longestChain(states, budget)
+  if (length >= (isAdjacent ? 3 : 4)) return polynomial
+  return pattern.alternatives.some(trimsEnd) ? trailing : undefined
+}
+
+/** `\s+$` is tried again from each character of a run that does not end the text. */
+function trimsEnd({ elements: [run, end] }: AST.Alternative): boolean {
+  if (run?.type !== 'Quantifier' || run.max !== Infinity || end?.raw !== '$') return false
+  return (charactersOf(run.element) & 0xffff_ffff_ffff_ffffn) === space
+}
+
+function takesAll({ elements }: AST.Alternative): boolean {
+  const rest = elements.filter(({ raw }) => raw !== '^' && raw !== '$')
+  const isAnchored = elements.length - rest.length >= 2
+  // Every path starts with a slash.
+  const [first, ...more] = rest[0]?.raw === '/' && rest.length > 1 ? rest.slice(1) : rest
+  if (first === undefined) return !isAnchored
+  const isAny = (element: AST.Element): boolean =>
+    element.type === 'Quantifier'
+      ? element.min <= 1 &&
+        element.max === Infinity &&
+        (charactersOf(element.element) & anyInLine) === anyInLine
+      : (element.type === 'Group' || element.type === 'CapturingGroup') &&
+        element.alternatives.some(
+          (each) => (each.elements.length > 0 || !isAnchored) && takesAll(each),
+        )
+  return [first, ...more].every(isAny)
+}
