@@ -61,7 +61,7 @@ await t.test('what could not be judged is not called low, before or in the quest
       const { value, revision } = await lone.preview(message)
       const edits = [{ path: '/prod/b', before: 1, after: undefined }]
       const subject = { changeId: '1', title: 'y', author: 'alice', now: 0, dependsOn: [], edits }
-      const whole = { ...subject, configuration: viewOf({}), open: [], history: [] }
+      const whole = { ...subject, configuration: viewOf({ '/prod/b': 1 }), open: [], history: [] }
       const risk = assess(whole, analysesWith([]), 'test') as unknown as Json
       return { value: { ...value, risk }, revision }
     },

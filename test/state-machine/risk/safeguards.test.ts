@@ -18,7 +18,8 @@ await t.test('a signal counts if it is defined and the change can be rolled back
     atOnce(harness.machine.reads.proposedSubject(harness.proposeCommand({ ...fields, ...more })))
       ?.signals
   t.same(signalsOf(), [], 'the rule watches a signal that nobody has defined')
-  harness.carry({ by: 'alice', set: { '/sys/signals/errors': signalOf(['east']) } }, quorum)
+  const set = { '/sys/signals/errors': signalOf(['east']) }
+  harness.carry({ by: 'alice', kind: 'policy', set }, quorum)
   t.same(signalsOf(), ['errors'])
   t.same(signalsOf({ rollback: { plan: 'none' } }), [])
   t.end()
