@@ -374,6 +374,7 @@ const sections = [
       retryMsMax: ['longest retry delay', '-'],
       patienceMs: ['time after a change was blamed, with no action', '`incident.open`'],
       approvalPatienceMs: ['time that a change waits for approvals', '`approval.wanted`'],
+      checkPatienceMs: ['time that an approved change waits for a check', '`check.overdue`'],
       scannedMax: [
         'newest incidents, changes and open changes that are scanned for events',
         'older ones send nothing',

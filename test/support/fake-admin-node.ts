@@ -333,6 +333,7 @@ export class FakeNode implements NodePort {
         return { found: placed(), next: null }
       },
       keysOf: () => [],
+      blockedByChecks: () => ({ failed: 1, pending: 2 }),
       rollbacks: () => [],
       search: ({ order, states, limit, behind: [before = Infinity] = [] }) => {
         const found = placed()

@@ -65,7 +65,15 @@ export type Consistency = 'linearizable' | 'local'
 /** Queries on this node's applied state. */
 export interface ConfigReads extends Pick<
   MachineReads,
-  'paths' | 'touched' | 'change' | 'scanChanges' | 'search' | 'waiting' | 'rollbacks' | 'keysOf'
+  | 'paths'
+  | 'touched'
+  | 'change'
+  | 'scanChanges'
+  | 'search'
+  | 'waiting'
+  | 'rollbacks'
+  | 'keysOf'
+  | 'blockedByChecks'
 > {
   get(path: string, viewer?: Viewer): EntryView | undefined
   list(

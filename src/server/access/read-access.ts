@@ -199,6 +199,7 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     search: (query) => reads.search({ ...query, sees: permissions.sees }),
     waiting: (query) => reads.waiting({ ...query, sees: permissions.sees }),
     rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),
+    blockedByChecks: () => reads.blockedByChecks(),
     keysOf: (person) => reads.keysOf(person),
     live: () => reads.live().filter(({ changeId }) => isChangeVisible(changeId)),
     incidents: ({ limit, before }) =>

@@ -320,6 +320,11 @@ export const metricCatalogue = {
     'Emergency changes that need ratification. `overdue`: the deadline has passed, and they could not be rolled back.',
     ['state'],
   ),
+  blockedByChecks: gauge(
+    'countersign_changes_blocked_by_checks',
+    'Approved changes that a check blocks. `pending`: it has no current result. If that lasts, its service may be away.',
+    ['state'],
+  ),
   rollouts: gauge(
     'countersign_rollouts',
     'Staged rollouts in progress. `held`: the next stage is due, but something blocks it.',
@@ -362,6 +367,11 @@ export const metricCatalogue = {
   decided: counter('countersign_decisions_total', 'Decisions since the process started.', [
     'decision',
   ]),
+  checked: counter(
+    'countersign_check_results_total',
+    'Results of checks since the process started.',
+    ['outcome'],
+  ),
   activated: counter(
     'countersign_activations_total',
     'Changes activated since the process started.',

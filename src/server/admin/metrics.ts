@@ -6,6 +6,7 @@ import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { commit } from '../../base/version.js'
 import { afterEachTurn } from '../../base/turns.js'
 import type {
+  ConfigReads,
   NodePort,
   NodeStatus,
   ResponseFacts,
@@ -17,6 +18,7 @@ import type { Callers } from '../access/index.js'
 import { LongestTurn } from './longest-turn.js'
 import { latencyBuckets, metricCatalogue, type KeyOf, type MetricKey } from './metric-catalogue.js'
 import type { Watching } from './status-view.js'
+import { readForAll, readPaced } from '../reading/index.js'
 import { collectProcessMetrics } from './process-metrics.js'
 
 export interface Metrics {
@@ -33,7 +35,7 @@ const roles = ['follower', 'preCandidate', 'candidate', 'leader']
 
 /** The registry also includes prom-client's `process_*` and `nodejs_*` metrics. */
 export function createMetrics(
-  node: Pick<NodePort, 'status' | 'onApplied' | 'onLatency'>,
+  node: Pick<NodePort, 'status' | 'read' | 'onApplied' | 'onLatency'>,
   options: {
     readonly tickMs: number
     readonly webhooks?: (() => readonly WebhookFacts[]) | undefined
@@ -57,8 +59,15 @@ export function createMetrics(
   })
   return {
     contentType: registry.contentType,
-    text: () => {
+    text: async () => {
+      // A node that cannot read its state must still give its other metrics.
+      const blocked = await readPaced(node, readForAll, (reads: ConfigReads) =>
+        reads.blockedByChecks(),
+      ).catch(() => null)
       fill(rows, node.status(), options.tickMs)
+      for (const state of ['failed', 'pending'] as const) {
+        if (blocked !== null) rows.set('blockedByChecks', blocked.value[state], { state })
+      }
       fillSignals(rows, options.signals?.list() ?? [])
       fillResponse(rows, options.response?.facts())
       fillWebhooks(rows, options.webhooks?.() ?? [], node.status().raft.role === 'leader')
@@ -261,12 +270,14 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
     case 'stateChanged':
       rows.increment('enteredState', { state: event.to })
       break
+    case 'checked':
+      rows.increment('checked', { outcome: event.outcome })
+      break
     case 'staged':
       rows.increment('staged')
       break
     case 'revisionSuperseded':
     case 'riskReported':
-    case 'checked':
     case 'paused':
     case 'resumed':
     case 'detected':

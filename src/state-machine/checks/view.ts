@@ -1,7 +1,7 @@
 /** What readers, notices and metrics learn about the checks of a change. */
 import { effectiveRules, isOpen, requiredChecks } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
-import type { CheckView, Milestones } from '../reads/views.js'
+import type { BlockedByChecks, CheckView, Milestones } from '../reads/views.js'
 import { isUnderReview } from '../state/change-index.js'
 import { activationRowId, type ChangeRow } from '../state/records.js'
 import { isPending, latestResults, resultView, standing } from './standing.js'
@@ -50,4 +50,17 @@ export function checkMilestones(
       return Math.max(at, context.state.activations.get(activationRowId(outdatedIndex, 0))?.at ?? 0)
     })
   return { waitsForCheckSince: Math.max(approvedAt, ...outdated) }
+}
+
+/** Counts the approved changes that a check blocks. A change with a failed check counts only as `failed`. */
+export function blockedByChecks(context: ReadContext): BlockedByChecks {
+  const { changeIndex, changes } = context.state
+  const counts = { failed: 0, pending: 0 }
+  for (const changeId of changeIndex.approved) {
+    const change = changes.get(changeId)
+    const checks = change === undefined ? [] : standing(context, change)
+    if (checks.some(({ state }) => state === 'failed')) counts.failed++
+    else if (checks.some(isPending)) counts.pending++
+  }
+  return counts
 }

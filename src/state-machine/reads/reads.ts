@@ -20,6 +20,7 @@ import { compareCodeUnits, type Json } from '../../signing/index.js'
 import type { ClusterConstants, ReadContext } from '../apply-context.js'
 import { evidenceOf, type FoundEvidence } from '../audit/evidence.js'
 import { changeView, milestonesOf, pathsOfAll, waitingReviews } from './change-view.js'
+import { blockedByChecks } from '../checks/view.js'
 import type { Command } from '../commands.js'
 import { lostRevisions } from '../epoch/epoch-document.js'
 import { explainRefusal } from './explain.js'
@@ -45,6 +46,7 @@ import { touchesOf, type Touched, type TouchMark } from './touches.js'
 import { activationRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 import type {
+  BlockedByChecks,
   ChangeSummary,
   ChangeView,
   EntryView,
@@ -97,6 +99,7 @@ export interface MachineReads {
   /** Returns the paths of all revisions, because all are kept as signed. Empty for an unknown change. */
   pathsOf(changeId: Hex16): readonly Path[]
   milestones(changeId: Hex16): Milestones
+  blockedByChecks(): BlockedByChecks
   /** Newest first. */
   changes(filter: ChangeQuery): readonly ChangeSummary[]
   /** Returns a bounded part of what `changes` would scan. It ignores `limit`. */
@@ -169,6 +172,7 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     search: (query) => searchChanges(current(), query),
     waiting: (query) => waitingChanges(current(), query),
     rollbacks: (query) => latestRollbacks(current(), query),
+    blockedByChecks: () => blockedByChecks(current()),
     keysOf: (person) =>
       [...current().state.governance.keysOf(person)].sort(compareCodeUnits).flatMap((keyId) => {
         const standing = keyStanding(current(), keyId)

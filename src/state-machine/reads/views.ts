@@ -221,6 +221,12 @@ export interface CheckResultView {
   readonly whyNot?: Refusal
 }
 
+/** Numbers of approved changes. */
+export interface BlockedByChecks {
+  readonly failed: number
+  readonly pending: number
+}
+
 export interface SeatView {
   readonly policy: Id
   readonly rule: Id

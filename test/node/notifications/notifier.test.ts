@@ -9,6 +9,7 @@ import { webhookAt, type Webhook } from '../../../src/node/notifications/webhook
 import type { AppliedListener, ConfigReads } from '../../../src/node/ports/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { readRepositoryFile } from '../../support/repository.js'
+import { approved, check, checkedHarness } from '../../support/state-machine/checks.js'
 import { HealingHarness } from '../../support/state-machine/healing-harness.js'
 import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
@@ -335,6 +336,32 @@ await t.test('the author hears in time that a change will expire, and how it end
   t.match(await toldOf(harness, 1), [
     { body: { type: 'change.closed', text: /has expired/, data: { changeId: late } } },
   ])
+})
+
+await t.test('a check that fails or stays away is announced, without its text', async (t) => {
+  const harness = checkedHarness()
+  const [failed, waiting] = [
+    approved(harness, { '/prod/a': 1 }),
+    approved(harness, { '/prod/b': 1 }),
+  ]
+  check(harness, failed, 'fail', { text: 'a secret value' })
+  const hook = await receiver((_, response) => ok(response))
+  const told = new Told(harness, hook, ['check.failed', 'check.overdue'])
+  await told.until(() => told.facts?.taken === 2, 10 * second)
+  t.match(
+    hook.received.map(({ body }) => body),
+    [
+      { type: 'check.failed', data: { changeId: failed, checks: ['nginx'] } },
+      {
+        type: 'check.overdue',
+        timestamp: new Date(harness.machine.logTime + 5 * minute).toISOString(),
+        data: { changeId: waiting, checks: ['nginx'] },
+      },
+    ],
+  )
+  t.notMatch(JSON.stringify(hook.received), 'secret value')
+  await told.notifier.stop()
+  hook.close()
 })
 
 await t.test('the manual has an example of each event, with the fields that it has', (t) => {

@@ -97,6 +97,8 @@ await t.test('a leader: the figures of its status', async (t) => {
     ['countersign_changes{state="OPEN"}', 1],
     ['countersign_changes{state="ACTIVE"}', 0],
     ['countersign_unratified_emergencies{state="overdue"}', 1],
+    ['countersign_changes_blocked_by_checks{state="failed"}', 1],
+    ['countersign_changes_blocked_by_checks{state="pending"}', 2],
     ['countersign_rollouts{state="held"}', 1],
     ['countersign_rollouts{state="paused"}', 0],
     ['countersign_feature_level', 1],

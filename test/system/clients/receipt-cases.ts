@@ -15,6 +15,7 @@ import { mutations } from '../../audit/receipt/mutations.js'
 import { quorum, ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import '../../support/property-seed.js'
 import { approve, deviceBound, keyedHarness } from '../../support/state-machine/authenticators.js'
+import { approved, check, withChecks } from '../../support/state-machine/checks.js'
 import { activeEmergency, withEmergencies } from '../../support/state-machine/emergencies.js'
 import {
   day,
@@ -123,8 +124,18 @@ async function honestReceipts() {
     undone: await undone(),
     ...{ afterLeave: await afterLeave(), moved: await moved(), ...(await emergencies()) },
     movedAtOnce: await movedAtOnce(),
-    ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId() },
+    ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId(), checked: await checked() },
   }
+}
+
+/** A pass activates the change, and a result for another change is the last leaf of the log. */
+async function checked(): Promise<Receipt> {
+  const harness = begun(withChecks(), 12)
+  const [changeId, other] = [approved(harness), approved(harness, { '/prod/other': 1 })]
+  check(harness, changeId, 'pass', { reads: ['/prod/nginx'] })
+  check(harness, other, 'fail')
+  harness.certify()
+  return harness.receipt(changeId)
 }
 
 async function ofAgent(): Promise<Receipt> {
@@ -416,6 +427,7 @@ const fullRules: readonly Rule[] = [
     ...{ open: '1d', use: '1h', weakeningDelay: '1h', bake: { for: '5m', watch: ['errors'] } },
     rollback: { plan: 'inverse', by: byOperators(1), freeze: '1h' },
     origins: [{ from: 'staging', stood: '1h', need: byOperators(1) }],
+    checks: [{ name: 'nginx', by: ['runner', 'spare'] }],
   },
   {
     ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['operators'] } },
