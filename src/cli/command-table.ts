@@ -583,9 +583,20 @@ const deploying: CommandRows = {
 
 const machines: CommandRows = {
   agent: {
-    summary: 'keep the configuration files of a service up to date, and reload it',
-    examples: ['agent nginx.yaml', 'agent nginx.yaml --once --no-reload'],
+    summary: 'keep the files of a service up to date, or check open changes on them',
+    examples: [
+      'agent nginx.yaml',
+      'agent nginx.yaml --once --no-reload',
+      'agent nginx.yaml --check --as nginx-runner',
+    ],
     load: () => import('./daemons/agent.js'),
+  },
+  'report-check': {
+    summary: 'sign the result of a check that a rule requires, e.g. from a pipeline',
+    examples: [
+      'report-check b634 staging pass --as ci --code 7K2M-Q9XD --link https://ci.example/runs/41',
+    ],
+    load: () => import('./changes/report-check.js'),
   },
   mcp: {
     summary: 'run an MCP server on stdio, so that an AI agent can read and propose',

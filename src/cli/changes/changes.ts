@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { shortId } from '../../base/short-id.js'
-import { changeStates } from '../../client/review/index.js'
+import { changeStates, checkSummaryText } from '../../client/review/index.js'
 import { ratificationText, stateText } from '../present/state.js'
 import type { OpenSession } from '../command-module.js'
 import { cut, table } from '../columns.js'
@@ -11,7 +11,7 @@ import { countOption, gather } from '../shared-options.js'
 import { plainJson } from '../present/plain-json.js'
 import { rolloutText } from '../present/rollout.js'
 import { distanceText } from '../../base/time-text.js'
-import { openStates, type ChangeState } from '../../approval/index.js'
+import { isOpen, openStates, type ChangeState } from '../../approval/index.js'
 
 /** SUPERSEDED applies only to revisions. A change never ends in that state. */
 const listedStates = changeStates.filter((state) => state !== 'SUPERSEDED')
@@ -58,6 +58,11 @@ export function define(command: Command, open: OpenSession): void {
               ? cut(escapeLine(change.title), Math.max(20, output.columns - 56))
               : escapeLine(change.title),
           ]),
+        ),
+        ...value.flatMap(({ changeId, state, checks }) =>
+          checks === undefined || !isOpen(state)
+            ? []
+            : `${shortId(changeId)} checks: ${checkSummaryText(checks)}`,
         ),
         ...value.flatMap(({ changeId, review }) =>
           review === undefined || review.state === 'ratified'

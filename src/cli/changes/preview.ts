@@ -15,7 +15,7 @@ import { escapeLine } from '../terminal-text.js'
 import { plainJson } from '../present/plain-json.js'
 import { reviewLines } from '../present/review.js'
 import { previewLines } from '../present/risk.js'
-import { rollbackLines } from '../present/rollout.js'
+import { rollbackLines, ungrantedPlanLines } from '../present/rollout.js'
 import { maskSecrets, pathsWithSecrets } from '../../client/import/index.js'
 import { shortCode } from '../../signing/index.js'
 
@@ -73,7 +73,7 @@ export function define(command: Command, open: OpenSession): void {
           }
           for (const { policy, rule } of preview.rules) {
             lines.push(
-              `  rule ${escapeLine(policy)}/${escapeLine(rule.id)}: ${needText(rule, tierIn(preview.risk))}`,
+              `  rule ${escapeLine(policy)}/${escapeLine(rule.id)}: ${needText(rule, tierIn(preview.risk), reviewed.body.kind)}`,
             )
           }
           for (const event of preview.events) {
@@ -85,6 +85,7 @@ export function define(command: Command, open: OpenSession): void {
             nowMs: session.environment.wallMs(),
             isStaged: asked.stages !== undefined,
           })
+          rollback.unshift(...ungrantedPlanLines(reviewed.body, preview.wayBack, style))
           if (rollback.length > 0) lines.push('', ...rollback)
           if (preview.risk !== null) lines.push('', ...previewLines(preview.risk, style))
           return lines

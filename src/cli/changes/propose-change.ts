@@ -28,6 +28,7 @@ import {
 import { contentLine, type Content } from '../present/content.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import { gistIn, previewLines } from '../present/risk.js'
+import { ungrantedPlanLines } from '../present/rollout.js'
 import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
@@ -98,7 +99,11 @@ async function confirmUnchanged(
       session,
       reviewed,
       proposalQuestion([{ title, ...gistIn(preview?.risk) }], revision),
-      [...riskLines(preview, output.remarkStyle), ...(news.length === 0 ? [] : ['', ...news])],
+      [
+        ...ungrantedPlanLines(reviewed.body, preview?.wayBack, output.remarkStyle),
+        ...riskLines(preview, output.remarkStyle),
+        ...(news.length === 0 ? [] : ['', ...news]),
+      ],
     )
     if (!asks) return shown
     const now = await compose()

@@ -16,15 +16,19 @@ export const codeOption = [
 ] as const
 
 /** Checks that every change matches one of `codes`. A code is a short code or a full digest. */
-export function checkCodes(found: readonly OpenChange[], codes: readonly string[]): void {
+export function checkCodes(
+  found: readonly OpenChange[],
+  codes: readonly string[],
+  next?: string,
+): void {
   if (codes.length === 0) return
   for (const each of found) {
     if (!codes.some((code) => isCodeOf(code, each.opened.contentDigest)))
-      throw mismatch(each, codes)
+      throw mismatch(each, codes, next)
   }
 }
 
-function mismatch(found: OpenChange, codes: readonly string[]): CountersignError {
+function mismatch(found: OpenChange, codes: readonly string[], next?: string): CountersignError {
   const { change, opened } = found
   const id = shortId(change.changeId)
   const actual = shortCode(opened.contentDigest)
@@ -38,7 +42,9 @@ function mismatch(found: OpenChange, codes: readonly string[]): CountersignError
     {
       details: {
         changeId: change.changeId,
-        next: `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
+        next:
+          next ??
+          `Nothing was signed. Read it again: countersign show ${id}. Then sign with --code ${actual}`,
       },
     },
   )

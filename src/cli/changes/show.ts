@@ -2,6 +2,7 @@ import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { readChange } from '../../client/changes/index.js'
+import { shownChecks } from '../../client/review/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { sinceDecision, wholeChangeLines } from '../present/change-sheet.js'
@@ -28,6 +29,7 @@ export function define(command: Command, open: OpenSession): void {
           diff: plainJson(found.reviewed.diff),
           moved: found.moved,
           ...(found.objections.length > 0 && { objections: found.objections }),
+          checks: shownChecks(found.change),
           risk: riskJson(found.change),
           ...definedFields({ rationale: found.reviewed.rationale }),
           ...(since !== undefined && { sinceDecision: plainJson(since) }),

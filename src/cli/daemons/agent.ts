@@ -1,4 +1,4 @@
-import type { Command } from 'commander'
+import { Option, type Command } from 'commander'
 import type { WatchEvent } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { OpenSession } from '../command-module.js'
@@ -18,23 +18,33 @@ import {
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
+import { runChecks } from './agent-check.js'
+import { failureText } from './failure-line.js'
 
 interface Options extends ReaderOptions {
   readonly once?: true
   readonly reload: boolean
+  readonly check?: true
+  readonly recheck?: string
 }
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
     .argument('<file>', 'the plan: templates, target files and reload command (YAML)')
-    .option('--once', 'update the files once and exit')
+    .option('--once', 'update the files, or check the changes that wait, and exit')
     .option('--no-reload', 'write the files, but do not reload the service')
+    .addOption(checkOption('--check', "write nothing: run the plan's check on open changes"))
+    .addOption(checkOption('--recheck <change>', "run the plan's check on this change again"))
     .addHelpText('after', remarks)
     .action(async (file: string, options: Options) => {
       const { once, reload } = options
       const session = open()
       const { output, environment } = session
       const { reload: planned, ...writing } = await readPlan(session.resolve(file))
+      if (options.check === true || options.recheck !== undefined) {
+        await runChecks(session, writing, options)
+        return
+      }
       const plan = reload && planned !== undefined ? { ...writing, reload: planned } : writing
       const { clusterId } = await session.cluster()
       const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
@@ -87,10 +97,18 @@ export function define(command: Command, open: OpenSession): void {
     })
 }
 
+/** A check tries the latest values, and not those of one unit. */
+function checkOption(flags: string, meaning: string): Option {
+  return new Option(flags, meaning).conflicts(['unit', 'label'])
+}
+
 const remarks = `
 It writes only verified values. If a reload fails, it restores the previous
 files. With --json each event is one line; result.event is placed, kept or
-resuming. Plan and templates: docs/reading-configuration.md#file-agent`
+resuming. Plan and templates: docs/reading-configuration.md#file-agent
+
+With --check it signs pass or fail for each open change whose rule requires the
+check; result.event is checked, unchecked, idle or resuming. See docs/checks.md`
 
 /** After a failed install the previous files stay, and the install is retried with backoff. */
 class Installer {
@@ -162,12 +180,6 @@ async function install(
   } finally {
     done()
   }
-}
-
-/** Includes the next step, because people read this later in a log. */
-function failureText({ code, message, details }: CountersignError): string {
-  const next = typeof details['next'] === 'string' ? ` ${details['next']}` : ''
-  return escapeLine(`${message.replace(/\.?$/, '.')}${next} (${code})`)
 }
 
 /** Restores the files of an interrupted update. If that fails, it is retried before the next write. */

@@ -47,8 +47,12 @@ export function ownerOf(session: Session, argument: string | undefined): string 
 }
 
 export function usesOf(text: string): KeyUse[] {
-  const known: readonly KeyUse[] = ['propose', 'approve', 'detect', 'analyse']
-  return [...new Set(listIn(text))].map((word) => {
+  const known: readonly KeyUse[] = ['propose', 'approve', 'detect', 'analyse', 'check']
+  const words = [...new Set(listIn(text))]
+  if (words.includes('check') && words.length > 1) {
+    throw usage('A key that signs checks can have no other use.', 'Write --uses check.')
+  }
+  return words.map((word) => {
     const use = known.find((each) => each === word)
     if (use === undefined)
       throw usage(`"${word}" is not a key use. Choose from: ${known.join(', ')}.`)
@@ -205,7 +209,7 @@ export const accountOption = [
 
 export const usesOption = [
   '--uses <list>',
-  'what the key may sign: propose, approve, detect, analyse',
+  'what the key may sign: propose, approve, detect, analyse, or only check',
   defaultUses,
 ] as const
 

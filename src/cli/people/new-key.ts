@@ -84,6 +84,13 @@ export async function readKeyRequest(
     throw badInput(`${file} is the key request of ${request.person}, not of ${id}.`)
   }
   refuseOtherCluster(request, clusterId, file)
+  if (request.uses.includes('check')) {
+    if (kind === 'service') return request
+    throw usage(
+      `${file} is for a key that signs checks, which only a service can hold.`,
+      'Use `person add` with --kind service.',
+    )
+  }
   if (kind === 'human') return request
   // A service with `--uses propose` is a federation service.
   if (kind === 'service' && request.uses.join() === 'propose') return request

@@ -14,11 +14,12 @@ import type { ActionView, ChangeView, DecisionView } from '../../state-machine/i
 import type { OpenChange } from '../../client/changes/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
+import { checkSection } from './checks.js'
 import { explanationLines, ratificationLines, stateText } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
 import { diffLines, namesOf, revisionDifferenceLines } from './diff.js'
 import { riskLines } from './risk.js'
-import { rolloutLines, rollbackLines } from './rollout.js'
+import { rolloutLines, rollbackLines, ungrantedPlanLines } from './rollout.js'
 
 interface Options {
   readonly word: DecisionWord
@@ -36,6 +37,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
     reviewLines(reviewed, style, change.state),
     options.word === 'approve' || options.word === 'ratify' ? [`Rules: ${rulesText(change)}`] : [],
     riskLines(change, style),
+    checkSection(change, { style, nowMs }),
     objectionLines(found, style),
     decisions.length === 0 ? [] : ['Decisions so far', ...decisions],
     sinceDecisionLines(sinceDecision(found, person), style),
@@ -46,6 +48,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
         ],
     ratificationLines(change, { style, nowMs }),
     rolloutLines(change, { style, nowMs }),
+    ungrantedPlanLines(reviewed.body, change.wayBack, style),
     // After a rejection, "To undo this" would seem to mean the rejection.
     options.word === 'reject' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged }),
     rollbackWriteLines(found, style),
@@ -101,16 +104,24 @@ export function wholeChangeLines(
   }
   const decisions = decisionLines(change, style)
   const risk = riskLines(change, style)
+  // The checks of an open change are listed with what blocks it.
+  const checks = open ? [] : checkSection(change, { style, nowMs })
   const objections = objectionLines(found, style)
   const ratification = ratificationLines(change, { style, nowMs })
   const rollout = rolloutLines(change, { style, nowMs })
   const isStaged = change.rollout !== undefined
   const rollback =
-    change.state === 'ROLLED_BACK' ? [] : rollbackLines(change.wayBack, { style, nowMs, isStaged })
+    change.state === 'ROLLED_BACK'
+      ? []
+      : [
+          ...ungrantedPlanLines(reviewed.body, change.wayBack, style),
+          ...rollbackLines(change.wayBack, { style, nowMs, isStaged }),
+        ]
   return [
     ...reviewLines(reviewed, style, change.state),
     ...lines,
     ...(risk.length === 0 ? [] : ['', ...risk]),
+    ...(checks.length === 0 ? [] : ['', ...checks]),
     ...(objections.length === 0 ? [] : ['', ...objections]),
     ...(ratification.length === 0 ? [] : ['', ...ratification]),
     ...(rollout.length === 0 ? [] : ['', ...rollout]),

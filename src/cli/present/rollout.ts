@@ -1,5 +1,11 @@
+import type { ProposeBody } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { plainWords, stageText, whyNoRollback } from '../../client/review/index.js'
+import {
+  plainWords,
+  stageText,
+  ungrantedPlanText,
+  whyNoRollback,
+} from '../../client/review/index.js'
 import type {
   ChangeView,
   EntryRollout,
@@ -106,6 +112,15 @@ function pauseText(
 
 function names(people: readonly string[]): string {
   return people.map(escapeLine).join(', ')
+}
+
+export function ungrantedPlanLines(
+  body: ProposeBody,
+  wayBack: RollbackView | undefined,
+  style: Style,
+): string[] {
+  const text = ungrantedPlanText(body, wayBack)
+  return text === undefined ? [] : [`${style.yellow('warning')}: ${text}`]
 }
 
 export function rollbackLines(

@@ -19,6 +19,9 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
       ({ from, stood, need: instead }) =>
         ['', `${allOf(instead)} instead, after ${stood} in the cluster ${from}`] as const,
     ),
+    ...(rule.checks ?? []).map(
+      ({ name, by }) => ['check', `${name} must pass, signed by ${by.join(' or ')}`] as const,
+    ),
     ['veto', veto && anyOf(veto)],
     ...windows.map(
       ({ days, from, to }) => ['window', `${days.join(', ')}, ${from} to ${to} UTC`] as const,

@@ -2,15 +2,19 @@ import { asksForDeviceBound, isOpen, type ChangeState } from '../../approval/ind
 import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
+  checkAdvice,
   groupApprovals,
+  isCheckObstacle,
   lacksApprovals,
   plainWords,
   rejectersOf,
+  shownChecks,
 } from '../../client/review/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ChangeView, Explanation, ReviewSummary } from '../../state-machine/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
+import { checkLines } from './checks.js'
 
 export function stateText(state: ChangeState, style: Style): string {
   switch (state) {
@@ -52,16 +56,33 @@ export function explanationLines(
     : []
   return [
     ...(blocked.some(lacksApprovals) ? [] : ['It has all its approvals:', ...approvals]),
-    ...blocked.flatMap((obstacle) => [
-      `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`,
-      ...(lacksApprovals(obstacle)
-        ? [...approvals, ...keys, approverLine(change, obstacle)]
-        : obstacleLines(change, obstacle, options)),
-    ]),
+    ...blocked
+      .filter((obstacle) => !isCheckObstacle(obstacle))
+      .flatMap((obstacle) => [
+        `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`,
+        ...(lacksApprovals(obstacle)
+          ? [...approvals, ...keys, ...unreadLines(obstacle), approverLine(change, obstacle)]
+          : obstacleLines(change, obstacle, options)),
+      ]),
+    ...checkStandingLines(change, options),
     ...nextEventLines(change, options),
     ...(state === 'APPROVED' && blocked.length === 0
       ? [`next: countersign activate ${shortId(changeId)}`]
       : []),
+  ]
+}
+
+function checkStandingLines(change: ChangeView, options: Options): string[] {
+  const { style } = options
+  const checks = shownChecks(change)
+  if (checks.length === 0) return []
+  const heads = change.explanation.blocked
+    .filter(isCheckObstacle)
+    .map((obstacle) => `${style.yellow('blocked')}: ${reasonText(obstacle, style)}`)
+  return [
+    ...(heads.length === 0 ? ['Checks'] : heads),
+    ...checkLines(checks, options),
+    ...checkAdvice(change.changeId, checks).map((line) => `  ${line}`),
   ]
 }
 
@@ -95,6 +116,12 @@ function approverLine({ changeId, explanation }: ChangeView, { details }: Refusa
   return others.length > 0
     ? `  Ask one of ${others.map(escapeLine).join(', ')} to run: ${command}`
     : '  See whose key is not ready: countersign people'
+}
+
+function unreadLines({ details }: Refusal): string[] {
+  const people = textsIn(details?.['cannotRead']).map(escapeLine).join(', ')
+  if (people === '') return []
+  return [`  Cannot read it, and so cannot approve: ${people}. See: countersign list /sys/readers/`]
 }
 
 function textsIn(list: unknown): string[] {

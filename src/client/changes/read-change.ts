@@ -2,6 +2,7 @@
 import type { ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
 import {
   diffWayBack,
   earlierObjections,
@@ -58,6 +59,12 @@ export async function readChange(
     ...read,
     ...definedFields({ asker: options.asker }),
   })
+  if (options.revision !== undefined && options.revision > change.revision) {
+    throw usage(
+      `Change ${shortId(changeId)} has no revision ${options.revision}.`,
+      `Its latest revision is ${change.revision}.`,
+    )
+  }
   const found = openChange(change, {
     changeId,
     clusterId,

@@ -1,5 +1,12 @@
 /** Required approvals, grouped by rule and by its lines (such as "2 of sre"), and which are missing. */
-import { linesAt, type Line, type Quorum, type Rule, type Tier } from '../../approval/index.js'
+import {
+  linesAt,
+  type ChangeKind,
+  type Line,
+  type Quorum,
+  type Rule,
+  type Tier,
+} from '../../approval/index.js'
 import type { SeatView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
@@ -32,15 +39,18 @@ export function groupApprovals(requiredApprovals: readonly SeatView[]): Approval
 export function missingApprovals(message: string): string {
   const parts = /^Missing: (.+)\.$/.exec(message)?.[1]?.split('; ')
   if (parts === undefined) return message
-  const groups: { readonly count: number; readonly group: string }[] = []
+  // One approval counts for every rule that requires its group.
+  const byGroup = new Map<string, number>()
   let least = 0
   for (const part of parts) {
     const [, count, group] = /^(\d+) of (\S+) \(\S+\)$/.exec(part) ?? []
     const minimum = /^(\d+) more for the floor of \d+$/.exec(part)?.[1]
-    if (count !== undefined && group !== undefined) groups.push({ count: Number(count), group })
-    else if (minimum !== undefined) least = Number(minimum)
+    if (count !== undefined && group !== undefined) {
+      byGroup.set(group, Math.max(Number(count), byGroup.get(group) ?? 0))
+    } else if (minimum !== undefined) least = Number(minimum)
     else return message
   }
+  const groups = [...byGroup].map(([group, count]) => ({ count, group }))
   const named = groups.reduce((sum, { count }) => sum + count, 0)
   const total = Math.max(named, least)
   const needs = `Needs ${total} more approval${total === 1 ? '' : 's'}`
@@ -53,10 +63,10 @@ export function missingApprovals(message: string): string {
 }
 
 /**
- * Describes the approvals that a rule needs, which may depend on the risk tier: `3 of operators (2 at low risk)`, or
+ * Describes the checks and approvals that a rule needs, which may depend on the risk tier: `3 of operators (2 at low risk)`, or
  * without a tier `2 of operators (3 at high risk)`.
  */
-export function needText(rule: Rule, tier: Tier | undefined): string {
+export function needText(rule: Rule, tier: Tier | undefined, kind: ChangeKind = 'config'): string {
   const shown = linesAt(rule, tier ?? 'low')
   const [otherTier, other] =
     tier === undefined || tier === 'low'
@@ -69,7 +79,10 @@ export function needText(rule: Rule, tier: Tier | undefined): string {
     return `${count} of ${escapeLine(group)}${beside}`
   })
   if (rule.keys !== undefined) parts.push('only with device-bound keys')
-  return parts.length === 0 ? 'no approvals' : parts.join(', ')
+  const checks = (kind === 'config' ? (rule.checks ?? []) : []).map(
+    ({ name, by }) => `the check ${escapeLine(name)} by ${by.map(escapeLine).join(' or ')}`,
+  )
+  return [parts.length === 0 ? 'no approvals' : parts.join(', '), ...checks].join(', and ')
 }
 
 function countOf(lines: readonly Line[], group: string): number {

@@ -26,7 +26,7 @@ export { basisFacts, severityText, signedRating, unjudgedTexts, verdictText } fr
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
-export { stageText, whyNoRollback } from './rollout-texts.js'
+export { stageText, ungrantedPlanText, whyNoRollback } from './rollout-texts.js'
 export {
   lacksApprovals,
   rejectersOf,
@@ -37,6 +37,17 @@ export {
 export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
 export { placeFindings, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText } from './obstacle-text.js'
+export {
+  checkAdvice,
+  checkSummaryText,
+  isCheckObstacle,
+  refuseUnrequired,
+  servicesText,
+  shownChecks,
+  skippedText,
+  type ShownCheck,
+  type ShownResult,
+} from './checks.js'
 export { plainReason } from './plain-reason.js'
 export { plainWords } from './plain-words.js'
 export { groupApprovals, missingApprovals, needText, lackingText } from './approvals.js'

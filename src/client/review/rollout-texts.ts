@@ -1,4 +1,5 @@
-import type { Stage } from '../../approval/index.js'
+import type { ProposeBody, Stage } from '../../approval/index.js'
+import type { RollbackView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
 export function stageText(stage: Stage): string {
@@ -27,4 +28,15 @@ const usual: ReadonlySet<string> = new Set(['rules', 'bake', 'node'])
 /** Returns a sentence to append, with a leading space, for the `why` of a rollback in the state `none`. */
 export function whyNoRollback(why: string): string {
   return usual.has(why) ? '' : ` ${reasons[why] ?? `(${escapeLine(why)})`}`
+}
+
+/** Warns of a rollback plan that the author asked for and will not get. The change is accepted all the same. */
+export function ungrantedPlanText(
+  { rollback }: Pick<ProposeBody, 'rollback'>,
+  wayBack: RollbackView | undefined,
+): string | undefined {
+  if (rollback === undefined || rollback.plan === 'none' || wayBack?.state !== 'none')
+    return undefined
+  const why = usual.has(wayBack.why) ? ' Its rules grant no rollback.' : whyNoRollback(wayBack.why)
+  return `The rollback plan of this change (${rollback.plan}) has no effect.${wayBack.why === 'level' ? '' : why}`
 }

@@ -31,10 +31,14 @@ export function signatoryText(
 }
 
 /** Describes the rules of a change. An approval names them by digest, and counts only while they are in force. */
-export function rulesText({ rules, tier }: Pick<ChangeView, 'rules' | 'tier'>): string {
+export function rulesText({
+  rules,
+  tier,
+  kind,
+}: Pick<ChangeView, 'rules' | 'tier' | 'kind'>): string {
   const each = rules.map(
     ({ policy, rule }) =>
-      `${escapeLine(`${policy}/${rule.id}`)}: ${needText(rule, tier === 'none' ? undefined : tier)}`,
+      `${escapeLine(`${policy}/${rule.id}`)}: ${needText(rule, tier === 'none' ? undefined : tier, kind)}`,
   )
   return `${each.join('; ')} (version ${shortId(rulesDigest(rules))})`
 }

@@ -2,6 +2,7 @@
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
+import { validateCheckReport } from '../../approval/index.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
 import { Fields, readBytes, readDocument, readTextFile } from '../../formats/index.js'
@@ -13,6 +14,7 @@ export interface Plan {
   readonly files: readonly PlannedFile[]
   /** Absent if the service watches its files itself. */
   readonly reload?: Reload
+  readonly check?: Check
   /** The content of the service's identity file. If absent, sealed values stay sealed. */
   readonly identities?: string
   readonly memory: string
@@ -33,6 +35,23 @@ export interface Reload {
   readonly folder: string
   readonly timeoutMs: number
 }
+
+/** The command with which `agent --check` tries the files of a change that is not active yet. */
+export interface Check {
+  /** The name by which rules require it. */
+  readonly name: string
+  readonly program: string
+  readonly parameters: readonly string[]
+  readonly timeoutMs: number
+  /** The name of each of the plan's files in the temporary folder. */
+  readonly names: readonly string[]
+  /** Files and folders that are copied there first. */
+  readonly copies: readonly string[]
+  readonly parallel: number
+  readonly link?: string
+}
+
+export type CheckPlan = Plan & { readonly check: Check }
 
 export async function readPlan(file: string): Promise<Plan> {
   const folder = path.dirname(file)
@@ -66,8 +85,10 @@ export async function readPlan(file: string): Promise<Plan> {
     taken.set(template, 'a template')
     return { name, template, to, mode, place: each.place('to') }
   })
+  const checkGiven = fields.any('check')
   fields.end()
   if (planned.length === 0) throw badInput('files must name at least one template.')
+  const targets = planned.map(({ to }) => to)
   for (const { to, place } of planned) {
     const owner = taken.get(to)
     if (owner !== undefined) throw badInput(`${place}: ${to} is ${owner}.`, 'Choose another file.')
@@ -87,7 +108,62 @@ export async function readPlan(file: string): Promise<Plan> {
     prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
     ...(identityFile !== undefined && { identities: await readTextFile(identityFile) }),
     ...(program !== undefined && { reload: { program, parameters, folder, timeoutMs } }),
+    ...(checkGiven !== undefined && {
+      check: checkOf(new Fields(checkGiven, 'check'), folder, targets),
+    }),
   }
+}
+
+const parallelMax = 64
+
+function checkOf(fields: Fields, folder: string, targets: readonly string[]): Check {
+  const name = fields.text('name')
+  const [program, ...parameters] =
+    typeof fields.any('run') === 'string' ? [] : fields.texts('run').map(fromHome)
+  const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
+  const copies = fields.texts('copy').map((each) => resolvePath(folder, 'check.copy', each))
+  const parallel = fields.wholeOrNone('parallel') ?? 4
+  const link = fields.textOrNone('link')
+  fields.end()
+  if (program === undefined || program === '') {
+    throw badInput(
+      'check.run must be a list, because it does not run in a shell.',
+      'Write run: [nginx, -t, -p, ., -c, nginx.conf].',
+    )
+  }
+  if (parallel < 1 || parallel > parallelMax) {
+    throw badInput(`check.parallel must be between 1 and ${parallelMax}.`)
+  }
+  if (link !== undefined && validateCheckReport({ link: linkFor(link, '0'.repeat(32)) }) !== null) {
+    throw badInput(
+      'check.link must be an http or https URL, percent-encoded and without a user name.',
+    )
+  }
+  return {
+    name,
+    // The command runs in the temporary folder, where a relative path would name a file with proposed content.
+    program: path.basename(program) === program ? program : path.resolve(folder, program),
+    parameters,
+    timeoutMs,
+    names: namesBelowCommonFolder(targets),
+    copies,
+    parallel,
+    ...(link !== undefined && { link }),
+  }
+}
+
+export function linkFor(link: string, changeId: string): string {
+  return link.replaceAll('{change}', changeId)
+}
+
+/** The files keep their places relative to each other, so that one can include another. */
+function namesBelowCommonFolder(files: readonly string[]): readonly string[] {
+  const split = files.map((file) => file.replace(':\\', '\\').split(path.sep))
+  const [first = []] = split
+  const depth = first.findIndex((name, at) =>
+    split.some((names) => names[at] !== name || at === names.length - 1),
+  )
+  return split.map((names) => path.join(...names.slice(depth)))
 }
 
 /** Returns the path of the memory file. It is beside the plan unless the plan names a file or a folder. */

@@ -193,7 +193,8 @@ export function proposingTools(
       verdict: 'would be accepted',
       diff: diffOf((await verifiedSheet(access, reviewed)).diff),
       needs: rules.map(
-        ({ policy, rule }) => `${policy}/${rule.id}: ${needText(rule, tierIn(risk))}`,
+        ({ policy, rule }) =>
+          `${policy}/${rule.id}: ${needText(rule, tierIn(risk), message.body.kind)}`,
       ),
       ...(explanation && seatsOf(explanation)),
       risk: previewedRisk(risk),

@@ -8,10 +8,13 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { openReport } from '../../client/index.js'
 import {
+  checkAdvice,
+  checkSummaryText,
   groupApprovals,
   isShownAsDiff,
   plainWords,
   basisFacts,
+  shownChecks,
   shownReport,
   unjudgedTexts,
   verdictText,
@@ -52,9 +55,18 @@ export function plainContent(content: WrittenPath['content']): Json {
 }
 
 export function summaryOf(change: ChangeSummary): JsonObject {
-  const { changeId, state, title, author, approvals, paths, openedAt } = change
+  const { changeId, state, title, author, approvals, paths, openedAt, checks } = change
   const opened = timeText(openedAt)
-  return { change: changeId, state, title, author, approvals, paths, opened }
+  return {
+    change: changeId,
+    state,
+    title,
+    author,
+    approvals,
+    paths,
+    opened,
+    ...(checks !== undefined && { checks: checkSummaryText(checks) }),
+  }
 }
 
 /** Leaves out an unverified old value, because a model would take it as a fact. */
@@ -125,11 +137,20 @@ export function changeOf(found: OpenChange, wording: Wording): JsonObject {
       atRevision: change.activation.index,
     }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
+    ...(change.checks !== undefined && { checks: checksOf(change) }),
     decisions: decisions.map(decisionOf),
     risk: riskOf(shownReport(change)),
     wayBack: wording.rollback(change),
     next: nextStepOf(change),
   }
+}
+
+function checksOf(change: ChangeView): readonly Json[] {
+  return shownChecks(change).map(({ waitingSince, results, ...check }) => ({
+    ...check,
+    ...(waitingSince !== undefined && { waitingSince: timeText(waitingSince) }),
+    results: results.map(({ at, ...result }) => ({ ...result, at: timeText(at) })),
+  }))
 }
 
 function decisionOf(decision: DecisionView): JsonObject {
@@ -178,6 +199,10 @@ export function previewedRisk(json: Json): Json {
 function nextStepOf(change: ChangeView): string {
   const id = shortId(change.changeId)
   const { seats, floor } = change.explanation
+  const checks = shownChecks(change)
+  if (isOpen(change) && checks.some(({ state }) => state === 'failed')) {
+    return 'A check has failed. Read its text in checks, then correct the change in a new revision.'
+  }
   switch (change.state) {
     case 'OPEN': {
       const people = [...new Set(seats.flatMap(({ candidates }) => candidates))]
@@ -192,7 +217,10 @@ function nextStepOf(change: ChangeView): string {
     case 'APPROVED':
       return change.explanation.blocked.length === 0
         ? `It waits for: countersign activate ${id}`
-        : 'It is approved and takes effect automatically once blockedBy is empty.'
+        : [
+            'It is approved and takes effect automatically once blockedBy is empty.',
+            ...checkAdvice(id, checks),
+          ].join(' ')
     case 'ACTIVE':
       return 'It is active. There is nothing left to do.'
     case 'ROLLED_BACK':

@@ -6,6 +6,7 @@ import type {
   ChangeSearch,
   ChangeSummary,
   ChangeView,
+  CheckSummary,
   FoundChanges,
   RolloutSummary,
 } from '../../state-machine/index.js'
@@ -63,6 +64,8 @@ export interface ChangeRow {
     readonly by: readonly string[]
     readonly missing: ChangeRow['missing']
   } | null
+  /** The checks that an open change requires. */
+  readonly checks: readonly CheckSummary[]
   /** A summary of the risk report. Null while there is no report. */
   readonly risk: RiskRow | null
   /** Why an open change is blocked, or why a closed one ended. Null if there is no such reason. */
@@ -168,6 +171,7 @@ function changeRow(summary: ChangeSummary, change: ChangeView | undefined): Chan
     missing: isStillOpen && change !== undefined ? missingApprovals(change.explanation) : [],
     ratification:
       review === undefined ? null : { by: review.floor.by, missing: missingApprovals(review) },
+    checks: isStillOpen ? (summary.checks ?? []).map(({ name, state }) => ({ name, state })) : [],
     risk: change === undefined ? null : riskRow(change),
     reason: reason === undefined ? null : { code: reason.code, message: reason.message },
   }

@@ -4,15 +4,18 @@ import {
   checkAuthor,
   decodeBody,
   features,
+  globMatches,
   hasFeature,
   isActiveHuman,
   isKeyAdmitted,
   isMember,
   isOpen,
+  isSystemPath,
   later,
   linesAt,
   matchRules,
   membersOf,
+  parsedGlobs,
   requiredApprovalsOf,
   type Id,
   type Ms,
@@ -43,13 +46,14 @@ export function explain(context: ReadContext, change: ChangeRow): Explanation {
 
 function explainOpen(context: ReadContext, change: ChangeRow): Explanation {
   const approvals = evaluateApprovals(context, change)
-  const candidates = candidatesOf(context, change, approvals)
+  const { candidates, cannotRead } = approversLeft(context, change, approvals)
+  const left = { candidates, ...(cannotRead.length > 0 && { cannotRead }) }
   const next = nextOf(context, change)
   const hasNoVeto = personWithoutVeto(context, change)
   return {
     blocked: allObstacles(context, change).map((obstacle) =>
       obstacle.code === 'NOT_APPROVED' && !approvals.reached
-        ? { ...obstacle, details: { ...obstacle.details, candidates } }
+        ? { ...obstacle, details: { ...obstacle.details, ...left } }
         : withBlockers(context, change, obstacle),
     ),
     seats: seatViews(context, context.reader.binding(change), approvals, candidates),
@@ -108,12 +112,20 @@ function explainClosed(context: ReadContext, change: ChangeRow): Explanation {
   }
 }
 
-/** Returns the people who could approve now and have not. Their keys are old enough and acknowledged. */
+/** Returns the people who could approve now and have not. Their keys are ready, and they may read the change. */
 export function candidatesOf(
   context: ReadContext,
   change: ChangeRow,
   quorum: Quorum,
 ): readonly Id[] {
+  return approversLeft(context, change, quorum).candidates
+}
+
+function approversLeft(
+  context: ReadContext,
+  change: ChangeRow,
+  quorum: Quorum,
+): { readonly candidates: readonly Id[]; readonly cannotRead: readonly Id[] } {
   const { governance, keys } = context.state
   const binding = context.reader.binding(change)
   const hasReadyKey = (person: Id): boolean =>
@@ -122,9 +134,22 @@ export function candidatesOf(
       if (key?.uses.includes('approve') !== true) return false
       return isKeyAdmitted(key, binding.rules) && keys.get(keyId)?.acknowledgedAt !== undefined
     })
-  return eligible(context, change, binding).filter(
+  const ready = eligible(context, change, binding).filter(
     (person) => !quorum.floor.by.includes(person) && hasReadyKey(person),
   )
+  const restrictions = [...governance.readers.values()].filter(({ paths }) =>
+    parsedGlobs(paths).some((glob) =>
+      context.reader
+        .body(change)
+        .ops.some(({ path }) => !isSystemPath(path) && globMatches(glob, path)),
+    ),
+  )
+  const mayRead = (person: Id): boolean =>
+    restrictions.every(
+      ({ people, groups }) =>
+        people.includes(person) || groups.some((group) => isMember(governance, group, person)),
+    )
+  return { candidates: ready.filter(mayRead), cannotRead: ready.filter((one) => !mayRead(one)) }
 }
 
 export function seatViews(

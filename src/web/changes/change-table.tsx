@@ -1,5 +1,5 @@
 /** A table of changes with their signers and times. Rows update in place, so nothing jumps under the pointer. */
-import { escapeLine } from '../../client/review/index.js'
+import { checkSummaryText, escapeLine } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { Id, StateBadge } from '../parts/badge.js'
 import { Table, type Column } from '../parts/table.js'
@@ -58,7 +58,8 @@ const tagOfRating: Readonly<Record<string, string>> = {
 }
 
 function Named({ change }: { readonly change: ChangeRow }) {
-  const { changeId, kind, title, author, paths, pathCount, risk } = change
+  const { changeId, kind, title, author, paths, pathCount, risk, checks } = change
+  const blocking = checks.filter(({ state }) => state !== 'passed')
   const tag = tagOfRating[risk?.rating ?? '']
   return (
     <>
@@ -68,6 +69,11 @@ function Named({ change }: { readonly change: ChangeRow }) {
         </a>
         {kind === 'emergency' && <span class="tag warn">emergency</span>}
         {tag !== undefined && <span class={tag}>{risk?.rating} risk</span>}
+        {blocking.length > 0 && (
+          <span class={blocking.some(({ state }) => state === 'failed') ? 'tag bad' : 'tag'}>
+            check {checkSummaryText(blocking)}
+          </span>
+        )}
       </span>
       <span class="changes-facts">
         <Id of={changeId} /> <span>{escapeLine(author)}</span>{' '}

@@ -9,6 +9,7 @@ import {
   requestersText,
   sealedTexts,
   stageText,
+  ungrantedPlanText,
   whyNoRollback,
 } from '../../client/review/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
@@ -158,9 +159,11 @@ export function RollbackPlan({ shown: { change, opened } }: { readonly shown: Op
   const isKnown = wayBack !== undefined && state !== 'ROLLED_BACK' && wayBack.why !== 'level'
   // The values of a plan are signed, so they are shown whatever the node says about the rollback.
   const written = diffWayBack(opened)
+  const ungranted = ungrantedPlanText(opened.body, wayBack)
   if (!isKnown && written.length === 0) return null
   return (
     <Panel title="Rollback" class="change-rollback">
+      {ungranted !== undefined && <p>{ungranted}</p>}
       {isKnown && <RollbackTerms wayBack={wayBack} isStaged={change.rollout !== undefined} />}
       {written.length > 0 && (
         <p>{state === 'ROLLED_BACK' ? 'Its rollback plan:' : 'A rollback would write:'}</p>

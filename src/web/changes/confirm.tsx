@@ -242,8 +242,12 @@ function Warnings({
   // Findings are sorted by severity.
   const worst = isApproval ? shown.report?.findings[0] : undefined
   const where = worst?.path === undefined ? '' : `${escapeLine(worst.path)}: `
+  const failed = (shown.change.checks ?? []).filter(({ state }) => state === 'failed')
   return [
     clockSetBy(shown.opened.body),
+    action === 'approve' && failed.length > 0
+      ? `Failed checks: ${failed.map(({ name }) => escapeLine(name)).join(', ')}. A corrected revision needs your approval again.`
+      : undefined,
     worst === undefined || worst.severity === 'low'
       ? undefined
       : `Highest risk (${worst.severity}): ${where}${escapeLine(worst.message)}`,

@@ -76,7 +76,7 @@ function Terms({
   const { body, digest } = prepared.message
   const needs = rules.map(({ policy, rule }) => (
     <p key={`${policy}/${rule.id}`}>
-      {needText(rule, report?.tier)}{' '}
+      {needText(rule, report?.tier, body.kind)}{' '}
       <span class="quiet small">{escapeLine(`${policy}/${rule.id}`)}</span>
     </p>
   ))

@@ -6,6 +6,7 @@ import type { ChangeAnswer } from '../../server/admin/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { Approvals, Deadline } from '../changes/approvals.js'
+import { Checks } from '../changes/checks.js'
 import { Conditions, originRows, RollbackPlan } from '../changes/conditions.js'
 import { Moved } from '../changes/confirm.js'
 import { Decide, type DecideProps } from '../changes/decide.js'
@@ -154,6 +155,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         <Objections shown={shown} />
         <About opened={opened} />
         <SinceRevision shown={shown} />
+        <Checks change={change} />
         <Risk change={change} report={report} />
         <Values shown={shown} />
         <Conditions body={body} />

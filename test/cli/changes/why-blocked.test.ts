@@ -183,3 +183,39 @@ await t.test('a key in its cool-off says from when it can approve', async (t) =>
     showsDetails: false,
   })
 })
+
+await t.test('nobody is asked to approve a change that they may not read', async (t) => {
+  const { propose, put, show } = await cluster(t)
+  await put('/sys/readers/vault', {
+    paths: ['/prod/vault/**'],
+    people: ['alice', 'bob'],
+    groups: [],
+  })
+  t.match(
+    await show(await propose('--set', '/prod/vault/a=1')),
+    '; can approve: bob\n  Cannot read it, and so cannot approve: carol.',
+  )
+  t.match(await show(await propose('--set', '/prod/a=1')), '; can approve: bob, carol\n  Ask')
+})
+
+await t.test('a rollback plan that no rule grants is said to have no effect', async (t) => {
+  const { cs, put, propose, show } = await cluster(t)
+  const need = [{ count: 2, group: 'operators' }]
+  const rule = { id: 'lab', paths: ['/lab/**'], propose: { groups: ['operators'] }, need }
+  await put('/sys/policies/lab', { format: 1, rules: [rule] })
+  const warning = 'The rollback plan of this change (inverse) has no effect. Its rules grant no'
+  const asked = ['--set', '/lab/a=1', '--rollback', 'inverse']
+  const id = await propose(...asked)
+  t.match(await show(id), warning)
+  t.match((await cs('approve', id, '--as', 'bob', '--yes')).stderr, warning)
+  t.match((await cs('preview', ...asked, '--as', 'alice')).stdout, warning)
+  t.match((await cs('propose', ...asked, '--title', 't', '--as', 'alice', '--yes')).stderr, warning)
+  t.notMatch(await show(await propose('--set', '/lab/b=1')), 'no effect')
+})
+
+await t.test('a revision that does not exist is a slip, and no sign of a lying node', async (t) => {
+  const { cs, propose } = await cluster(t)
+  const { stderr } = await cs('diff', await propose('--set', '/prod/a=1'), '--revision', '2')
+  t.match(stderr, /has no revision 2\.[^]*Its latest revision is 1\./)
+  t.notMatch(stderr, 'CONTENT_MISMATCH')
+})

@@ -12,6 +12,7 @@ await t.test('what the nodes have recorded, as people say it', (t) => {
       'Missing: 1 of sre (prod/a); 2 of security (prod/b); 2 more for the floor of 2.',
       'Needs 3 more approvals: 1 from sre, 2 from security.',
     ],
+    ['Missing: 2 of sre (prod/all); 1 of sre (shop/shop).', 'Needs 2 more approvals from sre.'],
     [
       'Missing: 1 of sre (prod/a); 2 more for the floor of 2.',
       'Needs 2 more approvals: 1 from sre, 1 from anybody who may approve.',

@@ -1,0 +1,117 @@
+/** `countersign agent --check`: runs the plan's check on open changes. It writes none of the service's files. */
+import type { PolicyDocument } from '../../approval/index.js'
+import type { CountersignError } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import { findChangeId } from '../../client/changes/index.js'
+import { valueOf, type CountersignClient } from '../../client/index.js'
+import { Runner, type Plan, type RunnerEvent } from '../../daemons/file-agent/index.js'
+import { failureJson } from '../output.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { failureText } from './failure-line.js'
+
+interface Options {
+  readonly once?: true
+  readonly recheck?: string
+}
+
+export async function runChecks(session: Session, plan: Plan, options: Options): Promise<void> {
+  const { output, environment } = session
+  const { check } = plan
+  if (check === undefined) {
+    throw badInput(
+      'The plan has no check.',
+      'Add check: {name: nginx, run: [nginx, -t, -p, ., -c, nginx.conf]}. See docs/checks.md.',
+    )
+  }
+  const { signer } = await session.signer()
+  const author = await session.author()
+  const client = await session.client({ proven: true, requireIdentity: true })
+  const { stop, done } = session.abortOnInterrupt()
+  const runner = new Runner({
+    ...{ client, author, signer },
+    plan: { ...plan, check },
+    variables: environment.variables,
+    signal: stop.signal,
+    report: (event) => {
+      printEvent(session, check.name, event, options)
+    },
+  })
+  try {
+    if (options.recheck !== undefined) {
+      await runner.recheck(await findChangeId(client, options.recheck))
+      return
+    }
+    if (!(await isRequired(client, check.name, author.person))) {
+      output.warn(
+        `No rule requires the check ${escapeLine(check.name)} from ${author.person}. See \`countersign policy show\`.`,
+      )
+    }
+    if (options.once === true) {
+      if ((await runner.once()) > 0) return
+      output.result({ event: 'idle' }, () => [`no change waits for ${escapeLine(check.name)}`])
+      return
+    }
+    environment.outliveOutput()
+    output.note(`Running the check ${escapeLine(check.name)} as ${author.person}.`)
+    await runner.follow()
+  } finally {
+    done()
+  }
+}
+
+/** A mistyped name would otherwise look like a runner with nothing to do. An error here is left to the runner. */
+async function isRequired(
+  client: CountersignClient,
+  name: string,
+  person: string,
+): Promise<boolean> {
+  const policies = await client.list('/sys/policies/').catch(() => undefined)
+  if (policies === undefined) return true
+  return policies.value
+    .flatMap(({ content }) => (valueOf(content) as unknown as PolicyDocument).rules)
+    .flatMap(({ checks = [] }) => checks)
+    .some((check) => check.name === name && check.by.includes(person))
+}
+
+function printEvent(session: Session, check: string, event: RunnerEvent, options: Options): void {
+  const { output, environment } = session
+  if (event.kind !== 'signed') {
+    const [name, about, line] =
+      event.kind === 'away'
+        ? ['resuming', {}, 'Cannot read the open changes. Retrying.']
+        : [
+            'unchecked',
+            { changeId: event.changeId },
+            `Nothing signed for ${shortId(event.changeId)}.`,
+          ]
+    printTrouble(session, { event: name, ...about }, line, event.error)
+    return
+  }
+  const { changeId, revision } = event.change
+  const { passed, text, output: lines, isConfidential } = event.outcome
+  const outcome = passed ? 'pass' : 'fail'
+  // Output that may quote a sealed value stays out of logs too. Who asks at a terminal holds the identity file anyway.
+  const isAsked = options.recheck !== undefined && environment.stdout.isTerminal && !output.json
+  const shown = isConfidential && !isAsked ? [] : lines
+  output.result(
+    { event: 'checked', changeId, revision, check, outcome, text, output: shown },
+    () => [
+      `${outcome} ${shortId(changeId)} revision ${revision}: ${escapeLine(text)}`,
+      ...(shown.every((line) => text.includes(line.trim())) ? [] : shown).map(
+        (line) => `  ${escapeLine(line)}`,
+      ),
+    ],
+  )
+}
+
+function printTrouble(
+  { output }: Session,
+  event: object,
+  line: string,
+  error: CountersignError,
+): void {
+  output.warn(`${line} ${failureText(error)}`)
+  if (output.json) output.result({ ...event, error: failureJson(error) }, () => [])
+}

@@ -1,0 +1,175 @@
+/** Renders a service's files as a change would leave them, in a private folder, and runs the check's command there. */
+import { cp, mkdir, mkdtemp, realpath, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { isAtOrBelow, type ProposeBody } from '../../../approval/index.js'
+import { CountersignError, messageOf } from '../../../base/errors.js'
+import { badInput } from '../../../base/failures.js'
+import { diffOps, valueOf, type OpenedRevision } from '../../../client/index.js'
+import type { Json } from '../../../signing/index.js'
+import { openValues } from '../follow.js'
+import type { CheckPlan, Plan } from '../read-plan.js'
+import { cleanLines } from './output-text.js'
+import { runCommand } from './run-command.js'
+
+type Values = ReadonlyMap<string, Json>
+
+interface CheckSubject {
+  readonly change: OpenedRevision
+  /** The open changes that it depends on, in the order in which they would take effect. */
+  readonly earlier: readonly OpenedRevision[]
+  readonly values: Values
+}
+
+export interface CheckOutcome {
+  readonly passed: boolean
+  /** Safe to publish, and not yet cut to the length of a result. */
+  readonly text: string
+  /** The output of a command that failed. */
+  readonly output: readonly string[]
+  /** True if `output` may quote sealed values. `text` then has none of it. */
+  readonly isConfidential: boolean
+}
+
+interface CheckContext {
+  readonly plan: CheckPlan
+  /** The runner's own environment, of which the command gets only a few variables. */
+  readonly variables: Readonly<NodeJS.ProcessEnv>
+  readonly signal: AbortSignal
+}
+
+/** Throws if the runner itself is in trouble, which says nothing about the change. */
+export async function checkFiles(
+  context: CheckContext,
+  subject: CheckSubject,
+): Promise<CheckOutcome> {
+  const { plan } = context
+  const { change, earlier, values } = subject
+  const { ops, rollback } = change.body
+  const before = earlier.reduce((now, each) => written(now, each, each.body.ops), values)
+  const after = written(before, change, ops)
+  const outcome = await checkValues(context, subject, after)
+  if (!outcome.passed) return outcome
+  if (rollback?.ops !== undefined) {
+    const back = await checkValues(context, subject, written(after, change, rollback.ops))
+    if (!back.passed) return { ...back, text: `After its rollback plan: ${back.text}` }
+    return { ...outcome, text: `${outcome.text} So did its rollback plan.` }
+  }
+  if (ops.some((op) => isRead(plan, op.path))) return outcome
+  return { ...outcome, text: `${outcome.text} The files of ${plan.service} use none of its paths.` }
+}
+
+function isRead({ files }: Plan, at: string): boolean {
+  return files.some(({ template }) => template.reads.some((from) => isAtOrBelow(at, from)))
+}
+
+function written(values: Values, opened: OpenedRevision, ops: ProposeBody['ops']): Values {
+  const result = new Map(values)
+  for (const { path: at, after, missing } of diffOps({ ...opened, ops }, { entries: new Map() })) {
+    if (missing !== undefined) {
+      throw new CountersignError('CONTENT_MISMATCH', `The node did not send the value of ${at}.`)
+    }
+    if (after === undefined) result.delete(at)
+    else result.set(at, valueOf(after) ?? null)
+  }
+  return result
+}
+
+async function checkValues(
+  { plan, variables, signal }: CheckContext,
+  { change }: CheckSubject,
+  values: Values,
+): Promise<CheckOutcome> {
+  const rendered = await render(plan, values)
+  if (typeof rendered === 'string') {
+    const text = `The files cannot be rendered: ${rendered}`
+    return { passed: false, text, output: [], isConfidential: false }
+  }
+  const { ending, how, output } = await inFolder(plan, rendered.texts, async (folder) => {
+    const given = variablesFor(variables, folder, change.body)
+    const run = await runCommand(plan.check, { folder, variables: given, signal })
+    return { ...run, output: run.output.replaceAll(folder + path.sep, '') }
+  })
+  const said = `${path.basename(plan.check.program)} ${how}`
+  const isConfidential = rendered.hasSecrets
+  if (ending === 'passed') return { passed: true, text: `${said}.`, output: [], isConfidential }
+  const lines = cleanLines(output, values)
+  // Masking cannot make such output safe: a program may quote a secret in pieces, or encoded.
+  const quote = isConfidential
+    ? '. Its output is withheld, because the files hold sealed values.'
+    : lines.length === 0
+      ? '.'
+      : `: ${lines.map((line) => line.trim()).join(' | ')}`
+  if (ending === 'trouble') throw badInput(said + quote, 'See check.run in the plan.')
+  return { passed: false, text: said + quote, output: lines, isConfidential }
+}
+
+interface Rendered {
+  /** In the order of the plan's files. */
+  readonly texts: readonly string[]
+  readonly hasSecrets: boolean
+}
+
+/** Returns the reason if the agent could not write the files either. It names paths, and never a value. */
+async function render(plan: Plan, sealed: Values): Promise<Rendered | string> {
+  try {
+    const { values } = await openValues(plan, { revision: 0, values: sealed })
+    return {
+      texts: plan.files.map(({ template }) => template.render(values)),
+      hasSecrets: [...values].some(([at, value]) => value !== sealed.get(at)),
+    }
+  } catch (thrown) {
+    // Loops can multiply a value beyond the longest string.
+    if (thrown instanceof RangeError) return 'a file would be too large.'
+    if (thrown instanceof CountersignError) return thrown.message
+    throw thrown
+  }
+}
+
+/** Only the runner's user can enter the folder, and it is gone afterwards. All names in it come from the plan. */
+async function inFolder<Result>(
+  { check }: CheckPlan,
+  texts: readonly string[],
+  use: (folder: string) => Promise<Result>,
+): Promise<Result> {
+  const cannotWrite = (thrown: unknown): never => {
+    const next = 'Check check.copy in the plan, and the free space in $TMPDIR.'
+    throw badInput(`The temporary files cannot be written: ${messageOf(thrown)}`, next)
+  }
+  const folder = await mkdtemp(path.join(tmpdir(), 'countersign-check-')).catch(cannotWrite)
+  const fill = async (): Promise<string> => {
+    for (const from of check.copies) {
+      // Links are followed, or a rendered file could be written through one into the live file.
+      await cp(from, path.join(folder, path.basename(from)), { recursive: true, dereference: true })
+    }
+    for (const [at, name] of check.names.entries()) {
+      const file = path.join(folder, name)
+      await mkdir(path.dirname(file), { recursive: true })
+      await rm(file, { force: true })
+      await writeFile(file, texts[at] ?? '', { mode: 0o600, flag: 'wx' })
+    }
+    return realpath(folder)
+  }
+  try {
+    return await use(await fill().catch(cannotWrite))
+  } finally {
+    await rm(folder, { recursive: true, force: true, maxRetries: 3 })
+  }
+}
+
+/** Nothing else is passed on, so the command learns of no key, passphrase, ssh-agent or token. */
+const inherited = ['PATH', 'LANG', 'LC_ALL', 'TZ', 'SystemRoot']
+
+function variablesFor(
+  own: Readonly<NodeJS.ProcessEnv>,
+  folder: string,
+  { changeId, revision }: ProposeBody,
+): NodeJS.ProcessEnv {
+  return {
+    ...Object.fromEntries(inherited.map((name) => [name, own[name]])),
+    HOME: folder,
+    TMPDIR: folder,
+    CHECK_CHANGE: changeId,
+    CHECK_REVISION: String(revision),
+  }
+}

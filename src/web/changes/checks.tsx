@@ -1,0 +1,85 @@
+/** The checks that the rules require of a change, with the result that each service has signed. */
+import { isOpen } from '../../approval/index.js'
+import {
+  checkAdvice,
+  escapeLine,
+  servicesText,
+  shownChecks,
+  skippedText,
+  type ShownCheck,
+  type ShownResult,
+} from '../../client/review/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { Badge, type Tone } from '../parts/badge.js'
+import { Panel } from '../parts/layout.js'
+import { Age, Time } from '../parts/time.js'
+import { UserProse } from '../parts/user-text.js'
+
+const toneOfState: Readonly<Record<ShownCheck['state'], Tone>> = {
+  passed: 'good',
+  failed: 'bad',
+  waiting: 'open',
+  skipped: 'warn',
+}
+
+export function Checks({ change }: { readonly change: ChangeView }) {
+  const checks = shownChecks(change)
+  if (checks.length === 0) return null
+  return (
+    <Panel title="Checks" class="change-checks">
+      <ul aria-label="Checks">
+        {checks.map((check) => (
+          <Check key={[check.name, ...check.by].join()} check={check} />
+        ))}
+      </ul>
+      {isOpen(change) &&
+        checkAdvice(change.changeId, checks).map((text) => (
+          <p key={text} class="quiet small">
+            {text}
+          </p>
+        ))}
+    </Panel>
+  )
+}
+
+function Check({ check }: { readonly check: ShownCheck }) {
+  const { name, by, state, waitingSince, results } = check
+  return (
+    <li>
+      <p>
+        <Badge tone={toneOfState[state]}>{state}</Badge> <strong>{escapeLine(name)}</strong>{' '}
+        {state === 'skipped' && skippedText}
+        {state === 'waiting' && `waits for ${servicesText(by)} `}
+        {state === 'waiting' && waitingSince === undefined && 'to run it again'}
+        {waitingSince !== undefined && (
+          <>
+            since <Time ms={waitingSince} isShort /> (<Age ms={waitingSince} />)
+          </>
+        )}
+      </p>
+      {results.map((result) => (
+        <Result key={result.person} result={result} />
+      ))}
+    </li>
+  )
+}
+
+/** The link shows its address, so that the reader sees where it leads. */
+function Result({ result }: { readonly result: ShownResult }) {
+  const { person, outcome, at, attempt, text, link, outdated } = result
+  return (
+    <div class="check-result">
+      <p class="quiet small">
+        {outcome === 'pass' ? 'Pass' : 'Fail'} by {escapeLine(person)}, <Age ms={at} />
+        {attempt > 1 && `, run ${attempt}`}
+        {outdated !== undefined && `. ${escapeLine(outdated)}`}
+      </p>
+      {text !== undefined && <UserProse of={text} />}
+      {link !== undefined && (
+        <a href={link} target="_blank" rel="noopener noreferrer">
+          {link}
+        </a>
+      )}
+    </div>
+  )
+}
