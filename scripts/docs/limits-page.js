@@ -52,7 +52,7 @@ const sections = [
       checkReadsMax: ['paths in its `reads`', invalid],
       checkAttemptsMax: [
         'results of one service for one check and revision',
-        '`QUOTA_EXCEEDED`, except for a fail after a pass',
+        '`QUOTA_EXCEEDED`, except for a fail after a pass, and after an outdated result',
       ],
       checkActivationsBehindMax: [
         'activations between the `basedOn` of a result with `reads` and its arrival',

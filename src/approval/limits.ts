@@ -35,7 +35,7 @@ export const limits = {
   checkLinkBytesMax: 500,
   /** Paths in the `reads` of one result. */
   checkReadsMax: 32,
-  /** Results of one service for one check and revision. Each write that outdates a result costs one. */
+  /** Results of one service for one check and revision. A write that outdates the last one allows another. */
   checkAttemptsMax: 100,
   /** Activations between a result's `basedOn` and its arrival, which every node searches for writes to its `reads`. */
   checkActivationsBehindMax: 1000,

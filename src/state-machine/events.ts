@@ -165,6 +165,8 @@ export type MachineEvent =
       readonly attempt: number
       readonly person: Id
     }
+  /** A write has outdated results of this change's checks. */
+  | { readonly kind: 'checksOutdated'; readonly changeId: Hex16 }
   /** A node's detector blames a change for a bad signal. */
   | {
       readonly kind: 'detected'

@@ -278,6 +278,7 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
       break
     case 'revisionSuperseded':
     case 'riskReported':
+    case 'checksOutdated':
     case 'paused':
     case 'resumed':
     case 'detected':

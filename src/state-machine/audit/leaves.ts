@@ -214,6 +214,8 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
       const { size, root, note } = event
       return { type: 'checkpoint', subj: 'checkpoint', body: { size, root, note } }
     }
+    // A replay derives this from the leaf of the write.
+    case 'checksOutdated':
     case 'noise':
     case 'timeAdvanced':
       return null

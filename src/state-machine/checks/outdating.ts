@@ -20,7 +20,7 @@ import type { State } from '../state/state.js'
  */
 export function outdatedOnArrival(
   state: State,
-  { basedOn, reads }: CheckBody,
+  { basedOn, reads }: Pick<CheckBody, 'basedOn' | 'reads'>,
 ): Revision | undefined {
   if (reads === undefined) return undefined
   let looked = 0
@@ -35,7 +35,10 @@ export function outdatedOnArrival(
 }
 
 /** Marks the results that read one of these paths as outdated. */
-export function outdateChecks({ state, index }: ApplyContext, written: readonly Path[]): void {
+export function outdateChecks(
+  { state, index, events }: ApplyContext,
+  written: readonly Path[],
+): void {
   const { reading } = state.changeIndex
   if (reading.size === 0) return
   const touched = withAncestors(written)
@@ -49,6 +52,7 @@ export function outdateChecks({ state, index }: ApplyContext, written: readonly 
       state.checks.put(id, { ...row, outdatedIndex: index })
     }
     noteResults(state, change, index)
+    events.push({ kind: 'checksOutdated', changeId })
   }
 }
 

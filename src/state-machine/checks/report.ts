@@ -25,7 +25,7 @@ export function reportCheck(
     checkContent(change, body) ??
     checkSigner(context, change, body) ??
     checkScope(context, change, body) ??
-    checkAttempt(state.checks.get(id), body)
+    checkAttempt(change, state.checks.get(id), body)
   if (refused !== null) return refuse(refused)
   const { changeId, revision, name, person, keyId, outcome, attempt, basedOn, reads = [] } = body
   const row: CheckRow = {
@@ -81,17 +81,29 @@ function checkScope(context: ApplyContext, change: ChangeRow, body: CheckBody): 
 
 /** Attempts are numbered without gaps, so a pass that was held back or copied cannot follow a later fail. */
 function checkAttempt(
+  change: ChangeRow,
   before: CheckRow | undefined,
-  { attempt, outcome, name, person }: CheckBody,
+  body: CheckBody,
 ): Refusal | null {
+  const { attempt, name, person } = body
   const next = (before?.attempt ?? 0) + 1
   if (attempt !== next) {
     const message = `The next result of ${person} for the check ${name} is attempt ${next}, not ${attempt}.`
     return refusal('REPLAYED', message, { attempt, next })
   }
   const most = limits.checkAttemptsMax
-  // A service can always take its pass back.
-  if (attempt <= most || (outcome === 'fail' && before?.outcome === 'pass')) return null
+  if (attempt <= most || (before !== undefined && isOwed(change, before, body))) return null
   const message = `${person} has signed the check ${name} ${most} times for this revision, which is the limit. Revise the change.`
   return refusal('QUOTA_EXCEEDED', message, { quota: 'checks', most })
+}
+
+/**
+ * Beyond the limit a service can still take its pass back, and follow a write that outdated its result. Each such write
+ * allows two more results, so a change that waits for days on a busy prefix is not locked out.
+ */
+function isOwed({ openedIndex }: ChangeRow, before: CheckRow, body: CheckBody): boolean {
+  if (body.basedOn < before.basedOn) return false
+  if (body.outcome === 'fail' && before.outcome === 'pass') return true
+  const { outdatedIndex = 0 } = before
+  return outdatedIndex > openedIndex && body.basedOn >= outdatedIndex
 }

@@ -2,7 +2,10 @@
 import t from 'tap'
 import { limits } from '../../../src/approval/index.js'
 import { openCheckResult } from '../../../src/client/raw.js'
-import { verifyStrict } from '../../../src/signing/index.js'
+import { encodeCanonical, verifyStrict } from '../../../src/signing/index.js'
+import { outdatedOnArrival } from '../../../src/state-machine/checks/outdating.js'
+import { activationRowId } from '../../../src/state-machine/state/records.js'
+import { stateFrom } from '../../../src/state-machine/state/restore.js'
 import { quorum } from '../../support/state-machine/audit-harness.js'
 import {
   approved,
@@ -165,10 +168,13 @@ await t.test('attempts are bounded, and the last pass can still be taken back', 
   const harness = checkedHarness()
   const changeId = open(harness)
   for (let n = 0; n < limits.checkAttemptsMax; n++) check(harness, changeId, 'pass')
-  const more = (['pass', 'fail', 'fail', 'pass'] as const).map((word, n) =>
-    outcome(check(harness, changeId, word, { basedOn: n })),
-  )
-  t.same(more, ['QUOTA_EXCEEDED', 'OPEN', 'QUOTA_EXCEEDED', 'QUOTA_EXCEEDED'])
+  const more = (...words: readonly ('pass' | 'fail')[]): string[] =>
+    words.map((word) => outcome(check(harness, changeId, word, { reads: ['/sys/people'] })))
+  t.same(more('pass', 'fail', 'fail'), ['QUOTA_EXCEEDED', 'OPEN', 'QUOTA_EXCEEDED'])
+  const basedOn = harness.index
+  harness.carry({ by: 'alice', set: suspending(harness, 'stranger') }, quorum)
+  t.equal(outcome(check(harness, changeId, 'pass', { basedOn })), 'QUOTA_EXCEEDED')
+  t.same(more('pass', 'pass'), ['OPEN', 'QUOTA_EXCEEDED'], 'a write allows one more')
   t.equal([...harness.records.keys()].filter((key) => key.startsWith('check/')).length, 1)
   t.end()
 })
@@ -261,6 +267,24 @@ await t.test('a write to what a check has read outdates its pass', (t) => {
   t.end()
 })
 
+await t.test('a result that is too far behind is outdated, whatever was written', (t) => {
+  const harness = checkedHarness()
+  const basedOn = harness.index
+  // The rows are made up, because a thousand real activations would take seconds.
+  const rows = (count: number) =>
+    Array.from({ length: count }, (_, n) => {
+      const row = encodeCanonical({ index: basedOn + 1, written: [{ path: '/other' }] })
+      return [`activation/${activationRowId(basedOn + 1, n)}`, row] as const
+    })
+  const body = { basedOn, reads: ['/prod'] }
+  const found = [0, 1].map((more) => {
+    const records = [...harness.records, ...rows(limits.checkActivationsBehindMax + more)]
+    return outdatedOnArrival(stateFrom(records), body)
+  })
+  t.same(found, [undefined, basedOn + 1])
+  t.end()
+})
+
 await t.test('two changes that pass alone do not take effect together unchecked', (t) => {
   const harness = checkedHarness({ ...nginx, ...baked })
   const schedule = { notBefore: harness.now + minute }
@@ -270,8 +294,12 @@ await t.test('two changes that pass alone do not take effect together unchecked'
   const reads = ['/prod']
   for (const changeId of [first, second]) check(harness, changeId, 'pass', { reads })
   check(harness, third, 'fail', { reads })
-  harness.tick(minute)
+  const { events } = harness.tick(minute)
   const outdatedIndex = harness.index
+  t.same(
+    events.flatMap((event) => (event.kind === 'checksOutdated' ? event.changeId : [])),
+    [second, third],
+  )
   t.same([harness.state(first), blocked(harness, second)], ['ACTIVE', 'CHECK_PENDING'])
   t.match(harness.change(second), { updatedIndex: outdatedIndex, checks: [{ state: 'outdated' }] })
   t.match(harness.change(third).checks, [{ state: 'failed', results: [{ outdatedIndex }] }])
