@@ -91,6 +91,11 @@ export {
 export { canSignChecks, requiredChecks } from './rules/checks.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
+// Changes of documents, in sentences for people.
+export { describeDocuments, type DocumentEdit } from './descriptions/describe.js'
+export { keyKindText } from './descriptions/identities.js'
+export type { DescriptionContext, Sentence, Weakening } from './descriptions/sentence.js'
+
 // Values that only named services can read.
 export {
   isRecipient,

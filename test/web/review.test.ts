@@ -110,12 +110,12 @@ await t.test('60 values: a row each, a filter, and the buttons stay in view', as
   t.match(await page.locator('.differences .diff').allInnerTexts(), [/cart\/pool\s+50 → 75/])
 })
 
-await t.test('a new key and a deployment are shown as facts', async (t) => {
+await t.test('a new key is shown in sentences, and a deployment as facts', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   await visit(harness.keyOfFrank(), 'Add frank')
   const { keyId } = signerOf('frank')
   const key = at(page, `/sys/keys/${keyId}`)
-  t.match(await key.innerText(), new RegExp(`key of\\s+frank\\s+key code\\s+${shortCode(keyId)}`))
+  t.match(await key.innerText(), `Key ${shortCode(keyId)} of frank: is new.`)
   t.notMatch(await key.innerText(), /publicKey/)
   await looksRight(t, page, 'key')
   await button(key, 'Show as JSON').click()

@@ -14,7 +14,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--revision <number>', 'an earlier revision of the change', countOption)
     .addHelpText(
       'after',
-      '\nAn open change is compared with the values that it was proposed on. For a\nclosed change, it shows what the change wrote or would have written.',
+      '\nAn open change is compared with the values that it was proposed on. For a\nclosed change, it shows what the change wrote or would have written. For a\ndocument under /sys/, it shows the JSON as well as the sentences.',
     )
     .action(async (text: string, options: { readonly revision?: number }) => {
       const session = open()
@@ -41,6 +41,7 @@ export function define(command: Command, open: OpenSession): void {
             output.style,
             isPassed ? 'SUPERSEDED' : change.state,
             reviewed.body.kind,
+            { defaults: reviewed.defaults },
           ),
           output.style.dim(`short code ${shortCode(reviewed.contentDigest)}`),
         ],

@@ -62,7 +62,7 @@ export function define(command: Command, open: OpenSession): void {
         },
         () => {
           const { style } = output
-          const lines = [...reviewLines(reviewed, style), '']
+          const lines = [...reviewLines(reviewed, style, 'preview'), '']
           if (preview.result.kind === 'refused') {
             const { code, message: why } = preview.result.refusal
             lines.push(

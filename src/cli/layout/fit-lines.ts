@@ -2,6 +2,7 @@
  * Fits a command's output to the terminal. Commands format their lines without a width, as for a pipe. Tables, values
  * and prose are recognized here by their form, so commands need not know about the terminal.
  */
+import { breakValue } from './break-value.js'
 import { fitTable, tableAt } from './fit-table.js'
 import { widthOf, withoutColours } from './width.js'
 import { wrap } from './wrap.js'
@@ -15,9 +16,9 @@ export function fitLines(texts: readonly string[], columns: number): readonly st
     const line = lines[at] ?? ''
     const plain = withoutColours(line)
     const isValue: boolean = isUnderPath && plain.startsWith('    ')
-    isUnderPath = isValue || pathHeading.test(plain)
+    isUnderPath = isValue || pathHeading.test(plain) || (isUnderPath && sentence.test(plain))
     if (isValue || pathWithValue.test(plain)) {
-      parts.push([line])
+      parts.push(breakValue(line, columns))
       continue
     }
     const table = tableAt(lines, at)
@@ -27,11 +28,14 @@ export function fitLines(texts: readonly string[], columns: number): readonly st
   return parts.flat()
 }
 
-// Values are never wrapped: people sign what they read, so a space must not turn into a line break. present/diff.ts
-// produces the forms below.
+// Values are not wrapped like prose: people sign what they read, so a space must not turn into a line break.
+// present/diff.ts produces the forms below.
 
 /** `~ /prod/a  (revision 7)`, `/prod/a` or `  /prod/a:`. The value or its diff follows, indented by four. */
 const pathHeading = /^(?:[-+~] \/|\/\S*$| +\/\S*:$)/
+
+/** A sentence about the path above it. Values may follow. */
+const sentence = /^ {2}(?:[*!] |As JSON:$)/
 
 /** `/prod/a = 1`, `/prod/a: 1 -> 2` or `/prod/a: 1 (added)`. */
 const pathWithValue = /^ *\/\S*(?: = |: .*(?: -> | \(added\)$))/

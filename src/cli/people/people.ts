@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import type { Person, PersonKey } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { keyKindText } from '../../client/review/index.js'
+import { keyKindText } from '../../approval/index.js'
 import type { KeyStanding } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
 import { table } from '../columns.js'

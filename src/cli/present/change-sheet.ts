@@ -57,12 +57,12 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
 }
 
 /** Shown last, because the values above it are the ones that the rollback replaces. */
-function rollbackWriteLines({ rollbackWrites }: OpenChange, style: Style): string[] {
+function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Style): string[] {
   if (rollbackWrites === undefined) return []
   const { items, doubt } = rollbackWrites
   return [
     style.bold('The rollback sets:'),
-    ...diffLines(items, style),
+    ...diffLines(items, style, { defaults: reviewed.defaults }),
     ...(doubt === undefined ? [] : [`${style.yellow('warning')}: ${doubt}`]),
   ]
 }

@@ -1,13 +1,17 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
 import stringWidth from 'string-width'
-import { isOpen, type ChangeKind, type ChangeState } from '../../approval/index.js'
+import { isOpen, type ChangeKind, type ChangeState, type Genesis, type Sentence } from '../../approval/index.js'
+import { timeText } from '../../base/time-text.js'
 import {
   compareContents,
-  compareLines,
+  compareValues,
   exactLine,
+  fieldLines,
+  hasFields,
   isSameWritten,
   isShownAsDiff,
-  keyFacts,
+  planDiff,
+  sentencesOf,
   unverifiedText,
   wholeContent,
   type ContentDifference,
@@ -17,10 +21,37 @@ import {
   type WrittenContent,
 } from '../../client/review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
-import { contentLine, contentLines, type Content } from './content.js'
+import { contentLine, type Content } from './content.js'
 
-export function diffLines(diff: readonly ShownDiff[], style: Style): string[] {
-  return diff.flatMap((item) => itemLines(item, style))
+export interface DiffOptions {
+  /** The deadlines from genesis, which a rule's own are compared with. */
+  readonly defaults?: Genesis['defaults'] | undefined
+  /** Where the JSON of a document can be read. If absent, the JSON follows the document's sentences. */
+  readonly jsonHint?: string | undefined
+}
+
+export function diffLines(
+  diff: readonly ShownDiff[],
+  style: Style,
+  { defaults, jsonHint }: DiffOptions = {},
+): string[] {
+  const described = sentencesOf(diff, { timeText, defaults })
+  const lines = diff.flatMap((item) => {
+    const [head = '', ...json] = itemLines(item, style)
+    const sentences = described.get(item.path)
+    if (sentences === undefined) return [head, ...json]
+    const said = [head, ...sentenceLines(sentences, style)]
+    return jsonHint === undefined ? [...said, style.dim('  As JSON:'), ...json] : said
+  })
+  return described.size === 0 || jsonHint === undefined ? lines : [...lines, style.dim(jsonHint)]
+}
+
+/** A value is indented further than any sentence, so it cannot pose as one. */
+function sentenceLines(sentences: readonly Sentence[], style: Style): string[] {
+  return sentences.flatMap(({ text, weakens, before, after }) => [
+    weakens === undefined ? `  * ${text}` : `  ${style.red('! weakens')} ${style.bold(text)}`,
+    ...rowLines(compareValues(before, after), style),
+  ])
 }
 
 /** Renders the diff of an open change, or what a closed change wrote or would have written. */
@@ -29,8 +60,9 @@ export function changeLines(
   style: Style,
   state: ChangeState,
   kind?: ChangeKind,
+  options?: DiffOptions,
 ): string[] {
-  if (isOpen(state)) return diffLines(diff, style)
+  if (isOpen(state)) return diffLines(diff, style, options)
   const hasWritten = state === 'ACTIVE' || state === 'ROLLED_BACK'
   const heading = hasWritten ? 'What it wrote:' : 'What it would have written:'
   const lines = isShownAsDiff(state, kind) ? diffLines : writtenLines
@@ -42,8 +74,22 @@ export function writtenLines(diff: readonly ShownDiff[], style: Style): string[]
     if (missing !== undefined) return missingLine(path, style)
     return after === undefined
       ? [`${style.red(escapeLine(path))} (deletes it)`]
-      : [style.green(escapeLine(path)), ...linesAt(path, after).map((line) => `    ${line}`)]
+      : [style.green(escapeLine(path)), ...linesOf(after).map((line) => `    ${line}`)]
   })
+}
+
+/** Renders the writes of a change's own rollback plan, each document followed by how it differs from the change's. */
+export function planLines(
+  diff: readonly ShownDiff[],
+  planned: readonly ShownDiff[],
+  style: Style,
+  { defaults }: DiffOptions,
+): string[] {
+  const described = sentencesOf(planDiff(diff, planned), { timeText, defaults })
+  return planned.flatMap((item) => [
+    ...writtenLines([item], style),
+    ...sentenceLines(described.get(item.path) ?? [], style),
+  ])
 }
 
 function missingLine(path: string, style: Style): string {
@@ -65,7 +111,7 @@ function itemLines(item: ShownDiff, style: Style): string[] {
   if (before === undefined && after === undefined)
     return [`${style.yellow(`- ${path}`)}  (deletes it, but it does not exist)`]
   if (before === undefined) {
-    return [style.green(`+ ${path}`), ...marked(linesAt(item.path, after), '+', style.green)]
+    return [style.green(`+ ${path}`), ...marked(linesOf(after), '+', style.green)]
   }
   const revision = style.dim(`  (revision ${item.modRevision})`)
   if (after === undefined) {
@@ -77,57 +123,35 @@ function itemLines(item: ShownDiff, style: Style): string[] {
     const line = exactLine(after).replace(/ (#\w+)$/, ', sealed again $1')
     return [head, ...marked([line], '~', style.yellow)]
   }
-  return differenceLines(head, differenceOf(item.path, before, after), style)
+  return differenceLines(head, compareContents(before, after), style)
 }
 
 function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style): string[] {
   const warning = `  ${style.yellow('warning')}: ${unverifiedText(why, after === undefined)}`
   if (after === undefined) return [`${style.red(`- ${escapeLine(path)}`)}  (deletes it)`, warning]
-  const key = keyLines(path, after)
-  const whole = key === undefined ? wholeContent(after) : ofFacts([], key)
+  const whole = wholeContent(after)
   return [...differenceLines(style.yellow(`~ ${escapeLine(path)}`), whole, style), warning]
 }
 
-/** Compares two key documents by their readable summaries, unless they differ only in something that these omit. */
-function differenceOf(path: string, before: Content, after: Content): ContentDifference {
-  const [was, is] = [keyLines(path, before), keyLines(path, after)]
-  return was === undefined || is === undefined || was.join('\n') === is.join('\n')
-    ? compareContents(before, after)
-    : ofFacts(was, is)
-}
-
-function ofFacts(before: readonly string[], after: readonly string[]): ContentDifference {
-  return { form: 'value', remarks: [], ...compareLines(before, after) }
-}
-
 function differenceLines(head: string, difference: ContentDifference, style: Style): string[] {
-  const { form, rows, isExact } = difference
+  const { form, isExact } = difference
   const remarks = [
     ...(form === 'value' ? [] : [form === 'text' ? 'text' : 'JSON text']),
     ...difference.remarks,
     ...(isExact ? [] : ['too different to detect moved lines']),
   ]
-  return [
-    [head, remarks.join(', ')].filter(Boolean).join('  '),
-    ...rows.flatMap((row) =>
-      'leftOut' in row
-        ? [style.dim(`    ... ${row.leftOut} unchanged lines`)]
-        : lineText(row, style),
-    ),
-  ]
+  return [[head, remarks.join(', ')].filter(Boolean).join('  '), ...rowLines(difference, style)]
+}
+
+function rowLines({ rows }: ContentDifference, style: Style): string[] {
+  return rows.flatMap((row) =>
+    'leftOut' in row ? [style.dim(`    ... ${row.leftOut} unchanged lines`)] : lineText(row, style),
+  )
 }
 
 function linesOf(content: Content | undefined): string[] {
   if (content === undefined) return []
-  return content.kind === 'sealed' ? [exactLine(content)] : contentLines(content)
-}
-
-function linesAt(path: string, content: Content | undefined): string[] {
-  return keyLines(path, content) ?? linesOf(content)
-}
-
-function keyLines(path: string, content: Content | undefined): string[] | undefined {
-  return keyFacts(path, content)?.map(({ name, text }) => `${name.padEnd(11)} ${text}`)
+  return 'value' in content ? fieldLines(content.value) : [exactLine(content)]
 }
 
 function marked(
@@ -180,10 +204,14 @@ function writeLines({ path, before, after }: WriteDifference, style: Style): str
   const name = escapeLine(path)
   if (after === undefined) return [`  ${name}: no longer changed`]
   const [was, is] = [before && writtenLine(before), writtenLine(after)]
+  if (was === undefined && isContent(after) && hasFields(after)) {
+    return [`  ${name}:`, ...marked(linesOf(after), '+', style.green)]
+  }
   if (was === undefined) return [`  ${name}: ${is} (added)`]
   // Only the full diff points out look-alike characters, so the short form is limited to ASCII.
   const isShort = was.length + is.length <= shortColumns && /^[ -~]*$/.test(was + is)
-  if (isShort || !isContent(before) || !isContent(after)) return [`  ${name}: ${was} -> ${is}`]
+  const isFlat = !hasFields(before) && !hasFields(after)
+  if ((isShort && isFlat) || !isContent(before) || !isContent(after)) return [`  ${name}: ${was} -> ${is}`]
   const [, ...lines] = diffLines([{ path, modRevision: 0, before, after }], style)
   return [`  ${name}:`, ...lines]
 }

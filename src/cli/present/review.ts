@@ -22,26 +22,32 @@ import type { DiffView } from '../../state-machine/index.js'
 import type { Deployment, Reviewed } from '../../client/changes/index.js'
 import { momentText } from '../../formats/index.js'
 import { escapeLine, escapeLines, type Style } from '../terminal-text.js'
+import { shortId } from '../../base/short-id.js'
 import { timeText } from '../../base/time-text.js'
-import { changeLines, writtenLines } from './diff.js'
 import { shortHashes, type RiskGist } from './risk.js'
+import { changeLines, planLines } from './diff.js'
 
+/** `stage` is the state of the change, or how far its proposal has come. A preview has no id to look up its JSON by. */
 export function reviewLines(
   reviewed: Reviewed,
   style: Style,
-  state: ChangeState = 'OPEN',
+  stage: ChangeState | 'preview' | 'proposal' = 'proposal',
 ): string[] {
-  const { body, contentDigest } = reviewed
+  const { body, contentDigest, diff, rollbackDiff, defaults } = reviewed
+  const state = stage === 'preview' || stage === 'proposal' ? 'OPEN' : stage
+  const when = stage === 'proposal' ? ', once it is proposed' : ''
+  const hint = `As JSON${when}: countersign diff ${shortId(body.changeId)}`
+  const options = { defaults, jsonHint: stage === 'preview' ? undefined : hint }
   return [
     style.bold(escapeLine(body.title)),
     ...fact('change', `${body.changeId}, revision ${body.revision}, ${escapeLine(body.kind)}`),
     ...termLines(reviewed),
     ...rationaleLines(reviewed),
     '',
-    ...changeLines(reviewed.diff, style, state, body.kind),
-    ...(reviewed.rollbackDiff.length === 0
+    ...changeLines(diff, style, state, body.kind, options),
+    ...(rollbackDiff.length === 0
       ? []
-      : [style.bold('A rollback would write:'), ...writtenLines(reviewed.rollbackDiff, style)]),
+      : [style.bold('A rollback would write:'), ...planLines(diff, rollbackDiff, style, options)]),
     ...(reviewed.missing.length === 0
       ? []
       : [

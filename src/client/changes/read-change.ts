@@ -52,7 +52,7 @@ export async function readChange(
   text: string,
   options: OpenOptions = {},
 ): Promise<OpenChange> {
-  const { clusterId } = await access.cluster()
+  const { clusterId, genesis } = await access.cluster()
   const changeId = await findChangeId(client, text)
   const read = { local: options.local === true }
   const { value: change, revision } = await client.getChange(changeId, {
@@ -86,6 +86,7 @@ export async function readChange(
       contentDigest: opened.contentDigest,
       diff: isShownAsDiff(change.state, body.kind) ? await checked() : claimed.diff,
       rollbackDiff: diffWayBack(opened),
+      defaults: genesis.defaults,
       missing: opened.missing,
       ...(await targetOf(client, body, read)),
       ...definedFields({ rationale: opened.rationale }),

@@ -8,7 +8,7 @@ import {
 } from '../index.js'
 import { withoutProof, type ClaimedDiff, type ShownDiff } from '../review/index.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
-import type { ProposeBody } from '../../approval/index.js'
+import type { Genesis, ProposeBody } from '../../approval/index.js'
 import type { DiffView } from '../../state-machine/index.js'
 import type { Deployment } from './change-request.js'
 import type { ClusterAccess } from './cluster-access.js'
@@ -63,7 +63,8 @@ export async function verifiedSheet(
   isRead = true,
 ): Promise<Reviewed> {
   const claimed = { diff: reviewed.diff, base: reviewed.body.base, writers: reviewed.writers }
-  return { ...reviewed, diff: isRead ? await verifiedDiff(access, claimed) : unasked(claimed) }
+  const diff = isRead ? await verifiedDiff(access, claimed) : unasked(claimed)
+  return { ...reviewed, diff, defaults: (await access.cluster()).genesis.defaults }
 }
 
 export function unasked(claimed: ClaimedDiff): readonly ShownDiff[] {
@@ -83,6 +84,8 @@ export interface Reviewed {
   readonly writers?: ReadonlyMap<string, string>
   /** The writes that the change specifies for its own rollback. */
   readonly rollbackDiff: readonly DiffView[]
+  /** The deadlines from the trusted genesis, for the sentences about a rule that sets or drops its own. */
+  readonly defaults?: Genesis['defaults']
   readonly rationale?: string
   /** The title of the change that a rollback undoes, from its signed bytes. */
   readonly targetTitle?: string

@@ -4,8 +4,9 @@ import { compareLines, type LineDifference } from './compare-lines.js'
 import {
   comparableLines,
   exactLine,
+  fieldLines,
+  holdsFields,
   lineColumns,
-  valueLines,
   type WrittenContent,
 } from './content.js'
 import { escapeJson, escapeMore } from './escape.js'
@@ -33,6 +34,13 @@ export function compareContents(
   return { form: 'value', remarks, ...compareLines(...comparableLines(was, is), escapeJson) }
 }
 
+/** Compares the values that a sentence introduces. */
+export function compareValues(before: Json | undefined, after: Json | undefined): ContentDifference {
+  const contentOf = (value: Json | undefined): WrittenContent | undefined =>
+    value === undefined ? undefined : { kind: 'value', value }
+  return compareContents(contentOf(before), contentOf(after))
+}
+
 /** Shows a whole value as added lines, for use when the old value is not verified. */
 export function wholeContent(after: WrittenContent | undefined): ContentDifference {
   const is = valueIn(after)
@@ -47,7 +55,8 @@ function compareTexts(before: string, after: string): ContentDifference {
     return { form: 'value', remarks: [], ...lines }
   }
   const isLong = Math.max(before.length, after.length) > lineColumns
-  const members = isJson && isLong ? linesOfJsonTexts(before, after) : undefined
+  const isLaidOut = isJson && (isLong || [before, after].some((text) => holdsFields(JSON.parse(text) as Json)))
+  const members = isLaidOut ? linesOfJsonTexts(before, after) : undefined
   const [was, is] = members ?? [before.split('\n'), after.split('\n')]
   return {
     form: isJson ? 'json' : 'text',
@@ -82,6 +91,6 @@ function valueIn(content: WrittenContent | undefined): Json | undefined {
 
 function linesOf(content: WrittenContent | undefined): readonly string[] {
   if (content === undefined || content.kind === 'deleted') return []
-  if (content.kind === 'value' || content.kind === 'detached') return valueLines(content.value)
+  if (content.kind === 'value' || content.kind === 'detached') return fieldLines(content.value)
   return [exactLine(content)]
 }

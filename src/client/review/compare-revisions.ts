@@ -3,7 +3,7 @@ import type { Path, ProposeBody } from '../../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import {
-  contentLine,
+  contentLine, holdsFields,
   isSameWritten,
   writtenAt,
   type SignedRevision,
@@ -161,11 +161,15 @@ export function pathText({ path, before, after, unverified, missing }: ShownDiff
   return `${place}: ${is.length > lengthMax ? 'new' : is}`
 }
 
-/** Reports whether `pathText` shows both values in full. */
+/** Reports whether `pathText` shows both values in full, and neither is an object, which is shown field by field. */
 export function isSpelledOut({ before, after }: ShownDiff): boolean {
   return [before, after].every(
-    (side) => side === undefined || contentLine(side).length <= lengthMax,
+    (side) => side === undefined || (contentLine(side).length <= lengthMax && !hasFields(side)),
   )
+}
+
+export function hasFields(content: WrittenContent | undefined): boolean {
+  return content !== undefined && 'value' in content && holdsFields(content.value)
 }
 
 function writeText({ before, after }: WriteDifference): string {

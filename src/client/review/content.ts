@@ -94,18 +94,31 @@ export function valueLines(value: Json, escape: (line: string) => string = escap
   return layOut(value, '', ',').map((line) => escape(line))
 }
 
+/** Like `valueLines`, with each field of an object on its own line however short the object is. */
+export function fieldLines(value: Json): string[] {
+  return layOut(value, '', ',', (inner) => !holdsFields(inner)).map((line) => escapeJson(line))
+}
+
+/** Reports whether the value is an object with a field, or a list that holds one. */
+export function holdsFields(value: Json): boolean {
+  if (typeof value !== 'object' || value === null) return false
+  return Array.isArray(value) ? (value as readonly Json[]).some(holdsFields) : Object.keys(value).length > 0
+}
+
 /**
- * Lays out two values for a line diff, unescaped. Commas are omitted, because they would differ when only the next line
- * does. An object or list stays on one line only if both values contain it, so that both sides get the same layout.
+ * Lays out two values for a line diff, unescaped, and objects field by field. Commas are omitted, because they would
+ * differ when only the next line does. A list stays on one line only if both values contain it, so that both sides get
+ * the same layout.
  */
 export function comparableLines(before: Json, after: Json): readonly [string[], string[]] {
   const whole = [before, after].map((value) => canonicalText(value))
-  if (whole.every((text) => text.length <= lineColumns)) {
+  if (whole.every((text) => text.length <= lineColumns) && ![before, after].some(holdsFields)) {
     const [was = '', is = ''] = whole
     return [[was], [is]]
   }
   const [inBefore, inAfter] = [shortTexts(before), shortTexts(after)]
-  const isWhole = (text: string): boolean => inBefore.has(text) && inAfter.has(text)
+  const isWhole = (inner: Json, text: string): boolean =>
+    inBefore.has(text) && inAfter.has(text) && !holdsFields(inner)
   return [layOut(before, '', '', isWhole), layOut(after, '', '', isWhole)]
 }
 
@@ -124,11 +137,11 @@ function layOut(
   value: Json,
   indent: string,
   separator: '' | ',',
-  isWhole: (text: string) => boolean = () => true,
+  isWhole: (value: Json, text: string) => boolean = () => true,
 ): string[] {
   const whole = canonicalText(value)
   const isInner = typeof value === 'object' && value !== null
-  const isShort = whole.length + indent.length <= lineColumns && isWhole(whole)
+  const isShort = whole.length + indent.length <= lineColumns && isWhole(value, whole)
   if (!isInner || isShort || Object.keys(value).length === 0) return [whole]
   const inner = `${indent}  `
   const items = Array.isArray(value)

@@ -3,12 +3,13 @@ export { escapeJson, escapeLine, escapeLines, escapeSentence, revealingJson } fr
 export {
   contentLine,
   exactLine,
+  fieldLines,
   sealedReaders,
   valueLines,
   isSameWritten,
   type WrittenContent,
 } from './content.js'
-export { compareContents, wholeContent, type ContentDifference } from './compare-contents.js'
+export { compareContents, compareValues, wholeContent, type ContentDifference } from './compare-contents.js'
 export { compareLines, type DiffLine, type DiffPart, type LeftOut } from './compare-lines.js'
 export {
   refuseUnread,
@@ -34,7 +35,9 @@ export {
   type ChangeContext,
   type ChangeAction,
 } from './possible-actions.js'
-export { deploymentFacts, keyFacts, keyKindText, newKeyCheck, type Fact } from './document-facts.js'
+export { deploymentFacts, newKeyCheck, type Fact } from './document-facts.js'
+export { planDiff, sentencesOf, type WrittenDiff } from './sentences.js'
+export { numbersIn } from './numbers.js'
 export { placeFindings, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText } from './obstacle-text.js'
 export {
@@ -56,6 +59,7 @@ export {
   compareRevisions,
   differenceText,
   earlierDecision,
+  hasFields,
   isSameContent,
   isSpelledOut,
   pathText,

@@ -32,7 +32,7 @@ import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
 import {
   changeOf,
-  diffOf,
+  describedDiff,
   previewedRisk,
   seatsOf,
   summaryOf,
@@ -191,7 +191,7 @@ export function proposingTools(
     shown.previewed(message.body)
     return {
       verdict: 'would be accepted',
-      diff: diffOf((await verifiedSheet(access, reviewed)).diff),
+      diff: describedDiff(await verifiedSheet(access, reviewed)),
       needs: rules.map(
         ({ policy, rule }) =>
           `${policy}/${rule.id}: ${needText(rule, tierIn(risk), message.body.kind)}`,

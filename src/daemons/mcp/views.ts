@@ -2,7 +2,7 @@
  * Shapes data for a model: few fields, whole sentences, readable times. Digests and diffs are computed locally from the
  * signed bytes, as they are for people.
  */
-import { isOpen, type PathRevision, type ProposeBody } from '../../approval/index.js'
+import { isOpen, type PathRevision, type ProposeBody, type Sentence } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -15,6 +15,8 @@ import {
   plainWords,
   basisFacts,
   shownChecks,
+  planDiff,
+  sentencesOf,
   shownReport,
   unjudgedTexts,
   verdictText,
@@ -70,9 +72,13 @@ export function summaryOf(change: ChangeSummary): JsonObject {
 }
 
 /** Leaves out an unverified old value, because a model would take it as a fact. */
-export function diffOf(diff: readonly ShownDiff[]): readonly Json[] {
+function diffOf(
+  diff: readonly ShownDiff[],
+  described: ReadonlyMap<string, readonly Sentence[]> = new Map(),
+): readonly Json[] {
   return diff.map(({ path, before, after, unverified, missing }) => ({
     path,
+    ...definedFields({ sentences: described.get(path)?.map(sentenceJson) }),
     ...(before !== undefined && unverified === undefined && { before: plainContent(before) }),
     ...(unverified !== undefined && {
       unverified: unverifiedText(unverified, after === undefined && missing === undefined),
@@ -81,6 +87,19 @@ export function diffOf(diff: readonly ShownDiff[]): readonly Json[] {
     ...(after === undefined && missing === undefined && { deleted: true }),
     ...(missing !== undefined && { missing: 'The node did not send the new value.' }),
   }))
+}
+
+/** Returns the verified diff of a change, with the sentences about its documents. */
+export function describedDiff({ diff, defaults }: Reviewed): readonly Json[] {
+  return diffOf(diff, sentencesOf(diff, { timeText, defaults }))
+}
+
+function describedPlan({ diff, rollbackDiff, defaults }: Reviewed): readonly Json[] {
+  return diffOf(rollbackDiff, sentencesOf(planDiff(diff, rollbackDiff), { timeText, defaults }))
+}
+
+function sentenceJson({ text, weakens, before, after }: Sentence): JsonObject {
+  return { text, weakens: weakens !== undefined, ...definedFields({ before, after }) }
 }
 
 /** Drops `before`: it is the current value, which for a closed change is not the value that preceded it. */
@@ -113,12 +132,10 @@ export function changeOf(found: OpenChange, wording: Wording): JsonObject {
     shortCode: shortCode(opened.contentDigest),
     terms: wording.terms(reviewed).map((line) => line.trim()),
     ...definedFields({ reason: reviewed.rationale }),
-    diff: diffOf(
-      isShownAsDiff(change.state, opened.body.kind)
-        ? reviewed.diff
-        : reviewed.diff.map(withoutBefore),
-    ),
-    ...(reviewed.rollbackDiff.length !== 0 && { rollbackWrites: diffOf(reviewed.rollbackDiff) }),
+    diff: isShownAsDiff(change.state, opened.body.kind)
+      ? describedDiff(reviewed)
+      : diffOf(reviewed.diff.map(withoutBefore)),
+    ...(reviewed.rollbackDiff.length !== 0 && { rollbackWrites: describedPlan(reviewed) }),
     ...(isWaiting && {
       blockedBy: explanation.blocked.map(({ code, message }) => ({
         code,

@@ -18,6 +18,7 @@ import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { configurationOf, type Edit, type Plan, type Subject } from '../../risk/index.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
+import { compareCodeUnits } from '../../signing/index.js'
 import { changesGovernance, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -158,12 +159,19 @@ function approvalsAfter(
   const { governance } = state
   const decoded = decodeDocuments(ops, governance.featureLevel)
   if (decoded.kind === 'refused') return {}
+  const after = overlay(governance, decoded.documents)
   const gaps = findApprovalGaps({
     before: governance,
-    after: overlay(governance, decoded.documents),
+    after,
     registeredAt: (keyId) => state.keys.get(keyId)?.registeredAt,
     coolOffMs: constants.coolOffMs,
     now: state.logTime,
   })
-  return { approvals: { gaps, coolOff: constants.genesis.coolOff } }
+  const { coolOff, defaults } = constants.genesis
+  const writesGroup = decoded.documents.some((document) => document.kind === 'group')
+  const policies = writesGroup ? [...after.policies()] : []
+  const rules = policies
+    .sort((a, b) => compareCodeUnits(a.name, b.name))
+    .flatMap(({ document }) => document.rules)
+  return { approvals: { gaps, coolOff, defaults, rules } }
 }

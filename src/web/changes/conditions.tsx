@@ -6,6 +6,7 @@ import { diffWayBack } from '../../client/in-browser.js'
 import {
   escapeLine,
   plainWords,
+  planDiff,
   requestersText,
   sealedTexts,
   stageText,
@@ -22,6 +23,7 @@ import { UserText } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'
 import type { OpenedChange } from './open-answer.js'
+import { useSentences } from './use-sentences.js'
 
 type Row = readonly [name: string, value: ComponentChildren]
 
@@ -154,12 +156,14 @@ export function ChangeLinks({ ids }: { readonly ids: readonly string[] }) {
 }
 
 /** Shows how the change can be undone. Approving the change also approves this rollback. */
-export function RollbackPlan({ shown: { change, opened } }: { readonly shown: OpenedChange }) {
+export function RollbackPlan({ shown }: { readonly shown: OpenedChange }) {
+  const { change, opened, diff } = shown
   const { wayBack, state } = change
   const isKnown = wayBack !== undefined && state !== 'ROLLED_BACK' && wayBack.why !== 'level'
   // The values of a plan are signed, so they are shown whatever the node says about the rollback.
   const written = diffWayBack(opened)
   const ungranted = ungrantedPlanText(opened.body, wayBack)
+  const sentences = useSentences(planDiff(diff, written))
   if (!isKnown && written.length === 0) return null
   return (
     <Panel title="Rollback" class="change-rollback">
@@ -172,6 +176,7 @@ export function RollbackPlan({ shown: { change, opened } }: { readonly shown: Op
         <ValueDiff
           key={item.path}
           {...item}
+          sentences={sentences.get(item.path)}
           note={item.after === undefined ? 'deletes' : 'writes'}
         />
       ))}

@@ -1,9 +1,11 @@
 /** The confirmation dialog before a signature. It shows the effect, the content and its short code. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { isSystemPath } from '../../approval/index.js'
 import { clocksDifferMs } from '../../client/in-browser.js'
 import {
   consequenceOf,
   escapeLine,
+  hasFields,
   isSpelledOut,
   movedSince,
   pathText,
@@ -19,6 +21,7 @@ import { shortCode } from '../../signing/index.js'
 import type { Failure } from '../http.js'
 import type { Signer, Submitted } from '../keys/signer.js'
 import { FailureNote } from '../parts/answered.js'
+import { Unbroken } from '../parts/diff-line.js'
 import { Field, Notice } from '../parts/layout.js'
 import { momentText } from '../parts/moments.js'
 import { UserText } from '../parts/user-text.js'
@@ -191,11 +194,30 @@ function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
           Rolls back change <WholeId id={opened.body.target.changeId} />
         </p>
       )}
-      {action === 'rollback' ? <Restored shown={shown} /> : <Paths diff={diff} />}
+      {action === 'rollback' ? <Restored shown={shown} /> : <Written diff={diff} />}
       <p class="signed-code">
         <code>{shortCode(opened.contentDigest)}</code>
       </p>
     </div>
+  )
+}
+
+/**
+ * Shows every document under `/sys/` in sentences, however many there are, so that no weakening is among the paths that
+ * are left out. An object is shown field by field.
+ */
+function Written({ diff }: Pick<OpenedChange, 'diff'>) {
+  const isInFull = diff.some(
+    ({ path, before, after }, at) =>
+      isSystemPath(path) || (at < pathsMax && (hasFields(before) || hasFields(after))),
+  )
+  if (!isInFull) return <Paths diff={diff} />
+  const isCut = diff.length > pathsMax && !diff.some(({ path }) => isSystemPath(path))
+  return (
+    <>
+      <Differences diff={isCut ? diff.slice(0, pathsMax) : diff} />
+      {isCut && <p class="quiet">and {diff.length - pathsMax} more</p>}
+    </>
   )
 }
 
@@ -205,7 +227,7 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
     <ul class="asked">
       {diff.slice(0, pathsMax).map((item) => (
         <li key={item.path}>
-          <code>{pathText(item)}</code>
+          <code><Unbroken text={pathText(item)} /></code>
         </li>
       ))}
       {more > 0 && <li class="quiet">and {more} more</li>}
@@ -216,7 +238,7 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
 /** Shows the writes of a rollback in full, because the page behind the dialog shows only the change itself. */
 function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
   const { items, doubt } = rollbackWritesOf(shown)
-  const fitsList = items.length <= pathsMax && items.every(isSpelledOut)
+  const fitsList = items.length <= pathsMax && items.every((item) => isSpelledOut(item) && !isSystemPath(item.path))
   return (
     <>
       <p>The rollback sets:</p>

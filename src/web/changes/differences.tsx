@@ -3,6 +3,7 @@ import { contentLine } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { editOf, ValueDiff, type PathDifference } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'
+import { useSentences } from './use-sentences.js'
 
 /** A longer list gets a filter. */
 const glanceMax = 12
@@ -11,12 +12,16 @@ export function Differences({
   diff,
   findings,
   isLinked = false,
+  describes = diff,
 }: {
   readonly diff: readonly PathDifference[]
   readonly findings?: readonly Finding[] | undefined
   /** Links each path to its value. */
   readonly isLinked?: boolean
+  /** What the sentences are about, if `diff` leaves out the old values. */
+  readonly describes?: readonly PathDifference[]
 }) {
+  const sentences = useSentences(describes)
   const [words, setWords] = useState('')
   const [isRiskyOnly, setRiskyOnly] = useState(false)
   const byPath = useMemo(
@@ -63,6 +68,7 @@ export function Differences({
           key={item.path}
           {...item}
           findings={byPath.get(item.path)}
+          sentences={sentences.get(item.path)}
           href={
             isLinked && item.before !== undefined
               ? linkTo(['value'], { path: item.path })

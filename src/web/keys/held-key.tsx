@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { composeAck, notAfterBy } from '../../client/in-browser.js'
-import { keyKindText } from '../../client/review/index.js'
+import { keyKindText } from '../../approval/index.js'
 import type { CurrentAnswer } from '../../server/admin/index.js'
 import { shortCode, toBase64 } from '../../signing/index.js'
 import type { KeyStanding } from '../../state-machine/index.js'

@@ -1,5 +1,6 @@
 import { escapeLine, severityText } from '../../client/review/index.js'
 import type { Finding, Rating } from '../../risk/index.js'
+import { Unbroken } from './diff-line.js'
 
 export const toneOfRating = {
   unknown: 'plain',
@@ -24,7 +25,7 @@ export function RiskFindings({
           <strong>{severity === 'low' ? severityText(severity) : `${severity} risk`}</strong>
           <p>
             {hasPaths && path !== undefined && <code>{escapeLine(path)}: </code>}
-            {escapeLine(message)}
+            <Unbroken text={escapeLine(message)} />
           </p>
           <p class="quiet">
             {escapeLine(advice)} <code class="small">{escapeLine(ruleId)}</code>

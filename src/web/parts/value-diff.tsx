@@ -1,13 +1,13 @@
 /** The diff of one path: exact, in canonical order, and with each risk finding beside its line. */
 import type { ComponentChildren } from 'preact'
 import { useMemo, useState } from 'preact/hooks'
+import type { Sentence } from '../../approval/index.js'
 import { deploymentAt } from '../../client/deployments/index.js'
 import {
   compareContents,
   deploymentFacts,
   escapeLine,
   isSameWritten,
-  keyFacts,
   newKeyCheck,
   newNodeCheck,
   placeFindings,
@@ -15,14 +15,15 @@ import {
   wholeContent,
   type ContentDifference,
   type DiffLine,
-  type DiffPart,
   type Fact,
   type PlacedFindings,
   type ShownDiff,
   type WrittenContent,
 } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
+import { Line, Parts, tagOf } from './diff-line.js'
 import { RiskFindings } from './risk-findings.js'
+import { repeats, Sentences } from './sentences.js'
 
 export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'> {
   readonly path: string
@@ -34,6 +35,8 @@ export interface PathDifference extends Pick<ShownDiff, 'unverified' | 'missing'
 
 interface Props extends PathDifference {
   readonly findings?: readonly Finding[] | undefined
+  /** Shown in place of the values, which are then one click away. */
+  readonly sentences?: readonly Sentence[] | undefined
   readonly href?: string | undefined
   /** A label in place of "new", "deleted" or "unchanged". */
   readonly note?: string | undefined
@@ -67,7 +70,7 @@ function sidesOf({
 const none: readonly Finding[] = []
 
 export function ValueDiff(props: Props) {
-  const { path, modRevision, unverified, findings = none, href } = props
+  const { path, modRevision, unverified, findings = none, href, sentences } = props
   const sides = useMemo(
     () => ({ path, ...sidesOf(props) }),
     [path, props.before, props.after, unverified, props.missing],
@@ -81,15 +84,17 @@ export function ValueDiff(props: Props) {
       ] as const,
     [sides],
   )
-  const document = useMemo(() => documentOf(sides), [sides])
-  const row = document === undefined ? oneRowOf(difference, sides) : undefined
+  const deployment = useMemo(() => deploymentOf(sides), [sides])
+  const isKnown = deployment !== undefined || sentences !== undefined
+  const row = isKnown ? undefined : oneRowOf(difference, sides)
+  const key = before === undefined && unverified === undefined ? newKeyCheck(path, after) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
   const nodeCheck = before === undefined ? newNodeCheck(path, after) : undefined
   const hasRevision = before !== undefined && modRevision !== undefined
   return (
     <div class={row === undefined ? 'diff' : 'diff one-row'} data-path={path} tabIndex={-1}>
       <p class="diff-place" title={hasRevision ? `Replaces revision ${modRevision}` : undefined}>
-        <PathLabel path={path} href={href} isKnown={document !== undefined} />
+        <PathLabel path={path} href={href} isKnown={isKnown} />
         {note !== undefined && <span class="tag">{note}</span>}
         {(edit === 'changed' || edit === 'replaced') && <Remarks {...difference} />}
       </p>
@@ -99,14 +104,22 @@ export function ValueDiff(props: Props) {
       {nodeCheck !== undefined && <Remark text={nodeCheck} />}
       {row !== undefined && (row.length > 0 || unverified === undefined) && <OneRow lines={row} />}
       {row !== undefined && <RiskFindings findings={findings} />}
-      {document !== undefined && (
-        <DocumentFacts {...document} findings={findings}>
-          <Lines difference={difference} findings={none} />
-        </DocumentFacts>
+      {isKnown && (
+        <Summary json={<Lines difference={difference} findings={none} />}>
+          {deployment !== undefined && <DeploymentFacts {...deployment} />}
+          {sentences !== undefined && <Sentences sentences={sentences} findings={findings} />}
+          {key !== undefined && (
+            <div class="diff-key">
+              <code>{key.code}</code>
+              <Remark text={`Check the key code. ${key.check}`} />
+            </div>
+          )}
+          <RiskFindings
+            findings={findings.filter((one) => !sentences?.some((said) => repeats(one, said)))}
+          />
+        </Summary>
       )}
-      {row === undefined && document === undefined && (
-        <Lines difference={difference} findings={findings} />
-      )}
+      {row === undefined && !isKnown && <Lines difference={difference} findings={findings} />}
     </div>
   )
 }
@@ -167,15 +180,13 @@ function OneRow({ lines }: { readonly lines: readonly DiffLine[] }) {
         return (
           <>
             {at > 0 && ' → '}
-            <Tag>{parts.map(partOf)}</Tag>
+            <Tag><Parts parts={parts} /></Tag>
           </>
         )
       })}
     </p>
   )
 }
-
-const tagOf = { '+': 'ins', '-': 'del', ' ': 'span' } as const
 
 /** A value may have 100,000 lines. A button shows how many are left, and renders more. */
 const rowsAtOnce = 300
@@ -242,53 +253,21 @@ function Folded({ lines }: { readonly lines: readonly DiffLine[] }) {
   )
 }
 
-function Line({ mark, parts }: DiffLine) {
-  const Tag = tagOf[mark]
-  return (
-    <Tag class="diff-line">
-      {`${mark} `}
-      {parts.map(partOf)}
-    </Tag>
-  )
-}
-
-function partOf({ text, isMarked }: DiffPart, at: number) {
-  return isMarked ? <mark key={at}>{text}</mark> : text
-}
-
-interface KnownDocument {
+interface Deployment {
   readonly was: readonly Fact[] | undefined
   readonly is: readonly Fact[] | undefined
-  /** An explanation, or what to check. Commands are in backticks. */
-  readonly remark: string | undefined
+  readonly target: string
 }
 
-/** Summarizes a key or a deployment, but only if each existing side is one. Else part of the diff would be hidden. */
-function documentOf({ path, before, after }: PathDifference): KnownDocument | undefined {
-  const factsOf = (content?: WrittenContent) =>
-    keyFacts(path, content) ?? deploymentFacts(path, content)
-  const [was, is] = [factsOf(before), factsOf(after)]
+/** Summarizes a deployment, but only if each existing side is one. Else part of the diff would be hidden. */
+function deploymentOf({ path, before, after }: PathDifference): Deployment | undefined {
+  const [was, is] = [deploymentFacts(path, before), deploymentFacts(path, after)]
   if (was === undefined && is === undefined) return undefined
   if ((was === undefined) !== (before === undefined)) return undefined
   if ((is === undefined) !== (after === undefined)) return undefined
   // Two documents may differ in something that their summaries leave out.
   if (JSON.stringify(was) === JSON.stringify(is) && !isSameWritten(before, after)) return undefined
-  return { was, is, remark: remarkOn(path, before, after) }
-}
-
-function remarkOn(
-  path: string,
-  before?: WrittenContent,
-  after?: WrittenContent,
-): string | undefined {
-  const target = deploymentAt(path)?.target
-  if (target !== undefined) {
-    return after === undefined
-      ? `Without this value, the gate refuses this digest for ${target}.`
-      : `With this value, exactly this digest may be deployed to ${target}.`
-  }
-  const key = before === undefined ? newKeyCheck(path, after) : undefined
-  return key && `Check the key code. ${key.check}`
+  return { was, is, target: deploymentAt(path)?.target ?? '' }
 }
 
 /** Renders the parts in backticks as code. */
@@ -298,23 +277,12 @@ function Remark({ text }: { readonly text: string }) {
   )
 }
 
-/** `children` is the same diff as JSON. */
-function DocumentFacts({
-  was,
-  is,
-  remark,
-  findings,
-  children,
-}: KnownDocument & {
-  readonly findings: readonly Finding[]
-  readonly children: ComponentChildren
-}) {
-  const [isRaw, setRaw] = useState(false)
+function DeploymentFacts({ was, is, target }: Deployment) {
   const names = new Set([...(is ?? []), ...(was ?? [])].map(({ name }) => name))
-  const textIn = (facts: KnownDocument['is'], name: string) =>
+  const textIn = (facts: Deployment['is'], name: string) =>
     facts?.find((fact) => fact.name === name)?.text
   return (
-    <div class="diff-document">
+    <>
       <dl class="facts">
         {[...names].map((name) => {
           const [before, after] = [textIn(was, name), textIn(is, name)]
@@ -330,8 +298,20 @@ function DocumentFacts({
           )
         })}
       </dl>
-      {remark !== undefined && <Remark text={remark} />}
-      <RiskFindings findings={findings} />
+      <p>
+        {is === undefined
+          ? `Without this value, the gate refuses this digest for ${target}.`
+          : `With this value, exactly this digest may be deployed to ${target}.`}
+      </p>
+    </>
+  )
+}
+
+function Summary({ json, children }: Readonly<Record<'json' | 'children', ComponentChildren>>) {
+  const [isRaw, setRaw] = useState(false)
+  return (
+    <div class="diff-document">
+      {children}
       <button
         type="button"
         class="plain small"
@@ -340,7 +320,7 @@ function DocumentFacts({
       >
         {isRaw ? 'Hide the JSON' : 'Show as JSON'}
       </button>
-      {isRaw && children}
+      {isRaw && json}
     </div>
   )
 }

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { lengthInWords } from '../../approval/index.js'
-import { escapeLine, groupApprovals, needText, plainWords } from '../../client/review/index.js'
+import { escapeLine, groupApprovals, needText, plainWords, planDiff } from '../../client/review/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
@@ -48,7 +48,7 @@ export function Preview(props: PreviewProps) {
       </Panel>
       {rollbackDiff.length > 0 && (
         <Panel title="A rollback would write">
-          <Differences diff={rollbackDiff} />
+          <Differences diff={rollbackDiff} describes={planDiff(diff, rollbackDiff)} />
         </Panel>
       )}
       {report !== null && <RiskSummary report={report} paths={diff.map(({ path }) => path)} />}

@@ -167,7 +167,7 @@ await t.test('approvers of a new key see the code that `key new` showed', async 
   const { stderr } = await cs('approve', id, '--as', 'bob', '--yes')
   t.match(
     stderr,
-    `    + key of      erin\n    + key code    ${code}\n    + can         approve, propose\n`,
+    `  ! weakens Key ${code} of erin: can approve and propose.\n`,
   )
   t.notMatch(stderr, /publicKey|payload/, 'and no JSON of the key')
   t.match(

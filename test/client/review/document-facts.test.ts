@@ -1,7 +1,7 @@
 /** Facts replace the JSON of a document only where they leave nothing out. */
 import t from 'tap'
 import { deploymentPath } from '../../../src/client/deployments/index.js'
-import { deploymentFacts, keyFacts, type Fact } from '../../../src/client/review/index.js'
+import { deploymentFacts, newKeyCheck, type Fact } from '../../../src/client/review/index.js'
 import { shortCode } from '../../../src/signing/index.js'
 import { json, keyOf } from '../../support/state-machine/harness.js'
 
@@ -11,14 +11,11 @@ const lines = (facts?: readonly Fact[]) => facts?.map(({ name, text }) => `${nam
 await t.test('a key', async (t) => {
   const key = keyOf('erin')
   const path = `/sys/keys/${key.keyId}`
-  t.same(lines(keyFacts(path, value({ ...key, proof: {}, later: { a: '\u202e' } }))), [
-    ...['key of: erin', `key code: ${shortCode(key.keyId)}`, 'can: approve, propose'],
-    ...['algorithm: ed25519', 'status: active', 'later: {"a":"\\u{202e}"}'],
-  ])
+  t.match(newKeyCheck(path, value(key)), { owner: 'erin', code: shortCode(key.keyId) })
   const swapped = { ...key, publicKey: keyOf('mallory').publicKey }
-  t.equal(keyFacts(path, value(swapped)), undefined, 'another public key under this id')
-  t.equal(keyFacts('/prod/key', value(key)), undefined, 'a value that only looks like a key')
-  t.equal(keyFacts(path, value({ ...key, uses: 'approve' })), undefined)
+  t.equal(newKeyCheck(path, value(swapped)), undefined, 'another public key under this id')
+  t.equal(newKeyCheck('/prod/key', value(key)), undefined, 'a value that only looks like a key')
+  t.equal(newKeyCheck(path, value({ ...key, uses: 'approve' })), undefined)
 })
 
 await t.test('a deployment', async (t) => {

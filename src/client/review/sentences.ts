@@ -1,0 +1,50 @@
+/** The sentences about a change to documents under `/sys/`, computed from the values that the signer has verified. */
+import {
+  describeDocuments,
+  type DescriptionContext,
+  type DocumentEdit,
+  type Path,
+  type Sentence,
+} from '../../approval/index.js'
+import type { ShownDiff } from '../shown-diff.js'
+import type { WrittenContent } from './content.js'
+
+export interface WrittenDiff extends Pick<ShownDiff, 'path' | 'unverified' | 'missing'> {
+  readonly before?: WrittenContent
+  readonly after?: WrittenContent
+}
+
+/**
+ * Returns the sentences by path, weakenings first. A path gets none unless both of its values are known, because a node
+ * that could choose the old value could hide a weakening. `text` is safe to print. `before` and `after` are not.
+ */
+export function sentencesOf(
+  diff: readonly WrittenDiff[],
+  context: DescriptionContext,
+): ReadonlyMap<Path, readonly Sentence[]> {
+  const described = describeDocuments(diff.flatMap(editOf), context)
+  const rank = ({ weakens }: Sentence): number => (weakens === undefined ? 1 : 0)
+  return new Map(
+    [...described].map(([path, said]) => [path, [...said].sort((a, b) => rank(a) - rank(b))]),
+  )
+}
+
+function editOf({ path, before, after, unverified, missing }: WrittenDiff): readonly DocumentEdit[] {
+  if (unverified !== undefined || missing !== undefined) return []
+  if ([before, after].some((side) => side?.kind === 'sealed' || side?.kind === 'missing')) return []
+  const valueIn = (side: WrittenContent | undefined) =>
+    side !== undefined && 'value' in side ? side.value : undefined
+  return [{ path, before: valueIn(before), after: valueIn(after) }]
+}
+
+/** Returns the writes of a change's own rollback plan as a diff against what the change writes. */
+export function planDiff(
+  diff: readonly ShownDiff[],
+  planned: readonly ShownDiff[],
+): readonly ShownDiff[] {
+  const written = new Map(diff.map((item) => [item.path, item]))
+  return planned.map((item) => {
+    const { after, missing } = written.get(item.path) ?? {}
+    return { ...item, ...(after && { before: after }), ...(missing !== undefined && { missing }) }
+  })
+}

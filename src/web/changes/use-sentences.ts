@@ -1,0 +1,36 @@
+/** Computes the sentences about a diff in the browser, as the command line does. */
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { clusterIdOf, type Genesis, type Path, type Sentence } from '../../approval/index.js'
+import { sentencesOf, type WrittenDiff } from '../../client/review/index.js'
+import { encodeCanonical, type Json } from '../../signing/index.js'
+import { fetchJson } from '../http.js'
+import { useSigner } from '../keys/signer.js'
+import { momentText } from '../parts/moments.js'
+import { useLive } from '../store.js'
+
+type Defaults = Genesis['defaults']
+
+export function useSentences(diff: readonly WrittenDiff[]): ReadonlyMap<Path, readonly Sentence[]> {
+  const defaults = useDefaults(diff.some(({ path }) => path.startsWith('/sys/policies/')))
+  return useMemo(() => sentencesOf(diff, { timeText: momentText, defaults }), [diff, defaults])
+}
+
+/** By cluster id. Genesis never changes, so the dialog need not wait for what the page has read. */
+const known = new Map<string, Defaults>()
+
+/** Returns the deadlines of the genesis whose hash is the cluster id, or undefined while they are not known. */
+function useDefaults(isNeeded: boolean): Defaults | undefined {
+  const claimed = useLive(({ nodeState }) => nodeState?.status.cluster.id)
+  const clusterId = useSigner()?.clusterId ?? claimed ?? ''
+  const [, setRead] = useState('')
+  useEffect(() => {
+    if (!isNeeded || known.has(clusterId)) return
+    void fetchJson<Genesis>('/genesis').then((answer) => {
+      if (answer.kind !== 'ready') return
+      const id = clusterIdOf(encodeCanonical(answer.value as unknown as Json))
+      known.set(id, answer.value.defaults)
+      setRead(id)
+    })
+  }, [isNeeded, clusterId])
+  return known.get(clusterId)
+}
