@@ -121,6 +121,25 @@ export class ReviewHarness extends AuditHarness {
     return changeId
   }
 
+  /** Drops the veto and the rollback, and asks for one more approval. */
+  weakerPolicy(): string {
+    const prod = rule('prod', ['/prod/**'], {
+      propose: { groups: ['operators'], agents: 'sponsored' },
+      ...{ need: [{ count: 3, group: 'operators' }], bake: { for: '15m' }, open: '1h' },
+      note: 'Rule prod: security can veto.',
+    })
+    const set = { '/sys/policies/prod': json(policy(prod)) }
+    const { changeId } = this.propose({ by: 'alice', title: 'Tidy the policy', set })
+    this.analyse(changeId)
+    return changeId
+  }
+
+  numbers(): string {
+    const sizes = Array.from({ length: 30 }, (_, at) => 1_000_003 * (at + 1)).join(',')
+    const set = { '/prod/payments/limits': { burst: 25_000, sizes } }
+    return this.propose({ by: 'alice', title: 'Set the limits', set }).changeId
+  }
+
   keyOfFrank(): string {
     const set = {
       '/sys/people/frank': json(person('frank')),

@@ -130,6 +130,38 @@ await t.test('a new key is shown in sentences, and a deployment as facts', async
   await picture(page, 'review-deployment')
 })
 
+await t.test('a policy is shown in sentences, also in the dialog', async (t) => {
+  const { page, harness, visit } = await reviewing(t)
+  await visit(harness.weakerPolicy(), 'Tidy the policy')
+  const policy = at(page, '/sys/policies/prod')
+  await policy.getByText("is 1h instead of the cluster's default of 72h").waitFor()
+  t.same(await policy.locator('.weakens > p:first-child').allInnerTexts(), [
+    'Weakens, high risk Rule prod: security can no longer veto.',
+    'Weakens, high risk Rule prod: operators can no longer roll back.',
+  ])
+  t.same(await policy.locator('ins').allInnerTexts(), ['+ "Rule prod: security can veto."'])
+  await looksRight(t, page, 'policy')
+  await button(page, 'Approve').click()
+  const dialog = page.getByRole('dialog')
+  t.equal(await dialog.locator('.weakens').count(), 2)
+  await looksRight(t, page, 'policy-dialog')
+  await button(dialog, 'Show as JSON').click()
+  await dialog.locator('del').getByText('"veto"').waitFor()
+})
+
+await t.test('on a phone, an object is shown field by field and no number is broken', async (t) => {
+  const { page, harness, visit } = await reviewing(t)
+  await page.setViewportSize({ width: 320, height: 700 })
+  await visit(harness.numbers(), 'Set the limits')
+  await at(page, '/prod/payments/limits').getByText('+ "burst": 25000,').waitFor()
+  const rowsOfNumbers = `[...document.querySelectorAll('.diff .unbroken')].map((one) => one.getClientRects().length)`
+  t.same(await page.evaluate(rowsOfNumbers), new Array(31).fill(1))
+  t.equal(await page.evaluate<number>('document.documentElement.scrollWidth'), 320)
+  await button(page, 'Approve').click()
+  await page.getByRole('dialog').getByText('+ "burst": 25000,').waitFor()
+  await picture(page, 'review-numbers')
+})
+
 await t.test('each question says what the click will do', async (t) => {
   const { page, harness, visit } = await reviewing(t)
   const changeId = harness.discussed()

@@ -183,6 +183,18 @@ await t.test('a refusal says what an agent can do about it', async (t) => {
   )
 })
 
+await t.test('a change of the rules is explained in sentences, beside its values', async (t) => {
+  const freeze = { paths: ['/prod/**'], from: 1, until: 2, reason: 'Sale' }
+  const set = `/sys/freezes/sale=${JSON.stringify(freeze)}`
+  const options = '--as alice --title Freeze --yes --json --dir c'.split(' ')
+  const { stdout } = await run(['propose', '--set', set, ...options], { workingDirectory, client: lone })
+  const { changeId } = (JSON.parse(stdout) as { result: { changeId: string } }).result
+  const [isNew, paths] = ['is new', 'freezes /prod/**'].map((text) => ({ text: `Freeze sale: ${text}.`, weakens: false }))
+  t.match(await call('explain_change', { change: changeId }), {
+    diff: [{ sentences: [isNew, paths], after: freeze }],
+  })
+})
+
 await t.test('it reads a path, what is below it, and the same as resources', async (t) => {
   const policy = await call('read_configuration', { path: '/sys/policies/prod' })
   t.match(policy, { entries: [{ path: '/sys/policies/prod', value: { format: 1 } }] })
