@@ -9,7 +9,7 @@ const rules: Readonly<Record<Weakening, readonly [severity: Severity, advice: st
   veto: ['high', 'Ask those who lose the veto whether they agree.'],
   rollback: ['high', 'Check how a bad change will be undone, and how long that takes.'],
   bypass: ['high', 'Check who can use this rule, because it replaces the usual approvals.'],
-  access: ['medium', 'Check with the person or team, by another channel, that this is wanted.'],
+  access: ['medium', 'Check who gains this right, and that they need it.'],
   safeguard: ['medium', 'Check why the safeguard was there, and that the reason is gone.'],
   monitoring: ['medium', 'Check that harm would still be noticed in time.'],
   freeze: ['medium', 'Check which approved changes wait for the freeze. They may activate at once.'],

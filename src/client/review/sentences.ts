@@ -22,10 +22,13 @@ export function sentencesOf(
   diff: readonly WrittenDiff[],
   context: DescriptionContext,
 ): ReadonlyMap<Path, readonly Sentence[]> {
-  const described = describeDocuments(diff.flatMap(editOf), context)
+  const edits = diff.flatMap(editOf)
+  const described = describeDocuments(edits, context)
+  // The sentences about a new document build on each other, so they keep their order.
+  const isNew = new Set(edits.flatMap(({ path, before }) => (before === undefined ? path : [])))
   const rank = ({ weakens }: Sentence): number => (weakens === undefined ? 1 : 0)
   return new Map(
-    [...described].map(([path, said]) => [path, [...said].sort((a, b) => rank(a) - rank(b))]),
+    [...described].map(([path, said]) => [path, isNew.has(path) ? said : [...said].sort((a, b) => rank(a) - rank(b))]),
   )
 }
 
