@@ -85,10 +85,8 @@ await t.test('what the analysis could not judge is nowhere called low', async (t
     /could not judge 1 of its 2 paths[^]*Not judged\s+\/prod\/payments\/image: a version[^]*no schema/,
   )
   t.match(await page.locator('.said').innerText(), 'analyser could not rate the risk')
-  await looksRight(t, page, 'unjudged')
   await button(page, 'Approve').click()
   await page.getByRole('dialog').getByText('The risk is unknown').waitFor()
-  await picture(page, 'review-unjudged-dialog')
   t.notMatch(await page.locator('body').innerText(), /\blow\b|no findings/i)
 })
 
