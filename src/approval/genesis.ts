@@ -34,7 +34,7 @@ import {
 import { governedBy } from './governed.js'
 import { limits } from './limits.js'
 import { checkAfterState } from './rules/satisfiable.js'
-import { schemaDocument } from './schemas/check-schema.js'
+import { schemaDocument, schemaFaultsOf } from './schemas/check-schema.js'
 import type { Genesis } from './documents/types.js'
 import type { Hex32, Path } from './types.js'
 
@@ -141,6 +141,11 @@ function checkLevel(genesis: Genesis): Refusal | null {
   if (!hasFeature(genesis, 'checks') && usesChecks(genesis)) {
     const message = `genesis: checks and their keys need feature level ${features.checks}`
     return refusal('GENESIS_INVALID', message, { field: 'featureLevel' })
+  }
+  for (const [i, { document }] of genesis.schemas.entries()) {
+    const at = `genesis: schemas[${i}].document.schema`
+    const [fault] = schemaFaultsOf(document.schema as Json, at, genesis.featureLevel)
+    if (fault !== undefined) return refusal('GENESIS_INVALID', fault.message, { field: 'schemas' })
   }
   if (genesis.schemas.length === 0 || hasFeature(genesis, 'schemas')) return null
   const message = `genesis: schemas need feature level ${features.schemas}`

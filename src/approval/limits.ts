@@ -91,8 +91,15 @@ export const limits = {
   serviceAmountMax: 1_000_000_000,
   /** Globs of all schemas, which bounds the matching for a change of 256 paths. */
   schemaGlobsInClusterMax: 1000,
-  /** Nesting of schemas, including references. It bounds the recursion. */
+  /** Nesting of schemas that apply to one value, including references. Below level 12, of all schemas. */
   schemaDepthMax: 64,
+  /** Schemas that validation is inside of at once. No node may overflow its stack where another does not. */
+  schemaRecursionMax: 256,
+  /** An `$id`, resolved against those around it. */
+  schemaAddressLengthMax: 500,
+  /** The states of one pattern's automaton. */
+  patternStatesMax: 10_000,
+  patternDepthMax: 32,
   schemaNamesMax: 1000,
   schemaReplacedByBytesMax: 200,
   /** Validation steps per log entry (see {@link Work}), about 50 ms. */

@@ -2,6 +2,7 @@
 export { Fields } from './documents/fields.js'
 export { windowsInUtc } from './documents/policy-windows.js'
 export { readDocument } from './documents/read-document.js'
+export { readSchemaFile, type SchemaFile } from './documents/read-schema.js'
 export { documentBytesMax, readBytes, readJsonBytes, readTextFile } from './documents/read-text.js'
 export { momentText, parseMoment, parseMomentInFile } from './parse-moment.js'
 export { readSamples, readSamplesText, readSeries } from './series/read-series.js'

@@ -125,6 +125,29 @@ await t.test('to pass by sealed values is work too', async (t) => {
   t.equal(outcome(harness.propose({ by: 'alice', set: many(20) })), 'OPEN')
 })
 
+await t.test('patterns need level 12, and then hold for old and new values', async (t) => {
+  const harness = new AuditHarness({}, 11)
+  harness.tick(minute)
+  const say = (set: Record<string, Json>): string => {
+    const { result } = harness.propose({ by: 'alice', set })
+    return result?.kind === 'refused' ? `${result.refusal.code} ${result.refusal.message}` : 'ok'
+  }
+  const set = put('waits', ['/prod/*'], { pattern: '^\\d+s$', 'x-unit': 's' } as ValueSchema)
+  t.equal(
+    say(set),
+    'BODY_INVALID /sys/schemas/waits.schema.pattern is not judged: use enum, const, minLength and maxLength',
+  )
+  harness.carry({ by: 'alice', set: { '/sys/cluster/featureLevel': 12 } }, quorum)
+  harness.carry({ by: 'alice', set: { '/prod/a': '5m' } }, quorum)
+  t.match(say(set), /^SCHEMA_INVALID .*\/prod\/a: the value must match the pattern/)
+  harness.carry({ by: 'alice', set: { '/prod/a': '300s' } }, quorum)
+  harness.carry({ by: 'alice', set }, quorum)
+  t.equal(say({ '/prod/b': '1s' }), 'ok')
+  t.match(say({ '/prod/b': '1h' }), /^SCHEMA_INVALID/)
+  harness.carry({ by: 'alice', set: { '/prod/c': `${'1'.repeat(30_000)}s` } }, quorum)
+  t.match(say(put('dear', ['/prod/c'], { pattern: '(1|2){500}x' })), /^TOO_LARGE/)
+})
+
 await t.test('there are none at level 4', async (t) => {
   const harness = new AuditHarness({}, 4)
   const set = put('limits', ['/prod/**'], upTo(10))

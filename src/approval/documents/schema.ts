@@ -1,6 +1,6 @@
 /** A schema for the values under some paths, at `/sys/schemas/<name>` (docs/policies.md#schemas). */
 import { features } from '../bodies/features.js'
-import { schemaDocument } from '../schemas/check-schema.js'
+import { schemaDocumentAt } from '../schemas/check-schema.js'
 import type { SchemaDocument } from './types.js'
 import { followsAny, neverWeakens, type DocumentKind } from './document-kind.js'
 
@@ -8,7 +8,7 @@ export const schemaRow: DocumentKind<SchemaDocument | 'deleted'> = {
   path: '/sys/schemas/',
   change: 'schema',
   level: features.schemas,
-  check: () => schemaDocument,
+  check: schemaDocumentAt,
   mayDelete: true,
   mayFollow: followsAny,
   weakens: neverWeakens,

@@ -112,7 +112,7 @@ export interface SchemaDocument {
 
 export type JsonType = 'array' | 'boolean' | 'integer' | 'null' | 'number' | 'object' | 'string'
 
-/** The subset of JSON Schema that every node evaluates identically (docs/policies.md#schemas). */
+/** JSON Schema, as every node evaluates it (docs/policies.md#schemas). */
 export type ValueSchema =
   | boolean
   | {
@@ -127,27 +127,49 @@ export type ValueSchema =
       readonly 'x-replaced-by'?: string
       readonly $defs?: NamedSchemas
       readonly definitions?: NamedSchemas
-      /** `#/$defs/<name>` or `#/definitions/<name>` */
+      readonly $id?: string
+      readonly $anchor?: string
+      readonly $dynamicAnchor?: string
+      readonly $recursiveAnchor?: boolean
+      /** Refers to a schema of the same document. */
       readonly $ref?: string
+      readonly $dynamicRef?: string
+      readonly $recursiveRef?: string
       readonly type?: JsonType | readonly JsonType[]
       readonly enum?: readonly Json[]
       readonly const?: Json
       readonly minimum?: number
       readonly maximum?: number
-      readonly exclusiveMinimum?: number
-      readonly exclusiveMaximum?: number
+      /** In draft 4, `true` makes `minimum` exclusive. */
+      readonly exclusiveMinimum?: number | boolean
+      readonly exclusiveMaximum?: number | boolean
+      readonly multipleOf?: number
+      readonly pattern?: string
+      readonly format?: string
       readonly minLength?: number
       readonly maxLength?: number
       readonly minItems?: number
       readonly maxItems?: number
       readonly uniqueItems?: boolean
-      readonly items?: ValueSchema
+      /** Before draft 2020-12, a list here means `prefixItems`, and `additionalItems` is for the rest. */
+      readonly items?: ValueSchema | readonly ValueSchema[]
+      readonly prefixItems?: readonly ValueSchema[]
+      readonly additionalItems?: ValueSchema
+      readonly unevaluatedItems?: ValueSchema
+      readonly contains?: ValueSchema
+      readonly minContains?: number
+      readonly maxContains?: number
       readonly minProperties?: number
       readonly maxProperties?: number
       readonly required?: readonly string[]
       readonly properties?: NamedSchemas
       readonly additionalProperties?: ValueSchema
+      readonly patternProperties?: NamedSchemas
+      readonly unevaluatedProperties?: ValueSchema
       readonly propertyNames?: ValueSchema
+      readonly dependentRequired?: Readonly<Record<string, readonly string[]>>
+      readonly dependentSchemas?: NamedSchemas
+      readonly dependencies?: Readonly<Record<string, ValueSchema | readonly string[]>>
       readonly allOf?: readonly ValueSchema[]
       readonly anyOf?: readonly ValueSchema[]
       readonly oneOf?: readonly ValueSchema[]

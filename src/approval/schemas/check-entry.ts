@@ -6,7 +6,8 @@ import { globMatchesSegments, isSystemPath, namesOf, parsedGlobs } from '../form
 import { limits } from '../limits.js'
 import type { SchemaDocument } from '../documents/types.js'
 import type { Id, Path } from '../types.js'
-import { validateAgainst, type Work } from './check-value.js'
+import { validateAgainst } from './check-value.js'
+import type { Work } from './work.js'
 
 type Schemas = ReadonlyMap<Id, SchemaDocument>
 

@@ -1,13 +1,14 @@
 /**
  * Validates a value against a schema. Every node must get the same result, so this is our own code for a fixed list of
  * keywords (docs/policies.md#schemas). Steps are counted, because a small schema and a small value can still be
- * expensive.
+ * expensive. Feature levels differ only in the schemas that they accept, so no result or count here may ever change.
  */
 import { definedFields } from '../../base/defined-fields.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'
 import { isList } from '../forms/shape.js'
+import { limits } from '../limits.js'
 import type { JsonType, NamedSchemas, ValueSchema } from '../documents/types.js'
 import {
   barePlaceText,
@@ -19,15 +20,12 @@ import {
   top,
   type ValueLocation,
 } from './fault-text.js'
-import { referred, type SchemaKeywords } from './check-schema.js'
-
-/**
- * The remaining step budget. Each schema applied, and each member, item or choice examined, costs one. Below 0,
- * validation was abandoned and its result is meaningless.
- */
-export interface Work {
-  left: number
-}
+import { formatText, isOfFormat } from './formats.js'
+import { isCheckedFormat, type SchemaKeywords } from './keywords.js'
+import { isMultipleOf } from './multiple-of.js'
+import { outlineOf, type Link } from './outline.js'
+import { matchesPattern } from './patterns/match-pattern.js'
+import type { Work } from './work.js'
 
 /** An error says what the value must be and never what it is, because refusals stay in the log forever. */
 interface SchemaFault {
@@ -57,7 +55,15 @@ export function validateAgainst(
   work: Work,
   { faultsMax = 1 } = {},
 ): SchemaReport {
-  const checking: Checking = { root: schema, work, faultsMax, faults: [], deprecated: [] }
+  const checking: Checking = {
+    root: schema,
+    work,
+    faultsMax,
+    faults: [],
+    deprecated: [],
+    applying: [],
+    names: new Map(),
+  }
   checkOne(schema, value, top, checking)
   return {
     faults: checking.faults.map(({ at, say }) => ({
@@ -96,7 +102,14 @@ interface Checking {
     readonly value: Json
     readonly replacedBy: string | undefined
   }[]
+  /** The schemas that validation is inside of, outermost first. */
+  readonly applying: SchemaKeywords[]
+  /** The names of large objects. Listing them again would take longer than the steps that it is charged. */
+  readonly names: Map<object, readonly string[]>
 }
+
+/** The members or items that some keyword has covered. It exists only where an `unevaluated` keyword will read it. */
+type Evaluated = Set<string | number> | undefined
 
 type KeywordCheck = (
   schema: SchemaKeywords,
@@ -105,7 +118,13 @@ type KeywordCheck = (
   checking: Checking,
 ) => void
 
-function checkOne(schema: ValueSchema, value: Json, at: ValueLocation, checking: Checking): void {
+function checkOne(
+  schema: ValueSchema,
+  value: Json,
+  at: ValueLocation,
+  checking: Checking,
+  outer?: Evaluated,
+): void {
   if (--checking.work.left < 0 || checking.faults.length >= checking.faultsMax) return
   if (schema === true) return
   if (schema === false) {
@@ -116,12 +135,26 @@ function checkOne(schema: ValueSchema, value: Json, at: ValueLocation, checking:
   checkType(schema, value, at, checking)
   // After a type error, further errors would be noise.
   if (checking.faults.length > before) return
+  if (checking.applying.length === limits.schemaRecursionMax) {
+    checking.work.left = -1
+    return
+  }
+  checking.applying.push(schema)
   checkChoices(schema, value, at, checking)
+  let unevaluated: ValueSchema | undefined
+  if (isList(value)) unevaluated = schema.unevaluatedItems
+  else if (isObject(value)) unevaluated = schema.unevaluatedProperties
+  const evaluated: Evaluated = unevaluated === undefined ? outer : new Set()
   if (typeof value === 'number') validateNumber(schema, value, at, checking)
   else if (typeof value === 'string') validateText(schema, value, at, checking)
-  else if (isList(value)) checkItems(schema, value, at, checking)
-  else if (isObject(value)) checkMembers(schema, value, at, checking)
-  checkCombined(schema, value, at, checking)
+  else if (isList(value)) checkItems(schema, value, at, checking, evaluated)
+  else if (isObject(value)) checkMembers(schema, value, at, checking, evaluated)
+  checkCombined(schema, value, at, checking, evaluated)
+  // After an error, a part may count as unevaluated only because its schema failed.
+  if (unevaluated !== undefined && checking.faults.length === before) {
+    checkUnevaluated(unevaluated, value, at, checking, [evaluated, outer])
+  }
+  checking.applying.pop()
   if (schema.deprecated === true && checking.faults.length === before) {
     checking.deprecated.push({ at, value, replacedBy: schema['x-replaced-by'] })
   }
@@ -163,29 +196,39 @@ function isOfType(value: Json, type: JsonType): boolean {
 }
 
 const checkChoices: KeywordCheck = ({ enum: choices, const: only }, value, at, checking) => {
-  const { work } = checking
-  if (choices?.some((choice) => isSame(choice, value, work)) === false) {
-    fail(checking, at, () => `must be one of ${shownList(choices)}`)
+  if (choices?.some((choice) => isSame(choice, value, checking)) === false) {
+    const say = (): string => `must be one of ${shownList(choices)}`
+    fail(checking, at, choices.length === 0 ? () => 'must not be there' : say)
   }
-  if (only !== undefined && !isSame(only, value, work)) {
+  if (only !== undefined && !isSame(only, value, checking)) {
     fail(checking, at, () => `must be ${shown(only)}`)
   }
 }
 
-function isSame(a: Json, b: Json, work: Work): boolean {
-  if (--work.left < 0) return false
+function isSame(a: Json, b: Json, checking: Checking): boolean {
+  if (--checking.work.left < 0) return false
   if (a === b) return true
   if (isList(a)) {
     return (
-      isList(b) && a.length === b.length && a.every((one, i) => isSame(one, b[i] as Json, work))
+      isList(b) && a.length === b.length && a.every((one, i) => isSame(one, b[i] as Json, checking))
     )
   }
   if (!isObject(a) || !isObject(b)) return false
-  const names = Object.keys(a)
+  const names = namesOf(a, checking)
   return (
-    names.length === Object.keys(b).length &&
-    names.every((name) => Object.hasOwn(b, name) && isSame(a[name] as Json, b[name] as Json, work))
+    names.length === namesOf(b, checking).length &&
+    names.every(
+      (name) => Object.hasOwn(b, name) && isSame(a[name] as Json, b[name] as Json, checking),
+    )
   )
+}
+
+function namesOf(object: object, { names }: Checking): readonly string[] {
+  const known = names.get(object)
+  if (known !== undefined) return known
+  const found = Object.keys(object)
+  if (found.length > 16) names.set(object, found)
+  return found
 }
 
 function validateNumber(
@@ -194,17 +237,26 @@ function validateNumber(
   at: ValueLocation,
   checking: Checking,
 ): void {
-  const { minimum, maximum, exclusiveMinimum, exclusiveMaximum } = schema
-  if (minimum !== undefined && value < minimum)
+  const { minimum, maximum, multipleOf } = schema
+  const above = exclusiveBound(schema.exclusiveMinimum, minimum)
+  const below = exclusiveBound(schema.exclusiveMaximum, maximum)
+  if (minimum !== undefined && schema.exclusiveMinimum !== true && value < minimum)
     fail(checking, at, () => `must be at least ${minimum}`)
-  if (maximum !== undefined && value > maximum)
+  if (maximum !== undefined && schema.exclusiveMaximum !== true && value > maximum)
     fail(checking, at, () => `must be at most ${maximum}`)
-  if (exclusiveMinimum !== undefined && value <= exclusiveMinimum) {
-    fail(checking, at, () => `must be more than ${exclusiveMinimum}`)
+  if (above !== undefined && value <= above) fail(checking, at, () => `must be more than ${above}`)
+  if (below !== undefined && value >= below) fail(checking, at, () => `must be less than ${below}`)
+  if (multipleOf !== undefined && !isMultipleOf(value, multipleOf, checking.work)) {
+    fail(checking, at, () => `must be a multiple of ${multipleOf}`)
   }
-  if (exclusiveMaximum !== undefined && value >= exclusiveMaximum) {
-    fail(checking, at, () => `must be less than ${exclusiveMaximum}`)
-  }
+}
+
+function exclusiveBound(
+  exclusive: number | boolean | undefined,
+  inclusive: number | undefined,
+): number | undefined {
+  if (typeof exclusive === 'number') return exclusive
+  return exclusive === true ? inclusive : undefined
 }
 
 function validateText(
@@ -213,11 +265,22 @@ function validateText(
   at: ValueLocation,
   checking: Checking,
 ): void {
-  const { minLength, maxLength } = schema
-  if (minLength === undefined && maxLength === undefined) return
-  const length = charactersOf(value, checking.work)
-  checkCount(length, [minLength, maxLength], 'character', at, checking)
+  const { minLength, maxLength, pattern, format } = schema
+  const { work, root } = checking
+  if (minLength !== undefined || maxLength !== undefined) {
+    checkCount(charactersOf(value, work), [minLength, maxLength], 'character', at, checking)
+  }
+  // A text that is too long gets that error, and does not use up the budget in a pattern.
+  if (checking.faults.at(-1)?.at === at || isOver(checking)) return
+  if (pattern !== undefined && !matchesPattern(pattern, value, work)) {
+    fail(checking, at, () => `must match the pattern ${cut(pattern, patternShownMax)}`)
+  }
+  if (format !== undefined && isCheckedFormat(format, root) && !isOfFormat(format, value, work)) {
+    fail(checking, at, () => `must be ${formatText(format)}`)
+  }
 }
+
+const patternShownMax = 200
 
 /** Counts code points, as JSON Schema does. */
 function charactersOf(text: string, work: Work): number {
@@ -255,15 +318,42 @@ function checkItems(
   items: readonly Json[],
   at: ValueLocation,
   checking: Checking,
+  evaluated: Evaluated,
 ): void {
   checkCount(items.length, [schema.minItems, schema.maxItems], 'item', at, checking)
   if (schema.uniqueItems === true) checkUnique(items, at, checking)
+  if (schema.contains !== undefined) checkContains(schema, items, at, checking, evaluated)
   const { items: each } = schema
-  if (each === undefined) return
+  const [first, rest] = isSeveral(each)
+    ? [each, schema.additionalItems]
+    : [schema.prefixItems, each]
   for (const [i, item] of items.entries()) {
-    checkOne(each, item, { above: at, name: i, isKnown: true }, checking)
+    const one = first?.[i] ?? rest
+    if (one === undefined) return
+    checkOne(one, item, member(at, i, true), checking)
+    mark(evaluated, i, checking)
     if (isOver(checking)) return
   }
+}
+
+const isSeveral = (value: unknown): value is readonly unknown[] => Array.isArray(value)
+
+function checkContains(
+  { contains = true, minContains = 1, maxContains }: SchemaKeywords,
+  items: readonly Json[],
+  at: ValueLocation,
+  checking: Checking,
+  evaluated: Evaluated,
+): void {
+  const needsAll = maxContains !== undefined || evaluated !== undefined
+  let count = 0
+  for (const [i, item] of items.entries()) {
+    if (isOver(checking) || (count >= minContains && !needsAll)) return
+    if (faultApart(contains, item, member(at, i, true), checking) !== undefined) continue
+    count++
+    mark(evaluated, i, checking)
+  }
+  checkCount(count, [minContains, maxContains], 'matching item', at, checking)
 }
 
 function checkUnique(items: readonly Json[], at: ValueLocation, checking: Checking): void {
@@ -273,7 +363,7 @@ function checkUnique(items: readonly Json[], at: ValueLocation, checking: Checki
     checking.work.left -= 1 + Math.floor(text.length / writtenPerStep)
     if (checking.work.left < 0) return
     if (seen.has(text)) {
-      fail(checking, { above: at, name: i, isKnown: true }, () => fieldText.duplicate)
+      fail(checking, member(at, i, true), () => fieldText.duplicate)
       return
     }
     seen.add(text)
@@ -285,14 +375,17 @@ function checkMembers(
   value: JsonObject,
   at: ValueLocation,
   checking: Checking,
+  evaluated: Evaluated,
 ): void {
   const { required = [], properties = {}, additionalProperties, propertyNames } = schema
-  const names = Object.keys(value)
+  const names = namesOf(value, checking)
   checking.work.left -= names.length + required.length
   checkCount(names.length, [schema.minProperties, schema.maxProperties], 'member', at, checking)
   for (const name of required) {
     if (!Object.hasOwn(value, name)) fail(checking, member(at, name, true), () => 'is missing')
   }
+  checkDependents(schema, value, at, checking, evaluated)
+  const { patternProperties } = schema
   for (const name of names) {
     if (isOver(checking)) return
     const isKnown = Object.hasOwn(properties, name)
@@ -300,21 +393,98 @@ function checkMembers(
     const inner = value[name] as Json
     if (propertyNames !== undefined) checkName(propertyNames, name, place, checking)
     if (isKnown) checkOne(properties[name] as ValueSchema, inner, place, checking)
-    else if (additionalProperties === false) fail(checking, place, () => notKnown(properties))
-    else if (additionalProperties !== undefined)
-      checkOne(additionalProperties, inner, place, checking)
+    const isMatched =
+      patternProperties !== undefined && checkByPatterns(patternProperties, inner, place, checking)
+    if (!isKnown && !isMatched) {
+      if (additionalProperties === undefined) continue
+      if (additionalProperties === false) fail(checking, place, () => notKnown(schema))
+      else checkOne(additionalProperties, inner, place, checking)
+    }
+    mark(evaluated, name, checking)
   }
 }
 
-const member = (above: ValueLocation, name: string, isKnown: boolean): ValueLocation => ({
+/** Reports whether any pattern matches the name of the member. */
+function checkByPatterns(
+  schemas: NamedSchemas,
+  value: Json,
+  at: ValueLocation,
+  checking: Checking,
+): boolean {
+  let isMatched = false
+  for (const pattern of namesOf(schemas, checking)) {
+    if (isOver(checking)) break
+    if (!matchesPattern(pattern, at.name as string, checking.work)) continue
+    isMatched = true
+    checkOne(schemas[pattern] as ValueSchema, value, at, checking)
+  }
+  return isMatched
+}
+
+function checkDependents(
+  { dependentRequired, dependentSchemas, dependencies }: SchemaKeywords,
+  value: JsonObject,
+  at: ValueLocation,
+  checking: Checking,
+  evaluated: Evaluated,
+): void {
+  for (const dependents of [dependentRequired, dependentSchemas, dependencies]) {
+    if (dependents === undefined) continue
+    for (const name of namesOf(dependents, checking)) {
+      if (--checking.work.left < 0) return
+      const needed = dependents[name]
+      if (needed === undefined || !Object.hasOwn(value, name)) continue
+      if (!isSeveral(needed)) {
+        checkOne(needed, value, at, checking, evaluated)
+        continue
+      }
+      checking.work.left -= needed.length
+      for (const other of needed) {
+        if (Object.hasOwn(value, other)) continue
+        fail(checking, member(at, other, true), () => `is missing, and ${cut(name)} needs it`)
+      }
+    }
+  }
+}
+
+function mark(evaluated: Evaluated, name: string | number, { work }: Checking): void {
+  if (evaluated === undefined) return
+  work.left -= 2
+  if (work.left >= 0) evaluated.add(name)
+}
+
+/** Applies `schema` to the members or items that are not in `evaluated`. Then all of them count in `outer`. */
+function checkUnevaluated(
+  schema: ValueSchema,
+  value: Json,
+  at: ValueLocation,
+  checking: Checking,
+  [evaluated, outer]: readonly [Evaluated, Evaluated],
+): void {
+  const parts = value as Readonly<Record<string | number, Json>>
+  for (const name of isList(value) ? value.keys() : namesOf(parts, checking)) {
+    checking.work.left -= 1
+    if (isOver(checking)) return
+    mark(outer, name, checking)
+    if (evaluated?.has(name) === true) continue
+    const place = member(at, name, isList(value))
+    if (schema === false && !isList(value)) fail(checking, place, () => 'is not a known name')
+    else checkOne(schema, parts[name] as Json, place, checking)
+  }
+}
+
+const member = (above: ValueLocation, name: string | number, isKnown: boolean): ValueLocation => ({
   above,
   name,
   isKnown,
 })
 
-function notKnown(properties: NamedSchemas): string {
-  const names = Object.keys(properties)
-  return `is not a known name${names.length === 0 ? '' : `; known are ${shownList(names)}`}`
+function notKnown({ properties = {}, patternProperties = {} }: SchemaKeywords): string {
+  const [names, patterns] = [Object.keys(properties), Object.keys(patternProperties)]
+  const known = names.length === 0 ? '' : `; known are ${shownList(names)}`
+  const matching = patterns.slice(0, shownMax).map((pattern) => cut(pattern))
+  const others = patterns.length === 0 ? '' : `; a name may match ${matching.join(' or ')}`
+  return `is not a known name${known}${others}`
 }
 
 function checkName(schema: ValueSchema, name: string, at: ValueLocation, checking: Checking): void {
@@ -323,21 +493,43 @@ function checkName(schema: ValueSchema, name: string, at: ValueLocation, checkin
     fail(checking, at, () => `has a name that does not fit: it ${fault.say()}`)
 }
 
-const checkCombined: KeywordCheck = (schema, value, at, checking) => {
-  if (schema.$ref !== undefined) {
-    checkOne(referred(checking.root, schema.$ref) ?? false, value, at, checking)
+function checkCombined(
+  schema: SchemaKeywords,
+  value: Json,
+  at: ValueLocation,
+  checking: Checking,
+  evaluated: Evaluated,
+): void {
+  if ((schema.$ref ?? schema.$dynamicRef ?? schema.$recursiveRef) !== undefined) {
+    for (const link of outlineOf(checking.root as Json).parts.get(schema)?.links ?? []) {
+      checkOne(targetOf(link, checking), value, at, checking, evaluated)
+    }
   }
-  for (const one of schema.allOf ?? []) checkOne(one, value, at, checking)
-  if (schema.anyOf !== undefined) checkForms(schema.anyOf, value, at, checking, false)
-  if (schema.oneOf !== undefined) checkForms(schema.oneOf, value, at, checking, true)
+  for (const one of schema.allOf ?? []) checkOne(one, value, at, checking, evaluated)
+  if (schema.anyOf !== undefined) checkForms(schema.anyOf, value, at, checking, evaluated, false)
+  if (schema.oneOf !== undefined) checkForms(schema.oneOf, value, at, checking, evaluated, true)
   const { not } = schema
   if (not !== undefined && faultApart(not, value, at, checking) === undefined) {
     fail(checking, at, () => `must not be ${titleOf(not) ?? 'what the schema excludes'}`)
   }
   if (schema.if === undefined) return
-  const condition = faultApart(schema.if, value, at, checking)
+  const condition = faultApart(schema.if, value, at, checking, evaluated)
   const next = condition === undefined ? schema.then : schema.else
-  if (next !== undefined) checkOne(next, value, at, checking)
+  if (next !== undefined) checkOne(next, value, at, checking, evaluated)
+}
+
+function targetOf(
+  { target, dynamicAnchor }: Link,
+  { root, applying, work }: Checking,
+): ValueSchema {
+  if (dynamicAnchor === undefined) return target
+  const { parts } = outlineOf(root as Json)
+  for (const schema of applying) {
+    work.left -= 1
+    const outermost = parts.get(schema)?.resource.dynamicAnchors.get(dynamicAnchor)
+    if (outermost !== undefined) return outermost
+  }
+  return target
 }
 
 function checkForms(
@@ -345,9 +537,10 @@ function checkForms(
   value: Json,
   at: ValueLocation,
   checking: Checking,
+  evaluated: Evaluated,
   isOne: boolean,
 ): void {
-  const faults = forms.map((form) => faultApart(form, value, at, checking))
+  const faults = forms.map((form) => faultApart(form, value, at, checking, evaluated))
   const fitting = faults.filter((fault) => fault === undefined).length
   if (fitting === 0) {
     const say = (): string => {
@@ -368,18 +561,23 @@ function why(fault: PendingFault | undefined, at: ValueLocation): string {
   return `${place.startsWith('.') ? place.slice(1) : place} ${said}`.trim()
 }
 
-/** Returns the first error of a schema that is allowed to fail. Its deprecations count only if it passes. */
+/** Returns the first error of a schema that is allowed to fail. What it deprecates or evaluates counts only if it passes. */
 function faultApart(
   schema: ValueSchema,
   value: Json,
   at: ValueLocation,
   checking: Checking,
+  evaluated?: Evaluated,
 ): PendingFault | undefined {
-  const before = checking.deprecated.length
-  const apart: Checking = { ...checking, faultsMax: 1, faults: [] }
-  checkOne(schema, value, at, apart)
+  const { root, work, deprecated, applying, names } = checking
+  if (work.left < 0) return undefined
+  const before = deprecated.length
+  const apart: Checking = { root, work, faultsMax: 1, faults: [], deprecated, applying, names }
+  const own: Evaluated = evaluated && new Set()
+  checkOne(schema, value, at, apart, own)
   const [fault] = apart.faults
-  if (fault !== undefined) checking.deprecated.length = before
+  if (fault !== undefined) deprecated.length = before
+  else if (own !== undefined) for (const name of own) mark(evaluated, name, checking)
   return fault
 }
 

@@ -91,7 +91,7 @@ export const fieldText = /* @__PURE__ */ defineTexts({
   notInEmergencyRule: ['has no place in an emergency rule', 'is not allowed in an emergency rule'],
   unknownDocument: ['holds no document of the system', 'is not a known path under /sys/'],
   valueNotInline: ['must carry its value: the system reads it', 'must have a plain value, not a detached or sealed one'],
-  unsupported: ['is not judged: {text}', 'is not supported: {text}'],
+  unsupported: ['is not judged: {text}', 'is not supported below feature level 12: raise the level, or {text}'],
   schemaUnderSys: ['lies below /sys/, where each document has a form of its own', 'is under /sys/, where schemas do not apply'],
   stagesOnlyForConfig: ['are for changes of kind config: one of kind {kind} is for everybody', 'are only for changes of kind config, not {kind}'],
   sharesMustRise: ['must reach more with each share than with the one before', 'must have increasing shares'],

@@ -19,6 +19,7 @@ import {
   parseTyped,
   readBytes,
   readDocument,
+  readSchemaFile,
   readTextFile,
   readValues,
   remarksOn,
@@ -30,6 +31,7 @@ import { limitRemarks } from '../present/content.js'
 import { badInput, usage } from '../../base/failures.js'
 import { sealOps } from '../sealing/seal-ops.js'
 import { maskedValue } from '../../client/import/index.js'
+import { remarkOnSchema } from '../policies/schema-remarks.js'
 import type { Session } from '../session.js'
 import { gather, parseStage } from '../shared-options.js'
 import { parseDurationText } from '../../base/time-text.js'
@@ -166,7 +168,9 @@ async function fromOptions(
     const [at, name] = split(text, '--set-file')
     const file = session.resolve(name)
     if (!isData(file)) ops.push(put(at, withoutLastBreak(await readTextFile(file))))
-    else if (at.startsWith('/sys/')) {
+    else if (at.startsWith('/sys/schemas/')) {
+      ops.push({ action: 'put', path: at, value: await schemaIn(name, session) })
+    } else if (at.startsWith('/sys/')) {
       ops.push({ action: 'put', path: at, value: documentAt(at, await readDocument(file)) })
     } else ops.push(put(at, await readValues(file)))
   }
@@ -204,6 +208,18 @@ async function fromOptions(
     ...definedFields({ sponsor: options.sponsor }),
     ...(Object.keys(provenance).length !== 0 && { provenance }),
   }
+}
+
+async function schemaIn(name: string, session: Session): Promise<Json> {
+  const read = await readSchemaFile(session.resolve(name), name)
+  if (read.document.paths.length === 0) {
+    throw usage(
+      `${name} does not say which paths the schema is for.`,
+      `Propose a file such as this one instead: {paths: [/prod/app/values], schema: ${JSON.stringify(name)}}`,
+    )
+  }
+  remarkOnSchema(session, read)
+  return read.document as unknown as Json
 }
 
 function rollbackOf({ rollback, rollbackFor }: ChangeOptions): Pick<ChangeRequest, 'rollback'> {

@@ -1,8 +1,11 @@
+import path from 'node:path'
 import type { Command } from 'commander'
 import {
+  featureLevelPath,
+  features,
   globMatches,
+  limits,
   validateAgainst,
-  schemaDocument,
   schemaFaultsOf,
   type Glob,
   type SchemaDocument,
@@ -11,10 +14,11 @@ import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
 import type { EntryView } from '../../state-machine/index.js'
 import type { OpenSession } from '../command-module.js'
-import { readDocument } from '../../formats/index.js'
+import { readDocument, readSchemaFile, readValues, valueAt } from '../../formats/index.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
+import { remarkOnSchema } from './schema-remarks.js'
 
 interface Options {
   readonly value?: readonly string[]
@@ -36,19 +40,23 @@ interface Finding {
 
 export function define(command: Command, open: OpenSession): void {
   command
-    .argument('<file>', 'a schema document in YAML or JSON (docs/policies.md#schemas)')
+    .argument('<file>', 'a schema document, or a plain JSON Schema (docs/policies.md#schemas)')
     .option('--value <file>', 'also check the value in this file; repeatable', gather)
     .option('--offline', 'check only the format and the --value files, without a cluster')
     .action(async (file: string, options: Options) => {
       const session = open()
       const { output } = session
-      const document = await readSchema(session.resolve(file), file)
+      const read = await readSchemaFile(session.resolve(file), file)
+      const { document, unchecked } = read
+      remarkOnSchema(session, read)
       const values: CheckedValue[] = []
       for (const name of options.value ?? []) {
-        values.push({ from: name, value: await readDocument(session.resolve(name)) })
+        values.push({ from: name, value: await readValue(session.resolve(name)) })
       }
+      const isOffline = options.offline === true || document.paths.length === 0
+      if (!isOffline) await requireLevel(session, document, file)
       output.progress('reading the values under its paths ...')
-      const stored = options.offline === true ? [] : await entriesUnder(session, document.paths)
+      const stored = isOffline ? [] : await entriesUnder(session, document.paths)
       const sealed = stored.filter(({ content }) => content.kind === 'sealed').length
       for (const { path, content } of stored) {
         if (content.kind !== 'sealed') values.push({ from: path, value: content.value })
@@ -56,7 +64,14 @@ export function define(command: Command, open: OpenSession): void {
       const checked = values.map((each) => checkValue(document, each))
       const findings = checked.flatMap(({ faults }) => faults)
       const deprecated = checked.flatMap((each) => each.deprecated)
-      const result = { file, paths: document.paths, values: values.length, sealed, deprecated }
+      const result = {
+        file,
+        paths: document.paths,
+        values: values.length,
+        sealed,
+        deprecated,
+        unchecked,
+      }
       const lines = (found: readonly Finding[]): string[] =>
         found.map(({ from, place, why }) =>
           escapeLine(`${from}: ${place === '' ? 'the value' : place} ${why}`),
@@ -82,6 +97,15 @@ export function define(command: Command, open: OpenSession): void {
           : [`${sealed} sealed ${sealed === 1 ? 'value' : 'values'} cannot be checked`]),
       ])
       for (const line of lines(deprecated)) output.warn(line)
+      const ofStored = checked.slice(options.value?.length ?? 0)
+      // A node spends one more step on reading each value, and one on each glob.
+      const steps = ofStored.reduce((sum, each) => sum + each.steps + 1 + document.paths.length, 0)
+      if (steps > limits.schemaStepsMax) {
+        output.warn(
+          `checking these values takes ${steps} steps, and a change may take ${limits.schemaStepsMax}: ` +
+            'propose several schemas with narrower paths, each by itself',
+        )
+      }
     })
 }
 
@@ -91,6 +115,36 @@ const passing = (count: number): string =>
     : count === 1
       ? 'the one value passes'
       : `all ${count} values pass`
+
+/** Reads YAML and JSON as `propose --set-file` does. */
+async function readValue(file: string): Promise<Json> {
+  const isData = ['.json', '.yaml', '.yml'].includes(path.extname(file).toLowerCase())
+  return isData ? valueAt('', await readValues(file)) : readDocument(file)
+}
+
+async function requireLevel(
+  session: Session,
+  { schema }: SchemaDocument,
+  file: string,
+): Promise<void> {
+  const needed = features.schemaPatterns
+  if (schemaFaultsOf(schema as Json, 'schema', needed - 1).length === 0) return
+  const client = await session.client()
+  const { content } = (await client.get(featureLevelPath)).value
+  const level = content.kind === 'value' ? Number(content.value) : needed
+  if (level >= needed) return
+  throw new CountersignError(
+    'FEATURE_LEVEL',
+    `${file} needs feature level ${needed}, and the cluster is at level ${level}.`,
+    {
+      details: {
+        needed,
+        level,
+        next: `Upgrade all nodes, then raise the level: countersign propose --set ${featureLevelPath}=${needed}`,
+      },
+    },
+  )
+}
 
 async function entriesUnder(
   session: Session,
@@ -113,9 +167,15 @@ function folderOf(glob: Glob): string {
 }
 
 function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue) {
-  const { faults, deprecated } = validateAgainst(schema, value, { left: stepsMax }, { faultsMax })
-  if (faults.length === 0 && deprecated.length === 0) return { faults: [], deprecated: [] }
+  const most = limits.schemaStepsMax
+  const work = { left: most }
+  const { faults, deprecated } = validateAgainst(schema, value, work, { faultsMax })
+  if (work.left < 0) {
+    const why = `takes more than ${most} steps to check: split it, or simplify the schema`
+    return { steps: most, faults: [{ from, place: '', why }], deprecated: [] }
+  }
   return {
+    steps: most - work.left,
     faults: faults.map(({ place, why }): Finding => ({ from, place, why })),
     deprecated: deprecated.map(({ place, replacedBy }): Finding => ({
       from,
@@ -125,24 +185,4 @@ function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue) {
   }
 }
 
-/** The limit can be high, because a local check blocks no other work. */
-const stepsMax = 100_000_000
 const faultsMax = 100
-
-/** Reads a hand-written schema document from the path `at`. `file` names it in messages. */
-async function readSchema(at: string, file: string): Promise<SchemaDocument> {
-  const document = await readDocument(at)
-  const first = schemaDocument(document, '')
-  if (first === null) return document as unknown as SchemaDocument
-  const all = schemaFaultsOf(
-    (document as { readonly schema?: Json } | null)?.schema ?? true,
-    'schema',
-  )
-  const faults = (all.length === 0 ? [first] : all).map(({ message }) => message)
-  throw new CountersignError('BODY_INVALID', `${file}: ${faults.join('; ')}`, {
-    details: {
-      findings: faults,
-      next: 'Correct the file. docs/policies.md#schemas lists the supported keywords.',
-    },
-  })
-}

@@ -1,5 +1,6 @@
-/** The subset of JSON Schema that is checked at apply: valid schemas, validation, work limits and messages. */
+/** Schemas at apply: their form below feature level 12, validation, work limits and messages. */
 import { Ajv } from 'ajv'
+import { Ajv2020 } from 'ajv/dist/2020.js'
 import fc from 'fast-check'
 import t from 'tap'
 import {
@@ -9,6 +10,7 @@ import {
   validateEntry,
   limits,
   schemaFaultsOf,
+  shorterForms,
   workOfEntry,
   type ValueSchema,
 } from '../../../src/approval/index.js'
@@ -17,7 +19,7 @@ import '../../support/property-seed.js'
 import { bytesOf, genesisOf } from '../example.js'
 
 const formOf = (schema: Json): readonly string[] =>
-  schemaFaultsOf(schema, 'schema').map(({ message }) => message)
+  schemaFaultsOf(schema, 'schema', 11).map(({ message }) => message)
 
 const saidOf = (schema: ValueSchema, value: Json): readonly string[] =>
   validateAgainst(schema, value, workOfEntry(), { faultsMax: 100 }).faults.map(({ place, why }) =>
@@ -234,40 +236,44 @@ const { value } = fc.letrec<{ value: Json }>((tie) => ({
 }))
 const size = fc.integer({ min: 0, max: 3 })
 const types = ['array', 'boolean', 'integer', 'null', 'number', 'object', 'string'] as const
-const { schema } = fc.letrec<{ schema: ValueSchema; inner: ValueSchema }>((tie) => {
-  const inner = tie('schema')
-  const several = fc.array(inner, { minLength: 1, maxLength: 3 })
-  const keywords = {
-    type: fc.oneof(
-      fc.constantFrom(...types),
-      fc.uniqueArray(fc.constantFrom(...types), { minLength: 1 }),
-    ),
-    enum: fc.uniqueArray(value, {
-      minLength: 1,
-      maxLength: 4,
-      selector: (one) => JSON.stringify(one),
-    }),
-    const: value,
-    ...{ minimum: size, maximum: size, exclusiveMinimum: size, exclusiveMaximum: size },
-    ...{ minLength: size, maxLength: size, minItems: size, maxItems: size },
-    ...{ minProperties: size, maxProperties: size, uniqueItems: fc.boolean() },
-    ...{ items: inner, additionalProperties: inner, propertyNames: inner, not: inner },
-    ...{ if: inner, then: inner, else: inner, allOf: several, anyOf: several, oneOf: several },
-    required: fc.uniqueArray(name, { maxLength: 2 }),
-    properties: byName(inner),
-    $ref: fc.constantFrom('#/$defs/x', '#/definitions/y'),
-  }
-  const pairs = Object.entries(keywords).map(([key, one]) =>
-    (one as fc.Arbitrary<unknown>).map((made) => [key, made] as const),
-  )
-  const written = fc
-    .uniqueArray(fc.oneof(...pairs), { selector: ([key]) => key, maxLength: 3 })
-    .map((entries) => Object.fromEntries(entries) as ValueSchema)
-  return {
-    schema: fc.oneof({ maxDepth: 4, withCrossShrink: true }, fc.boolean(), written),
-    inner,
-  }
-})
+type MoreKeywords = (inner: fc.Arbitrary<ValueSchema>) => Record<string, fc.Arbitrary<unknown>>
+
+/** Schemas of the keywords of feature level 5, and of `more`. */
+const schemasWith = (more: MoreKeywords) =>
+  fc.letrec<{ schema: ValueSchema; inner: ValueSchema }>((tie) => {
+    const inner = tie('schema')
+    const several = fc.array(inner, { minLength: 1, maxLength: 3 })
+    const keywords = {
+      type: fc.oneof(
+        fc.constantFrom(...types),
+        fc.uniqueArray(fc.constantFrom(...types), { minLength: 1 }),
+      ),
+      enum: fc.uniqueArray(value, {
+        minLength: 1,
+        maxLength: 4,
+        selector: (one) => JSON.stringify(one),
+      }),
+      const: value,
+      ...{ minimum: size, maximum: size, exclusiveMinimum: size, exclusiveMaximum: size },
+      ...{ minLength: size, maxLength: size, minItems: size, maxItems: size },
+      ...{ minProperties: size, maxProperties: size, uniqueItems: fc.boolean() },
+      ...{ items: inner, additionalProperties: inner, propertyNames: inner, not: inner },
+      ...{ if: inner, then: inner, else: inner, allOf: several, anyOf: several, oneOf: several },
+      required: fc.uniqueArray(name, { maxLength: 2 }),
+      properties: byName(inner),
+      $ref: fc.constantFrom('#/$defs/x', '#/definitions/y'),
+    }
+    const pairs = Object.entries({ ...keywords, ...more(inner) }).map(([key, one]) =>
+      (one as fc.Arbitrary<unknown>).map((made) => [key, made] as const),
+    )
+    const written = fc
+      .uniqueArray(fc.oneof(...pairs), { selector: ([key]) => key, maxLength: 3 })
+      .map((entries) => Object.fromEntries(entries) as ValueSchema)
+    return {
+      schema: fc.oneof({ maxDepth: 4, withCrossShrink: true }, fc.boolean(), written),
+      inner,
+    }
+  }).schema
 
 await t.test('values pass exactly when a library for JSON Schema says so', (t) => {
   const ajv = new Ajv({ strict: false, ownProperties: true, logger: false })
@@ -277,20 +283,86 @@ await t.test('values pass exactly when a library for JSON Schema says so', (t) =
   }
   const seen = { passed: 0, failed: 0 }
   fc.assert(
-    fc.property(schema, fc.array(value, { minLength: 5, maxLength: 15 }), (one, values) => {
-      const root = typeof one === 'boolean' ? one : { ...one, ...definitions }
-      if (formOf(root).length > 0) throw new Error(formOf(root).join())
-      const passes = ajv.compile(root)
-      for (const each of values) {
-        const expected = passes(each)
-        seen[expected ? 'passed' : 'failed']++
-        if ((saidOf(root as ValueSchema, each).length === 0) !== expected) {
-          throw new Error(`${JSON.stringify(each)} ${expected ? 'passes' : 'fails'} there`)
+    fc.property(
+      schemasWith(() => ({})),
+      fc.array(value, { minLength: 5, maxLength: 15 }),
+      (one, values) => {
+        const root = typeof one === 'boolean' ? one : { ...one, ...definitions }
+        const faults = [...formOf(root as Json), ...schemaFaultsOf(root as Json, '')]
+        if (faults.length > 0) throw new Error(JSON.stringify(faults))
+        const passes = ajv.compile(root)
+        for (const each of values) {
+          const expected = passes(each)
+          seen[expected ? 'passed' : 'failed']++
+          if ((saidOf(root as ValueSchema, each).length === 0) !== expected) {
+            throw new Error(`${JSON.stringify(each)} ${expected ? 'passes' : 'fails'} there`)
+          }
         }
-      }
-    }),
+      },
+    ),
     { numRuns: 500 },
   )
   t.ok(seen.passed > 500 && seen.failed > 500, JSON.stringify(seen))
   t.end()
 })
+
+const laterKeywords: MoreKeywords = (inner) => ({
+  pattern: fc.constantFrom('^a', 'b$', '^.$'),
+  // The library skips `__proto__` in `properties`.
+  properties: needs(inner),
+  multipleOf: fc.constantFrom(0.5, 2),
+  patternProperties: fc.dictionary(fc.constantFrom('^[ab]$', 'g'), inner, {
+    noNullPrototype: true,
+  }),
+  $ref: fc.constantFrom('#/$defs/list', '#/$defs/list/items'),
+})
+const plainName = fc.constantFrom('a', 'b')
+const needs = <T>(one: fc.Arbitrary<T>) => fc.dictionary(plainName, one, { noNullPrototype: true })
+
+const drafts: readonly (readonly [string, Pick<Ajv, 'compile'>, MoreKeywords])[] = [
+  [
+    'draft 7',
+    new Ajv({ strict: false, ownProperties: true, logger: false }),
+    (inner) => ({
+      items: fc.oneof(inner, fc.array(inner, { minLength: 1, maxLength: 2 })),
+      additionalItems: inner,
+      dependencies: needs(fc.oneof(inner, fc.uniqueArray(plainName))),
+    }),
+  ],
+  [
+    'draft 2020-12',
+    new Ajv2020({ strict: false, ownProperties: true, logger: false }),
+    (inner) => ({
+      contains: inner,
+      minContains: size,
+      maxContains: size,
+      dependentRequired: needs(fc.uniqueArray(plainName)),
+      dependentSchemas: needs(inner),
+    }),
+  ],
+]
+
+for (const [draft, ajv, more] of drafts) {
+  await t.test(`the keywords of ${draft} agree with it too, also when shortened`, (t) => {
+    const schemas = schemasWith((inner) => ({ ...laterKeywords(inner), ...more(inner) }))
+    const $defs = { list: { items: { maximum: 1, $ref: '#/$defs/list' } } }
+    const seen = { passed: 0, failed: 0 }
+    fc.assert(
+      fc.property(schemas, fc.array(value, { minLength: 5, maxLength: 15 }), (one, values) => {
+        const text = JSON.stringify({ allOf: [one, one], description: 'twice', $defs })
+        const root = JSON.parse(text) as ValueSchema
+        const passes = ajv.compile(root)
+        const forms = [root, ...shorterForms(root)] as ValueSchema[]
+        if (forms.some((form) => schemaFaultsOf(form as Json, '').length > 0)) return false
+        return values.every((each) => {
+          const expected = passes(each)
+          seen[expected ? 'passed' : 'failed']++
+          return forms.every((form) => (saidOf(form, each).length === 0) === expected)
+        })
+      }),
+      { numRuns: 200 },
+    )
+    t.ok(seen.passed > 200 && seen.failed > 200, JSON.stringify(seen))
+    t.end()
+  })
+}

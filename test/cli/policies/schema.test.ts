@@ -8,11 +8,31 @@ import { run, type Ran } from '../terminal.js'
 
 const [, example = ''] =
   /\n## Schemas\n[^]*?```yaml\n([^]*?)```/.exec(readRepositoryFile('docs/policies.md')) ?? []
+const described = Object.fromEntries(
+  Array.from({ length: 50 }, (_, i) => [
+    `p${i}`,
+    { type: 'string', description: 'x'.repeat(1000) },
+  ]),
+)
 const workingDirectory = t.testdir({
   'limits.yaml': example,
   'good.json': '{"timeout_ms": 5, "timeout": 5}',
   'bad.yaml': 'timeout_ms: 0\nmod: fast\n',
-  'odd.yaml': 'paths: [/prod/**]\nschema: {typ: integer, pattern: a}\n',
+  'odd.yaml': 'paths: [/prod/**]\nschema: {typ: integer, pattern: (a}\n',
+  chart: {
+    'values.schema.json': JSON.stringify({
+      properties: { image: { $ref: 'parts/image.json' }, port: { format: 'int32' }, ...described },
+    }),
+    parts: {
+      'image.json': '{"properties": {"tag": {"$ref": "tag.json"}}}',
+      'tag.json': '{"pattern": "^v[0-9]+$"}',
+    },
+    'values.yaml': 'base: &base {tag: v1}\nimage: *base\n',
+    'latest.yaml': 'image: {tag: latest}\n',
+    'document.yaml': 'paths: [/prod/chart]\nschema: values.schema.json\n',
+    'outside.json': '{"$ref": "../good.json"}',
+    'huge.json': JSON.stringify({ enum: Array.from({ length: 9000 }, (_, i) => i) }),
+  },
 })
 await run(['init', '--example', '--dir', 'c'], { workingDirectory })
 const client = await loneMachine(path.join(workingDirectory, 'c'))
@@ -36,7 +56,7 @@ await t.test('a schema file, and files beside it', async (t) => {
   const odd = await cs('schema', 'check', 'odd.yaml', '--offline')
   t.match(
     odd.stderr,
-    /odd.yaml: schema.typ is not a known keyword; schema.pattern is not supported/,
+    /odd.yaml: schema.typ is not a known keyword: write type.*; schema.pattern lacks a \)/,
   )
 })
 
@@ -61,4 +81,43 @@ await t.test('existing and proposed values are checked', async (t) => {
     (await cs('propose', '--as', 'alice', ...other)).stderr,
     /must not be there \(schema other/,
   )
+})
+
+await t.test('the schema of a Helm chart, as it is', async (t) => {
+  const check = (file: string, ...words: readonly string[]) =>
+    cs('schema', 'check', `chart/${file}`, ...words)
+  const good = await check('values.schema.json', '--value', 'chart/values.yaml')
+  t.match(good.stdout, /the one value passes/)
+  const warning = /"format: int32" is not checked \(in schema.properties.port\)/
+  t.match(good.stderr, warning)
+  t.match(good.stderr, /shortened from \d{5} to \d{4} bytes/)
+  const { json } = await check('document.yaml', '--json')
+  t.match(json.result, { paths: ['/prod/chart'], unchecked: [{ keyword: 'format: int32' }] })
+  t.match((await check('outside.json')).stderr, /another document/)
+  t.match((await check('huge.json')).stderr, /Split its properties/)
+
+  const propose = (file: string) =>
+    cs('propose', '--as', 'alice', '--title', 't', '--yes', '--set-file', file)
+  t.match((await propose('/sys/schemas/c=chart/values.schema.json')).stderr, /which paths/)
+  t.match((await propose('/sys/schemas/c=chart/document.yaml')).stderr, warning)
+  await carry('--set-file', '/sys/schemas/chart=chart/document.yaml')
+  t.equal((await propose('/prod/chart=chart/values.yaml')).exit, 0)
+  t.match(
+    (await propose('/prod/chart=chart/latest.yaml')).stderr,
+    /image.tag must match the pattern/,
+  )
+})
+
+await t.test('a value that nodes would give up on does not pass', async (t) => {
+  await writeFile(path.join(workingDirectory, 'dear.json'), '{"pattern": "(a|b){500}c"}')
+  await writeFile(path.join(workingDirectory, 'long.json'), `"${'a'.repeat(30_000)}"`)
+  const { stderr } = await cs('schema', 'check', 'dear.json', '--value', 'long.json')
+  t.match(stderr, /long.json: the value takes more than 200000 steps/)
+})
+
+await t.test('a cluster below level 12 is named as the obstacle', async (t) => {
+  await run(['init', '--example', '--dir', 'old', '--feature-level', '11'], { workingDirectory })
+  const old = { workingDirectory, client: await loneMachine(path.join(workingDirectory, 'old')) }
+  const check = (file: string) => run(['schema', 'check', file, '--dir', 'old'], old)
+  t.match((await check('chart/document.yaml')).stderr, /needs feature level 12.*at level 11/)
 })

@@ -1,0 +1,117 @@
+/** Reads a schema document as people have it, and makes it fit a signed body (docs/policies.md#schemas). */
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import {
+  limits,
+  missingNeighboursOf,
+  schemaDocument,
+  schemaFaultsOf,
+  shorterForms,
+  uncheckedIn,
+  type SchemaDocument,
+  type Unchecked,
+  type ValueSchema,
+} from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { isObject } from '../../base/unknown-json.js'
+import { encodeCanonical, type Json, type JsonObject } from '../../signing/index.js'
+import { readDocument } from './read-document.js'
+
+export interface SchemaFile {
+  /** `paths` is empty if the file is a plain JSON Schema. */
+  readonly document: SchemaDocument
+  readonly unchecked: readonly Unchecked[]
+  /** Present if the schema had to be shortened. */
+  readonly shortened?: { readonly fromBytes: number; readonly toBytes: number }
+}
+
+/** The rest of a proposal needs less than this leaves. */
+const documentBytesMax = limits.bodyBytesMax - 1024
+
+/** `name` stands for the file in messages. Fails with BODY_INVALID and every error, or with TOO_LARGE. */
+export async function readSchemaFile(file: string, name: string): Promise<SchemaFile> {
+  const document = await documentIn(file, name)
+  const unchecked = uncheckedIn(document.schema)
+  const bytesWith = (schema: unknown): number =>
+    encodeCanonical({ paths: document.paths, schema: schema as Json }).length
+  const fromBytes = bytesWith(document.schema)
+  if (fromBytes <= documentBytesMax) return { document, unchecked }
+  let toBytes = fromBytes
+  for (const schema of shorterForms(document.schema)) {
+    toBytes = bytesWith(schema)
+    if (toBytes > documentBytesMax) continue
+    const shorter = { paths: document.paths, schema: schema as ValueSchema }
+    return { document: shorter, unchecked, shortened: { fromBytes, toBytes } }
+  }
+  throw new CountersignError(
+    'TOO_LARGE',
+    `${name}: the rules of the schema take ${toBytes} bytes, and a change holds ${documentBytesMax}.`,
+    {
+      details: {
+        next: 'Split its properties among several schemas with the same paths, and propose each by itself.',
+      },
+    },
+  )
+}
+
+async function documentIn(file: string, name: string): Promise<SchemaDocument> {
+  const written = await readDocument(file)
+  const isPlain = !isObject(written) || !('paths' in written || 'schema' in written)
+  const given = isPlain ? written : 'schema' in written ? (written['schema'] as Json) : true
+  const isNamed = !isPlain && typeof given === 'string' && isData(given)
+  const source = isNamed ? path.resolve(path.dirname(file), given) : file
+  const schema = await withNeighbours(isNamed ? await readDocument(source) : given, source)
+  refuseFaults(name, schemaFaultsOf(schema, 'schema'))
+  if (isPlain) return { paths: [], schema: schema as ValueSchema }
+  const fault = schemaDocument('schema' in written ? { ...written, schema } : written, '')
+  refuseFaults(name, fault === null ? [] : [fault])
+  return { ...written, schema } as unknown as SchemaDocument
+}
+
+const isData = (file: string): boolean => /\.(json|ya?ml)$/i.test(file)
+
+/** Copies the files that references name into `$defs`. Only files in the folder of `source` or under it are read. */
+async function withNeighbours(root: Json, source: string): Promise<Json> {
+  let schema = root
+  const tried = new Set<string>()
+  while (isObject(schema)) {
+    const added: [string, Json][] = []
+    for (const { address, file } of missingNeighboursOf(schema)) {
+      const at = path.join(path.dirname(source), file)
+      const isInside = !path.relative(path.dirname(source), at).startsWith('..')
+      if (tried.has(address) || !isData(file) || !isInside || !existsSync(at)) continue
+      tried.add(address)
+      const other = await readDocument(at)
+      added.push([file, resourceOf(other, address)])
+    }
+    if (added.length === 0) break
+    schema = {
+      ...schema,
+      $defs: { ...Object.fromEntries(added), ...(schema['$defs'] as JsonObject) },
+    }
+  }
+  return schema
+}
+
+/** An `$id` beside `$ref` would be ignored in draft 7, so the reference moves into `allOf`. */
+function resourceOf(schema: Json, $id: string): Json {
+  if (!isObject(schema)) return { $id, allOf: [schema] }
+  const { $ref, allOf = [], ...rest } = schema
+  if ($ref === undefined || !Array.isArray(allOf)) return { ...schema, $id }
+  return { ...rest, $id, allOf: [...(allOf as readonly Json[]), { $ref }] }
+}
+
+const shownMax = 20
+
+function refuseFaults(name: string, faults: readonly { readonly message: string }[]): void {
+  if (faults.length === 0) return
+  const findings = faults.map(({ message }) => message)
+  const more = findings.length > shownMax ? [`and ${findings.length - shownMax} more`] : []
+  const said = [...findings.slice(0, shownMax), ...more].join('; ')
+  throw new CountersignError('BODY_INVALID', `${name}: ${said}`, {
+    details: {
+      findings,
+      next: 'Correct the file. docs/policies.md#schemas lists the supported keywords.',
+    },
+  })
+}
