@@ -101,7 +101,7 @@ function checkMove(
   const [least, effect] = (isCut ? purpose.cut : purpose.grown) ?? [Infinity, '']
   const isUnitFactor =
     [1000, 1024, 3600, 1e6, 1024 * 1024].includes(factor) || (factor === 60 && dimension === 'time')
-  const isUnitChanged = from.number === to.number && factor >= 7
+  const isUnitChanged = from.number === to.number && factor >= Math.min(least, 60)
   if (isUnitChanged || (isUnitFactor && factor >= least)) {
     return said('quantity.unit', `${moved}, which suggests a wrong unit`)
   }

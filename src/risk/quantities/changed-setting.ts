@@ -1,4 +1,5 @@
 /** A changed single value with the names that say what it is for, as the rules of this folder read it. */
+import type { JsonObject } from '../../signing/index.js'
 import { memberOf, type ChangedLeaf, type Place } from '../changes/differences.js'
 import { shown, type Wording } from '../changes/wording.js'
 import { wordsOf } from '../values/names.js'
@@ -29,15 +30,28 @@ export function changedSetting(leaf: ChangedLeaf): ChangedSetting | undefined {
   const after = String(leaf.after).trim()
   const names = namesOf(leaf)
   const name = tellingName(names)
+  if (/^(secrets|credentials|passwords)$/.test(names.at(-2) ?? '')) return undefined
+  const words = name.split(' ')
   const read = (text: string, side: 'before' | 'after'): Quantity | undefined => {
     const unit = memberOf(leaf.record[side], 'unit')
     const isMeasured = typeof unit === 'string' && plainName.test(names.at(-1) ?? '')
     const measured = isMeasured ? readQuantity(`${text}${unit.toLowerCase()}`) : undefined
-    return measured ?? readQuantity(text, name.split(' '))
+    return measured ?? readQuantity(text, words) ?? readQuantity(respelled(text, name), words)
   }
   const from = before === undefined ? undefined : read(before, 'before')
   const to = read(after, 'after')
   return { leaf, before, after, name, names, context: names.join(' '), from, to }
+}
+
+/** Rewrites `5 Minutes`, `$19.99` and the `00:05:00` of .NET in a form that has one meaning. */
+function respelled(text: string, name: string): string {
+  if (text.length > 20) return text
+  if (/time ?out|interval|ttl|delay|duration|lifetime/.test(name)) {
+    return text.replace(/^(\d+):(\d\d):(\d\d)$/, '$1h$2m$3s').toLowerCase()
+  }
+  return text
+    .replace(/^[$€£] ?| (USD|EUR|GBP)$/, '')
+    .replace(/[A-Z]\w{2,}$/, (unit) => unit.toLowerCase())
 }
 
 const secret = /(^| )(pass(word|wd|phrase)?|pwd|secret|token|pin|credentials?|api ?key)$/
@@ -67,6 +81,16 @@ function tellingName(names: readonly string[]): string {
 
 const plainName =
   /^((is|value|default|enabled?|disabled?|active|on|mode|type|policy|strategy|level|state|min|max|minimum|maximum|limits?|requests?|guarantee|count|size|number|amount|ms|seconds|minutes|hours|days|percent|percentage|\d+)( |$))+$/
+
+const keysMax = 64
+const keysOfRecords = new WeakMap<JsonObject, readonly string[]>()
+
+/** Returns no keys for a large record, in which comparing each changed member with all others would take too long. */
+export function fewKeysOf(record: JsonObject): readonly string[] {
+  const keys = keysOfRecords.get(record) ?? Object.keys(record)
+  keysOfRecords.set(record, keys)
+  return keys.length <= keysMax ? keys : []
+}
 
 /** Returns a pattern that finds one of the alternatives as whole words. White space around a `|` is ignored. */
 export function anyOf(alternatives: string): RegExp {

@@ -1,7 +1,9 @@
 /** Reports an end that has passed, a start that moves far away, and a day that does not exist. */
+import type { JsonObject } from '../../signing/index.js'
+import { memberOf } from '../changes/differences.js'
 import type { Wording } from '../changes/wording.js'
 import { daysSince1970 } from '../utc-text.js'
-import { anyOf, change, type ChangedSetting } from './changed-setting.js'
+import { anyOf, change, fewKeysOf, phraseOf, type ChangedSetting } from './changed-setting.js'
 
 const end = anyOf(
   'expir\\w+ | until | not after | valid (to|through) | ends? | deadline | sunset | cutoff',
@@ -27,6 +29,7 @@ export function checkDate(setting: ChangedSetting, now: number): Wording | undef
   if (old !== undefined && /^\d+$/.test(before + after) && before.length !== after.length) {
     return said('quantity.unit', 'changes between seconds and milliseconds')
   }
+  if (isReversed(setting)) return said('date.order', 'puts the end before the start')
   if (end.test(name)) {
     const isEarlier = old !== undefined && moment < old
     return moment < now
@@ -39,8 +42,22 @@ export function checkDate(setting: ChangedSetting, now: number): Wording | undef
     : undefined
 }
 
+function isReversed({ leaf }: ChangedSetting): boolean {
+  const { before = {}, after = {} } = leaf.record
+  const reversed = (record: JsonObject): boolean => {
+    const keys = fewKeysOf(record)
+    const [from = NaN, to = NaN] = [start, end].map((name) => {
+      const [key = '', another] = keys.filter((each) => name.test(phraseOf(each)))
+      const value = another === undefined ? memberOf(record, key) : undefined
+      return typeof value === 'string' ? readMoment(value) : undefined
+    })
+    return to < from
+  }
+  return reversed(after) && !reversed(before)
+}
+
 /** Reads ISO 8601 or Unix time to the day, which is exact enough to ignore time zones. NaN if there is no such day. */
-export function readMoment(text: string): number | undefined {
+function readMoment(text: string): number | undefined {
   if (/^[12]\d{9}(\d{3})?$/.test(text)) return Number(text.padEnd(13, '0'))
   const [year, month = 0, day = 0] =
     /^(\d{4})-(\d\d)-(\d\d)(?:$|[T ]\d\d:)/.exec(text)?.slice(1).map(Number) ?? []

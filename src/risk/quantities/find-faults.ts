@@ -1,18 +1,27 @@
 /** Runs the rules about numbers, switches, versions, schedules, dates, networks and patterns (docs/risk.md). */
 import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
-import type { ChangedLeaf, ChangedList, Place } from '../changes/differences.js'
+import type {
+  ChangedLeaf,
+  ChangedList,
+  ChangedRecord,
+  Place,
+  Sides,
+} from '../changes/differences.js'
 import { findingAt, type Wording } from '../changes/wording.js'
 import type { Finding, Subject } from '../subject.js'
 import { wordsOf } from '../values/names.js'
 import { checkAmount } from './amounts.js'
 import { changedSetting, type ChangedSetting } from './changed-setting.js'
 import { checkDate } from './dates.js'
+import { leavesInText } from './in-text.js'
 import { checkRange, checkStep } from './known-ranges.js'
+import { checkMembers, isServiceField } from './members.js'
 import { checkMode } from './modes.js'
 import { checkNetwork } from './networks.js'
 import { checkPattern, newPatternBudget } from './patterns.js'
-import { checkManySwitches, checkRenamedUnit } from './records.js'
+import { checkPort } from './ports.js'
+import { checkManySwitches, checkRenamedUnit, checkUnpinned } from './records.js'
 import { checkRelations } from './relations.js'
 import { checkSchedule } from './schedules.js'
 import { surroundingsOf, type Surroundings } from './surroundings.js'
@@ -29,6 +38,7 @@ export function findQuantityFaults(
   const surroundings = surroundingsOf(subject)
   const budget = newPatternBudget()
   const related: Check = (setting) => checkRelations(setting, surroundings)
+  const pattern: Check = (setting) => checkPattern(setting, budget)
   // A value gets one finding, and the rules that know more about it come first.
   const checks: readonly Check[] = [
     checkRange,
@@ -41,7 +51,8 @@ export function findQuantityFaults(
     checkVersion,
     checkAmount,
     related,
-    (setting) => checkPattern(setting, budget),
+    (setting) => checkPort(setting, surroundings),
+    pattern,
   ]
   const findings: Finding[] = []
   const report = (place: Pick<Place, 'path' | 'inside'>, wording: Wording | undefined): void => {
@@ -50,19 +61,26 @@ export function findQuantityFaults(
   // Documents under /sys/ have their own rules.
   const isOurs = ({ path }: Place): boolean => !`${path}/`.startsWith('/sys/')
   const ours = leaves.filter(isOurs)
-  const weighed = new Set<Json | undefined>()
-  for (const group of [...lists, ...records].filter(isOurs)) {
-    const found = checkWeights(group, group)
-    if (found?.severity === 'medium') weighed.add(group.after)
+  // The finding about a group stands for those about its members.
+  const reported = new Set<Json | undefined>()
+  const groups = [...lists, ...records].filter(isOurs)
+  for (const group of [...groups, ...groupsOfPaths(ours, surroundings, groups)]) {
+    const found = checkWeights(group, group) ?? checkMembers(group)
+    if (found?.severity === 'medium') reported.add(group.after)
     report(group, found)
   }
-  for (const leaf of ours) if (!weighed.has(leaf.record.after)) report(leaf, worstOf(leaf, checks))
+  for (const leaf of ours) {
+    if (reported.has(leaf.record.after)) continue
+    const found = worstOf(leaf, checks)
+    report(leaf, found)
+    if (found === undefined)
+      for (const inner of leavesInText(leaf)) report(inner, worstOf(inner, checks))
+  }
   for (const list of lists.filter(isOurs)) report(list, worstOf(lengthOf(list), [related]))
   for (const record of records.filter(isOurs)) {
-    report(record, checkRenamedUnit(record) ?? checkManySwitches(record))
+    report(record, checkRenamedUnit(record) ?? checkUnpinned(record) ?? checkManySwitches(record))
+    for (const key of patternKeys(record)) report(record, worstOf(key, [pattern]))
   }
-  for (const [path, wording] of weightsOfPaths(ours, surroundings))
-    report({ path, inside: '' }, wording)
   return findings
 }
 
@@ -93,18 +111,36 @@ function lengthOf(list: ChangedList): ChangedLeaf {
   return { ...list, before: list.before?.length, after: list.after?.length }
 }
 
-/** An import gives each weight a path of its own, such as `/hosts/east/weight`. */
-function weightsOfPaths(
+/** A pattern can be a key, as in `location ~ ^/a { ... }`. */
+function patternKeys(record: ChangedRecord): readonly ChangedLeaf[] {
+  return record.added
+    .filter((key) => /[*+]/.test(key))
+    .map((key) => ({ ...record, before: undefined, after: key.replace(/^\w+ ~\*? /, '') }))
+}
+
+type Group = Pick<Place, 'path' | 'inside' | 'name'> & Sides<Json>
+
+/** An import gives each field of a member a path of its own, such as `/hosts/east/weight`. */
+function groupsOfPaths(
   leaves: readonly ChangedLeaf[],
   surroundings: Surroundings,
-): ReadonlyMap<string, Wording | undefined> {
-  const found = new Map<string, Wording | undefined>()
-  for (const { path, name, parent } of leaves) {
-    if (parent !== undefined || !weightName.test(name.join(' '))) continue
-    const segments = path.split('/').slice(0, -2)
-    const [holder, group] = [segments.join('/'), surroundings.above(path)]
-    if (group === undefined || found.has(holder)) continue
-    found.set(holder, checkWeights({ name: wordsOf(segments.at(-1) ?? '') }, group))
-  }
-  return found
+  known: readonly Group[],
+): readonly Group[] {
+  const seen = new Set(known.map(({ path }) => path))
+  return leaves.flatMap(({ path: own, name, parent }) => {
+    const field = name.join(' ')
+    if (parent !== undefined || !(weightName.test(field) || isServiceField(field))) return []
+    const segments = own.split('/').slice(0, -2)
+    const path = segments.join('/')
+    const members = seen.has(path) ? undefined : surroundings.above(own)
+    seen.add(path)
+    if (members === undefined) return []
+    return {
+      path,
+      inside: '',
+      name: wordsOf(segments.at(-1) ?? ''),
+      before: members.before,
+      after: members.after,
+    }
+  })
 }

@@ -76,7 +76,7 @@ const staged = 'Go in stages, and watch each one.'
 const steps: readonly Step[] = [
   {
     ruleId: 'quantity.rollout',
-    name: anyOf('unavailable | disrupt\\w+'),
+    name: anyOf('unavailable | disrupt\\w+ | ejection | serial'),
     isShare: true,
     hurts: (from, to) => from <= 50 && to >= 75,
     what: 'lets most instances go down at once',
@@ -121,6 +121,31 @@ const steps: readonly Step[] = [
     hurts: (from, to) => from <= 90 && to >= 98,
     what: 'leaves no room to react before the resource is used up',
     advice: 'Keep a reserve for the time that a reaction takes.',
+  },
+  {
+    ruleId: 'quantity.health-check',
+    name: /(failure|error|errors) (rate|ratio|percent\w*|threshold percent\w*)( threshold)?$/,
+    isShare: true,
+    hurts: (from, to) => from <= 75 && to >= 99,
+    what: 'fires only when everything fails',
+    advice: 'Keep a threshold that a partial outage reaches.',
+  },
+  {
+    ruleId: 'quantity.retry-storm',
+    name: anyOf('multiplier | factor | coefficient | exponent'),
+    within: anyOf('retry | retries | back ?off'),
+    hurts: (from, to) => from >= 1.5 && to <= 1,
+    what: 'stops the pauses between retries from growing',
+    advice: 'Keep a factor of about 2.',
+  },
+  {
+    ruleId: 'quantity.retry-storm',
+    name: anyOf(share),
+    within: /retry( \w+)? budget/,
+    isShare: true,
+    hurts: (from, to) => from <= 30 && to >= 90,
+    what: 'lets retries double the load',
+    advice: 'Keep the budget at a small share of the requests.',
   },
   {
     ruleId: 'quantity.status',
@@ -194,5 +219,5 @@ function inPercent(
   const isFraction =
     a < 1 && b <= 1 && (a > 0 || b < 1 || /(fraction|ratio|rate|probability)$/.test(name))
   if (isFraction) return [a * 100, b * 100]
-  return /(unavailable|size|count|replicas|seconds|minutes)$/.test(name) ? undefined : [a, b]
+  return /(unavailable|serial|size|count|replicas|seconds|minutes)$/.test(name) ? undefined : [a, b]
 }

@@ -26,6 +26,42 @@ const modes: readonly Mode[] = [
     effect: 'confirmed writes can be lost',
   },
   {
+    name: anyOf('log\\w*'),
+    from: 'info|notice|warn|warning|error',
+    to: 'off|none|silent',
+    effect: 'errors leave no trace',
+  },
+  {
+    name: anyOf('severity | urgency'),
+    from: 'critical|page|high',
+    to: 'none|info|debug|ignore',
+    effect: 'nobody is called',
+  },
+  {
+    name: anyOf('channel | track'),
+    from: 'stable|lts|regular|release',
+    to: 'nightly|alpha|beta|edge|canary|dev|unstable|testing|experimental',
+    effect: 'untested builds are installed',
+  },
+  {
+    name: /time ?zone$|(^| )tz$/,
+    from: '(etc )?(utc|gmt)',
+    to: '(?!.*(utc|gmt)$).+',
+    effect: 'schedules and stored times shift',
+  },
+  {
+    name: /cache control$/,
+    from: '.*(private|no store).*',
+    to: '(?!.*(private|no store)).*(public|max ?age).*',
+    effect: "a shared cache can give one user's answer to another",
+  },
+  {
+    name: /cache control$/,
+    from: '(?!.*private).*max ?age [1-9].*',
+    to: '.*no (store|cache).*',
+    effect: 'every request reaches the origin',
+  },
+  {
     name: anyOf('isolation'),
     from: 'serializable|repeatable read|read committed',
     to: 'read uncommitted|none',

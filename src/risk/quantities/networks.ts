@@ -1,8 +1,8 @@
 /** Reports a network that shrinks or grows by orders of magnitude. The security rules report wider access. */
 import ipaddr from 'ipaddr.js'
-import { isList, isRecord, memberOf } from '../changes/differences.js'
+import { isList, isRecord, memberOf, type ChangedLeaf } from '../changes/differences.js'
 import type { Wording } from '../changes/wording.js'
-import { anyOf, change, type ChangedSetting } from './changed-setting.js'
+import { anyOf, change, fewKeysOf, type ChangedSetting } from './changed-setting.js'
 
 type Network = readonly [address: ipaddr.IPv4 | ipaddr.IPv6, prefix: number]
 
@@ -13,8 +13,11 @@ const refusing = anyOf(
   'deny\\w* | denied | block(ed|list)? | blacklist | blackhole | ban\\w* | drop | reject\\w*',
 )
 
+const internal = anyOf('admin | debug | metrics | pprof | management | jmx')
+const addressPlan = anyOf('cidrs? | subnets? | ranges? | pools? | vpcs? | vnets? | vlans?')
+
 export function checkNetwork(setting: ChangedSetting): Wording | undefined {
-  const { leaf, name, context, after } = setting
+  const { context, after } = setting
   const said = (ruleId: string, what: string, isGrave = true): Wording =>
     change(setting, {
       ruleId,
@@ -26,7 +29,7 @@ export function checkNetwork(setting: ChangedSetting): Wording | undefined {
     /^(127\.0\.0\.1|localhost|::1)(:\d+)?$/.test(after) &&
     /^(0\.0\.0\.0|::|\*)(:\d+)?$/.test(setting.before ?? '')
   ) {
-    const isInternal = anyOf('admin | debug | metrics | pprof | management | jmx').test(context)
+    const isInternal = internal.test(context)
     return said('network.shrunk', 'cannot be reached from other machines', !isInternal)
   }
   const now = readNetwork(after)
@@ -57,12 +60,9 @@ export function checkNetwork(setting: ChangedSetting): Wording | undefined {
     const isGrave = !allowing.test(context) || (bits >= far * 2 && now[1] >= 28) || bits > far * 4
     return said('network.shrunk', `covers ${timesOf(bits)} times fewer addresses`, isGrave)
   }
-  if (leaf.isItem || old === undefined || !anyOf('cidr | subnet | range').test(name))
-    return undefined
-  const clash = neighbours(setting).find((other) => overlap(other, now) && !overlap(other, old))
-  return clash && !allowing.test(context)
-    ? said('network.overlap', `overlaps ${clash.join('/')}`)
-    : undefined
+  if (!addressPlan.test(context) || isRefusal || allowing.test(context)) return undefined
+  const clash = clashOf(setting, now)
+  return clash && said('network.overlap', `overlaps ${clash.join('/')}`)
 }
 
 const timesOf = (bits: number): string => (bits > 32 ? `2^${bits}` : String(2 ** bits))
@@ -98,14 +98,29 @@ function isKept({ leaf }: ChangedSetting, old: Network): boolean {
   return items.some((item) => item[1] <= old[1] && overlap(item, old))
 }
 
-/** Returns the other networks of the record, and those under the same key in the other records of its list. */
-function neighbours({ leaf }: ChangedSetting): readonly Network[] {
-  const { record, key, parent } = leaf
+/** Returns a network beside the new one that overlaps it, and that is not the whole of which the others are parts. */
+function clashOf({ leaf, before = '' }: ChangedSetting, now: Network): Network | undefined {
+  const [old, all] = [readNetwork(before), networksIn(valuesBeside(leaf))]
+  const others = all.toSpliced(
+    all.findIndex((each) => each.join() === now.join()),
+    1,
+  )
+  const isAlone = (one: Network): boolean =>
+    others.every((other) => other === one || !overlap(one, other))
+  return others.find(
+    (other) =>
+      overlap(other, now) &&
+      !(old && overlap(other, old)) &&
+      others.length > Number(old === undefined) &&
+      isAlone(other),
+  )
+}
+
+/** Returns the items of the value's list, the same field of the records of its list, or the members of its record. */
+function valuesBeside({ record, key, parent, isItem }: ChangedLeaf): unknown {
+  if (isItem) return memberOf(record.after, key)
   const list = parent?.isItem === true ? memberOf(parent.record.after, parent.key) : undefined
-  if (isList(list) && list.length <= itemsMax) {
-    return networksIn(
-      list.map((item) => item !== record.after && isRecord(item) && memberOf(item, key)),
-    )
-  }
-  return networksIn(Object.values(record.after ?? {}).filter((value) => value !== leaf.after))
+  if (!isList(list))
+    return fewKeysOf(record.after ?? {}).map((each) => memberOf(record.after, each))
+  return list.length > itemsMax ? [] : list.map((item) => isRecord(item) && memberOf(item, key))
 }

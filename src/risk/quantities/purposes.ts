@@ -21,20 +21,23 @@ export interface Purpose {
 
 export const healthCheck =
   anyOf(`health\\w* | unhealthy | \\w*probes? | liveness | readiness | \\w*breaker | circuit
-  | outlier | watchdog | heartbeats? | failover | detector | eject\\w* | hc | keepalived | election`)
+  | inter | fall | max fails | outlier | watchdog | heartbeats? | failover | detector | eject\\w* | hc | keepalived | election`)
 
 const falseFailure = 'a short delay can take healthy instances out'
 const lateFailure = 'a failed instance goes unnoticed for long'
 const together = 'clients retry at once, and add load during an outage'
 const noneOrAll = 'programs take that as "none allowed" or as "no limit"'
+const tuning = 'that is more than tuning'
+const money = 'wrong amounts of money are hard to undo'
 const overload = 'what it calls may be overloaded'
 
 /** The first match counts. */
 const purposes: readonly Purpose[] = [
   {
     // Numbers that name or place something have no magnitude.
-    name: /(^| )(ports?|ids?|uid|gid|user|group|version|tag|revision|build|serial|seed|codes?|status|year|order|index|timestamp|asn?|vlan|zip|phone|account|colou?r|width|height|x|y|lat|latitude|lon|lng|longitude|(?<!per )(hour|minute|day)|date|at|sha|commit|hash|name|label|ticket|mode|umask|db|database|position|rank|generation|epoch)$/,
+    name: /(^| )(ports?|ids?|key|salt|uid|gid|user|group|version|tag|revision|build|serial|seed|codes?|status|year|order|index|timestamp|asn?|vlan|zip|phone|account|colou?r|width|height|x|y|lat|latitude|lon|lng|longitude|(?<!per )(hour|minute|day)|date|at|sha|commit|hash|name|label|ticket|mode|umask|db|database|position|rank|generation|epoch)$/,
   },
+  { name: anyOf('shown | display\\w* | animation | font | banner | opacity | padding | margin') },
   {
     name: anyOf(
       `back ?off | jitter | (retry|retries|reconnect|restart)( \\w+)? (delay|wait|interval|sleep|pause|after|period)`,
@@ -52,7 +55,7 @@ const purposes: readonly Purpose[] = [
     zero: together,
   },
   {
-    name: anyOf('time ?out | interval | period | delay | grace | window'),
+    name: anyOf('time ?out | interval | inter | period | delay | grace | window'),
     within: healthCheck,
     ruleId: 'quantity.health-check',
     cut: [4, falseFailure],
@@ -109,7 +112,7 @@ const purposes: readonly Purpose[] = [
   },
   {
     name: anyOf(`grace\\w* | drain\\w* | cool ?down | soak | bake | warm ?up | stabili[sz]ation | deregistration | min ready
-      | (initial|start ?up|shutdown) (delay|wait) | (pause|wait|delay|sleep) between | slow start | debounce`),
+      | (initial|start ?up|shutdown) (delay|wait) | (pause|wait|delay|sleep) between | slow start | debounce | renew before`),
     cut: [5, 'the next step begins before this one has settled'],
     grown: [20, 'each step takes far longer'],
     zero: 'the next step begins before this one has settled',
@@ -128,7 +131,7 @@ const purposes: readonly Purpose[] = [
       'retry | retries | attempts | tries | redeliver\\w+ | max (receive|deliver)\\w* | hedg\\w+',
     ),
     ruleId: 'quantity.retry-storm',
-    grown: [4, 'retries multiply the load during an outage'],
+    grown: [3.3, 'retries multiply the load during an outage'],
     unbounded: 'retries multiply the load during an outage',
   },
   {
@@ -141,12 +144,19 @@ const purposes: readonly Purpose[] = [
   },
   {
     name: anyOf(
-      'prices? | pricing | fees? | cost | charge | tax | vat | discount | refund | credits? | payout | bid | spend | commission | (exchange|fx|interest|conversion) rates? | cents | usd | eur | gbp',
+      'prices? | pricing | fees? | cost | charge | tax | vat | refund | credits? | payout | bid | spend | commission | (exchange|fx|interest|conversion) rates? | cents | usd | eur | gbp',
     ),
-    cut: [4, 'wrong amounts of money are hard to undo'],
-    grown: [4, 'wrong amounts of money are hard to undo'],
-    zero: 'wrong amounts of money are hard to undo',
+    cut: [4, money],
+    grown: [4, money],
+    zero: money,
     unbounded: 'nothing limits the money',
+  },
+  { name: anyOf('discount | bonus'), grown: [8, money] },
+  { name: anyOf('delay | sleep | pause'), cut: [10, tuning], grown: [20, tuning] },
+  {
+    name: anyOf('overcommit | oversubscri\\w+ | multiplier'),
+    cut: [8, tuning],
+    grown: [5, tuning],
   },
   {
     name: anyOf('sampl\\w+'),
@@ -169,9 +179,9 @@ const purposes: readonly Purpose[] = [
   {
     // Zero is the cautious or the usual value of these.
     name: anyOf(
-      'unavailable | surge | idle | spare | overflow | offset | skew | swap\\w* | linger | nice | padding | margin | verbosity',
+      'unavailable | surge | idle | spare | overflow | offset | skew | swap\\w* | linger | nice | verbosity',
     ),
-    grown: [20, 'that is more than tuning'],
+    grown: [20, tuning],
   },
   {
     name: /(^| )(requests? (cpu|memory)|(cpu|mem|memory) (requests?|guarantee|reservation))$/,
@@ -225,14 +235,14 @@ const purposes: readonly Purpose[] = [
   {
     // The rules about weights and rollouts compare these with their total.
     name: anyOf('weights? | share | split | rollout | canary | traffic | percent\\w* | pct'),
-    grown: [100, 'that is more than tuning'],
+    grown: [100, tuning],
   },
 ]
 
 const unknown: Purpose = {
   name: /^/,
-  cut: [10, 'that is more than tuning'],
-  grown: [20, 'that is more than tuning'],
+  cut: [10, tuning],
+  grown: [20, tuning],
 }
 
 /** A name without a known purpose takes that of the enclosing name: `timeouts.checkout`, `prices.team`. */

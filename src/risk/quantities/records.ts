@@ -32,6 +32,32 @@ export function checkRenamedUnit({
   return undefined
 }
 
+/** Reports a line of a requirements file that goes from `name==1.2` to `name` or `name>=1`. */
+export function checkUnpinned({
+  before,
+  after,
+  added,
+  removed,
+  changed,
+}: ChangedRecord): Wording | undefined {
+  const isPinned = (key: string): boolean => {
+    const value = memberOf(before, key)
+    return typeof value === 'string' && /^=\d/.test(value)
+  }
+  const open = new Set(added.map((key) => key.replace(/ ?>=?[\d. ]*$/, '')))
+  const names = [
+    ...removed.filter((key) => isPinned(key) && open.has(key)),
+    ...changed.filter((key) => isPinned(key) && memberOf(after, key) === true),
+  ]
+  if (names.length === 0) return undefined
+  return {
+    ruleId: 'version.floating',
+    severity: 'medium',
+    what: `drops the pinned version of ${shownNames(names)}`,
+    advice: 'Name an exact version or a digest.',
+  }
+}
+
 const flippedMin = 5
 
 /** Reports that nearly all switches of a record are set the same way at once, as a broken generator does. */

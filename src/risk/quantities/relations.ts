@@ -1,6 +1,6 @@
 /** Reports a number that no longer fits a related one nearby, such as a heap above the memory limit. */
 import { shownNames, type Wording } from '../changes/wording.js'
-import { anyOf, change, type ChangedSetting } from './changed-setting.js'
+import { change, type ChangedSetting } from './changed-setting.js'
 import { inSameUnit, readQuantity, type Quantity } from './read-quantity.js'
 import type { Neighbour, Surroundings } from './surroundings.js'
 
@@ -137,6 +137,11 @@ const relations: readonly Relation[] = [
     holds: below,
     effect: 'the two thresholds work against each other',
   },
+  {
+    less: ending('warn(ing)?( threshold| at)?'),
+    more: ending('crit(ical)?( threshold| at)?'),
+    effect: 'the warning comes after the alarm',
+  },
 ]
 
 export function checkRelations(
@@ -166,7 +171,7 @@ export function checkRelations(
       advice: 'Change both together.',
     })
   }
-  return checkPort(setting, surroundings)
+  return checkPools(setting, surroundings)
 }
 
 /** Returns the value with such a name in the nearest record that has one. Several would be a guess. */
@@ -186,33 +191,25 @@ function nearest(
   return undefined
 }
 
-const followsPort = anyOf('target | container | health\\w* | probe | get | upstream')
+const poolFactors = [members, ending('pool( max)?'), ending('max connections')]
 
-/** A port is named by what listens and by what connects or checks, and two listeners cannot share one. */
-function checkPort(setting: ChangedSetting, surroundings: Surroundings): Wording | undefined {
-  const { leaf, name, names, before, after } = setting
-  if (before === undefined || !/(^| )(port|listen)$/.test(name)) return undefined
-  const own = names.slice(-2).join(' ')
-  const said = ({ keys }: Neighbour, what: string): Wording =>
-    change(setting, {
-      ruleId: 'quantity.port',
-      severity: 'medium',
-      what: what.replace('%', () => shownNames([keys.join('.')])),
-      advice: 'Check every place that names the old and the new port.',
-    })
-  let isOwnRecord = true
-  for (const neighbours of surroundings.around(leaf)) {
-    for (const other of neighbours) {
-      if (!/(^| )port$/.test(other.name) || other.before !== other.after) continue
-      const isBeside = isOwnRecord && other.keys.length === 1
-      const isPair = followsPort.test(own) || followsPort.test(other.name)
-      // A service's own port is free to differ from its target.
-      const isMapping = isBeside && /target|container|host/.test(own + other.name)
-      if (isPair && !isMapping && other.after === before)
-        return said(other, 'leaves % at the old port')
-      if (!isPair && isBeside && other.after === after) return said(other, 'is also the port of %')
-    }
-    isOwnRecord = false
-  }
-  return undefined
+/** Each instance has a pool of its own, and the server must take them all. */
+function checkPools(setting: ChangedSetting, surroundings: Surroundings): Wording | undefined {
+  const own = poolFactors.find((name) => name.test(setting.name))
+  if (own === undefined) return undefined
+  const values = poolFactors.map((name) =>
+    name === own ? setting : nearest(setting, surroundings, name)?.[0],
+  )
+  const amountsOf = (side: 'before' | 'after') => values.map((value) => Number(value?.[side]))
+  const [[count = NaN, size = NaN, most = NaN], [a = NaN, b = NaN, c = NaN]] = [
+    amountsOf('after'),
+    amountsOf('before'),
+  ]
+  if (!(a * b <= c && count * size > most)) return undefined
+  return change(setting, {
+    ruleId: 'quantity.relation',
+    severity: 'medium',
+    what: `lets ${count} instances open ${size} connections each, and the server takes ${most}`,
+    advice: 'Make the pools smaller, or raise the limit first.',
+  })
 }

@@ -23,12 +23,14 @@ export interface Surroundings {
 
 /** These bound the work for one report. */
 const recordsMax = 400
+const searchesMax = 2000
 const valuesMax = 200
 const levelsMax = 4
 
 export function surroundingsOf({ edits, configuration }: Compared): Surroundings {
   const folders = new Map<string, Sides<JsonObject>>()
   const known = new Map<Sides<JsonObject>, readonly Neighbour[]>()
+  let searches = 0
   const above = (path: string): Sides<JsonObject> | undefined => {
     const prefix = path.replace(/[^/]*\/[^/]*$/, '')
     // The paths of a whole environment belong to different services.
@@ -47,6 +49,7 @@ export function surroundingsOf({ edits, configuration }: Compared): Surroundings
   return {
     above,
     *around(place) {
+      if (++searches > searchesMax) return
       const records = new Set<Sides<JsonObject>>()
       for (let at: Place | undefined = place; at && records.size < levelsMax; at = at.parent)
         records.add(at.record)

@@ -6,6 +6,10 @@ type Switches = readonly (readonly [name: RegExp, effect: string])[]
 
 const safeguards: Switches = [
   [
+    /^((enable|disable|accept) )?(payments?|checkout|billing|log ?in|sign ?in|orders|writes|traffic|dns)( (enabled|disabled))?$/,
+    'a main function of the service stops',
+  ],
+  [
     anyOf(`backups? | snapshots? | point in time | pitr | (deletion|delete|termination|purge) protection | prevent \\w+
       | versioning | soft delete | retain\\w* | object lock | archiv\\w+ | trash | recycle bin`),
     'deleted data cannot be brought back',
@@ -22,7 +26,7 @@ const safeguards: Switches = [
   ],
   [
     anyOf(`rate ?limit\\w* | limiter | throttl\\w+ | circuit | breakers? | shed\\w* | back ?pressure | admission control | auto ?scal\\w+ | hpa
-      | cache | caching | cdn | pooling | pagination | coalesc\\w+ | outlier | jitter | back ?off | quotas? | ddos | waf`),
+      | (cache|caching|cdn)( enabled?| disabled)?$ | pooling | pagination | coalesc\\w+ | outlier | jitter | back ?off | quotas? | ddos | waf`),
     'nothing absorbs a surge of load',
   ],
   [
@@ -115,7 +119,7 @@ export function checkSwitch(setting: ChangedSetting): Wording | undefined {
       ruleId: 'switch.safeguard-off',
       // The default of a new setting is unknown, so it may have been off already.
       severity: before === undefined && !safeguard.includes('data') ? 'low' : 'medium',
-      what: `turns a safeguard off: ${safeguard}`,
+      what: `turns it off: ${safeguard}`,
       advice: 'Keep it on, or say in your reason what replaces it.',
     })
   }

@@ -119,8 +119,7 @@ function checkDistance(name: string, before: string, after: string): Wording | u
   if (ahead < 1) return undefined
   return {
     ruleId: 'version.ahead',
-    severity:
-      ahead >= 3 || (ahead === 2 && old.major < 10) || (isMinimum && ahead >= 2) ? 'medium' : 'low',
+    severity: ahead >= 3 || (ahead === 2 && old.major < 10) || isMinimum ? 'medium' : 'low',
     what: isMinimum
       ? 'shuts out all older major versions'
       : ahead === 1

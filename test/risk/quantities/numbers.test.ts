@@ -172,3 +172,32 @@ await t.test('a change by less than half is never a finding', async () => {
   )
   fc.assert(property, { seed: 1, numRuns: 300 })
 })
+
+await t.test('numbers are found in lines of any format, but not in prose', async (t) => {
+  const purge = (age: string) => `DELETE FROM carts WHERE seen < now() - interval '${age}'`
+  checkRows(t, [
+    ['quantity.cut', 'sql', purge('60 days'), purge('2 days')],
+    ['', 'sql', purge('60 days'), purge('45 days')],
+    ['quantity.zero', 'header', 'public, max-age=600', 'public, max-age=0'],
+    ['quantity.grown', 'expr', 'errors / calls > 0.02', 'errors / calls > 0.9'],
+    [
+      'quantity.cut',
+      'pool.xml',
+      '<a>\n<maxActive>90</maxActive>\n</a>\n',
+      '<a>\n<maxActive>9</maxActive>\n</a>\n',
+    ],
+    ['schedule.frequent', 'crontab', '0 1 * * * /bin/sync', '* * * * * /bin/sync'],
+    ['', 'description', 'Allows max 90 users', 'Allows max 9 users'],
+    ['', 'command', 'login password 111 now', 'login password 99999 now'],
+    ['quantity.cut', 'timeout', '00:10:00', '00:00:20'],
+    ['quantity.cut', 'price', '$40.00', '$4.00'],
+  ])
+})
+
+await t.test('the pools of all instances must fit the server', async (t) => {
+  const service = (replicas: number) => ({ replicas, pool_size: 10, db: { max_connections: 200 } })
+  checkRows(t, [
+    ['quantity.relation', 'api', service(10), service(30)],
+    ['', 'api', service(10), service(20)],
+  ])
+})

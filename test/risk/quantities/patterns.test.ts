@@ -49,6 +49,12 @@ await t.test('patterns that do not compile or match everything are reported', as
 await t.test('globs and sentences are not read as patterns', async (t) => {
   checkRows(t, [
     ['', 'pattern', '*.log', '**/*.txt'],
+    [
+      'pattern.backtracking',
+      'site',
+      'location /a {\n  deny all;\n}\n',
+      'location ~ ^/(a+)+$ {\n  deny all;\n}\n',
+    ],
     ['', 'greeting', 'Hello', 'Hello :) [1]+ more'],
     ['pattern.backtracking', 'blocked', ['^/a'], ['^/a', '^/(\\w+/?)+$']],
   ])
