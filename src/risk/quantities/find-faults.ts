@@ -18,7 +18,7 @@ import { leavesInText } from './in-text.js'
 import { checkRange, checkStep } from './known-ranges.js'
 import { checkMembers, isServiceField } from './members.js'
 import { checkMode } from './modes.js'
-import { checkNetwork } from './networks.js'
+import { checkNetwork, newNetworkBudget } from './networks.js'
 import { checkPattern, newPatternBudget } from './patterns.js'
 import { checkPort } from './ports.js'
 import { checkManySwitches, checkRenamedUnit, checkUnpinned } from './records.js'
@@ -37,6 +37,7 @@ export function findQuantityFaults(
   const { leaves, lists, records } = differencesOf(subject)
   const surroundings = surroundingsOf(subject)
   const budget = newPatternBudget()
+  const networks = newNetworkBudget()
   const related: Check = (setting) => checkRelations(setting, surroundings)
   const pattern: Check = (setting) => checkPattern(setting, budget)
   // A value gets one finding, and the rules that know more about it come first.
@@ -45,7 +46,7 @@ export function findQuantityFaults(
     checkSwitch,
     checkMode,
     checkStep,
-    checkNetwork,
+    (setting) => checkNetwork(setting, networks),
     (setting) => checkDate(setting, subject.now),
     checkSchedule,
     checkVersion,

@@ -50,7 +50,7 @@ function fieldState(name: string, value: Json): boolean | undefined {
 }
 
 function stateOf(text: string): boolean | undefined {
-  const word = text.length > 20 ? '' : phraseOf(text)
+  const word = text.length > 20 ? '' : text.toLowerCase().replace('_', ' ')
   return serving.test(word)
     ? true
     : resting.test(word) || /^(offline|inactive|maint)$/.test(word)

@@ -2,6 +2,7 @@
 import ipaddr from 'ipaddr.js'
 import { isList, isRecord, memberOf, type ChangedLeaf } from '../changes/differences.js'
 import type { Wording } from '../changes/wording.js'
+import { memoized } from '../memoized.js'
 import { anyOf, change, fewKeysOf, type ChangedSetting } from './changed-setting.js'
 
 type Network = readonly [address: ipaddr.IPv4 | ipaddr.IPv6, prefix: number]
@@ -16,7 +17,14 @@ const refusing = anyOf(
 const internal = anyOf('admin | debug | metrics | pprof | management | jmx')
 const addressPlan = anyOf('cidrs? | subnets? | ranges? | pools? | vpcs? | vnets? | vlans?')
 
-export function checkNetwork(setting: ChangedSetting): Wording | undefined {
+/** The number of networks that one report compares with their neighbours. */
+export interface NetworkBudget {
+  networks: number
+}
+
+export const newNetworkBudget = (): NetworkBudget => ({ networks: 200 })
+
+export function checkNetwork(setting: ChangedSetting, budget: NetworkBudget): Wording | undefined {
   const { context, after } = setting
   const said = (ruleId: string, what: string, isGrave = true): Wording =>
     change(setting, {
@@ -39,7 +47,10 @@ export function checkNetwork(setting: ChangedSetting): Wording | undefined {
       : undefined
   }
   if (!after.includes('/')) return undefined
-  const others = networksBefore(setting).filter(([address]) => address.kind() === now[0].kind())
+  const hasTime = budget.networks-- > 0
+  const others = (hasTime ? networksBefore(setting) : []).filter(
+    ([address]) => address.kind() === now[0].kind(),
+  )
   const old = readNetwork(setting.before ?? '') ?? others.find((other) => overlap(other, now))
   const isRefusal = refusing.test(context.replace(/cidr block/g, ''))
   // IPv6 networks are handed out in far larger steps.
@@ -55,12 +66,19 @@ export function checkNetwork(setting: ChangedSetting): Wording | undefined {
       `${isRefusal ? 'refuses' : 'covers'} ${timesOf(-bits)} times as many addresses`,
     )
   }
-  if (old !== undefined && old[1] > 0 && bits >= far && !isRefusal && !isKept(setting, old)) {
+  if (
+    old !== undefined &&
+    old[1] > 0 &&
+    bits >= far &&
+    !isRefusal &&
+    !(hasTime && isKept(setting, old))
+  ) {
     // Narrowing who may connect is the usual hardening step, unless next to nobody is left.
     const isGrave = !allowing.test(context) || (bits >= far * 2 && now[1] >= 28) || bits > far * 4
     return said('network.shrunk', `covers ${timesOf(bits)} times fewer addresses`, isGrave)
   }
-  if (!addressPlan.test(context) || isRefusal || allowing.test(context)) return undefined
+  if (!hasTime || !addressPlan.test(context) || isRefusal || allowing.test(context))
+    return undefined
   const clash = clashOf(setting, now)
   return clash && said('network.overlap', `overlaps ${clash.join('/')}`)
 }
@@ -68,12 +86,12 @@ export function checkNetwork(setting: ChangedSetting): Wording | undefined {
 const timesOf = (bits: number): string => (bits > 32 ? `2^${bits}` : String(2 ** bits))
 
 /** A single address is a network of one. */
-function readNetwork(text: string): Network | undefined {
+const readNetwork = memoized((text): Network | undefined => {
   if (!/^(\d{1,3}(\.\d{1,3}){3}|[\da-f]{0,4}:[\da-f:]{1,37})(\/\d{1,3})?$/i.test(text))
     return undefined
   const cidr = text.includes('/') ? text : `${text}/${text.includes(':') ? 128 : 32}`
   return ipaddr.isValidCIDR(cidr) ? ipaddr.parseCIDR(cidr) : undefined
-}
+})
 
 function overlap([a, m]: Network, [b, n]: Network): boolean {
   return a.kind() === b.kind() && a.match(b, Math.min(m, n))

@@ -65,7 +65,7 @@ function weightsIn(name: string, group: Json | undefined): Weights {
     const own = fields.find(
       ([field, each]) => weightName.test(phraseOf(field)) && numberOf(each) !== undefined,
     )
-    const isWeight = isNamed || /(weight|share|traffic( percent)?)$/.test(phraseOf(key))
+    const isWeight = isNamed || /(weight|share|traffic(.?percent)?)$/i.test(key)
     const weight = numberOf(own?.[1] ?? (isWeight ? value : undefined))
     const label = isList(group)
       ? fields.find(([field, each]) => field !== own?.[0] && typeof each === 'string')?.[1]
