@@ -24,7 +24,6 @@ export {
   type Rating,
   type Unjudged,
 } from './basis/basis.js'
-export { gatherBasis } from './basis/gather-basis.js'
 
 export { checkSettings } from './values/check-settings.js'
 export { findDeprecatedNames } from './values/deprecated-names.js'

@@ -5,3 +5,4 @@
 export { findSecurityFaults } from './security/find-faults.js'
 export { checkValues } from './values/check-change.js'
 export { findQuantityFaults } from './quantities/find-faults.js'
+export { gatherBasis } from './basis/gather-basis.js'

@@ -4,7 +4,6 @@ import { basisFacts, unjudgedTexts, verdictText } from '../../src/client/review/
 import { previewedRisk } from '../../src/daemons/mcp/views.js'
 import {
   assess,
-  gatherBasis,
   readReport,
   type Edit,
   type Finding,
@@ -13,6 +12,7 @@ import {
   type RiskReport,
   type Subject,
 } from '../../src/risk/index.js'
+import { gatherBasis } from '../../src/risk/rules.js'
 import type { Json } from '../../src/signing/index.js'
 import { viewOf } from './view.js'
 

@@ -4,7 +4,6 @@ import {
   findDeprecatedNames,
   findImpact,
   findSealed,
-  gatherBasis,
   findWeakenings,
   previewRollback,
   checkExtent,
@@ -13,7 +12,12 @@ import {
   type KnownSecret,
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
-import { checkValues, findQuantityFaults, findSecurityFaults } from '../../risk/rules.js'
+import {
+  checkValues,
+  gatherBasis,
+  findQuantityFaults,
+  findSecurityFaults,
+} from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
