@@ -775,7 +775,7 @@ type Check struct {
 	unknownFields protoimpl.UnknownFields
 
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// passed, failed, outdated, missing
+	// passed, failed, outdated, missing; `skipped` only in `Change`, for an emergency that is open or not yet ratified
 	State string `protobuf:"bytes,2,opt,name=state,proto3" json:"state,omitempty"`
 	// The services that may sign it.
 	By []string `protobuf:"bytes,3,rep,name=by,proto3" json:"by,omitempty"`
