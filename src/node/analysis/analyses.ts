@@ -17,6 +17,7 @@ import {
   gatherBasis,
   findQuantityFaults,
   findSecurityFaults,
+  findStructuralFaults,
 } from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
@@ -28,6 +29,7 @@ export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
     findDeprecatedNames,
     findQuantityFaults,
     findSealed,
+    findStructuralFaults,
     findWeakenings,
     recallEarlierChanges,
     (subject) => findSecurityFaults(subject, secrets),

@@ -39,21 +39,28 @@ export function differencesOf({ edits, configuration }: Compared): Differences {
   if (earlier !== undefined && viewed === configuration) return earlier
   const found: Found = { leaves: [], lists: [], records: [], texts: [], types: [] }
   const walk: Walk = { found, budget: newYamlBudget(), textDepth: 0 }
-  const byPrefix = groupedBy(edits, ({ path }) => path.slice(0, path.lastIndexOf('/') + 1))
-  const below = editsBelow(edits, new Set(byPrefix.keys()))
-  for (const [prefix, own] of byPrefix) {
-    const { isComplete, ...record } = siblingsOf(prefix, below.get(prefix) ?? own, configuration)
-    const changed = own.filter(({ path, before, after }) =>
-      compare(walk, placeOfPath(path, record), before, after),
+  const byPrefix = groupedBy(edits, ({ path }) => prefixOf(path))
+  // An import may flatten a list of records, so the folder above the siblings is a collection too.
+  const above = [...byPrefix.keys()].map((prefix) => prefixOf(prefix.slice(0, -1)))
+  const prefixes = new Set([...byPrefix.keys(), ...above.filter((prefix) => prefix.length > 1)])
+  for (const [prefix, below] of editsBelow(edits, prefixes)) {
+    const own = byPrefix.get(prefix)
+    const { isComplete, ...record } = siblingsOf(prefix, below, configuration)
+    if (own === undefined && !isComplete) continue
+    const same = new Set(
+      own?.filter(
+        ({ path, before, after }) => !compare(walk, placeOfPath(path, record), before, after),
+      ),
     )
-    if (changed.length === 0) continue
+    const names = below
+      .filter((edit) => !same.has(edit))
+      .map(({ path }) => path.slice(prefix.length).split('/', 1)[0] ?? '')
+    if (names.length === 0) continue
     found.records.push({
       ...placeOfPath(prefix.slice(0, -1) || '/', { before: undefined, after: undefined }),
       ...record,
       ...addedAndRemoved(record),
-      changed: changed
-        .filter(({ before, after }) => before !== undefined && after !== undefined)
-        .map(({ path }) => path.slice(prefix.length)),
+      changed: [...new Set(names)].filter((name) => name in record.before && name in record.after),
       ofPaths: isComplete ? 'all' : 'partly',
     })
   }
@@ -69,6 +76,8 @@ interface Walk {
   /** The number of opened texts around the current place. */
   readonly textDepth: number
 }
+
+const prefixOf = (path: string): string => path.slice(0, path.lastIndexOf('/') + 1)
 
 function editsBelow(
   edits: readonly Edit[],
@@ -165,12 +174,14 @@ function compareTexts(
   const isText = (value: Json | undefined): value is string | undefined =>
     value === undefined || typeof value === 'string'
   if (!isText(before) || !isText(after) || walk.textDepth >= textDepthMax) return undefined
+  const { refusals } = walk.budget
   const [old, now] = [before, after].map((text) =>
     text === undefined ? undefined : openText(text, walk.budget),
   )
   if (old === undefined && now === undefined) return undefined
   const format = { before: old?.format, after: now?.format }
-  walk.found.texts.push({ ...place, before, after, format })
+  const isTooLong = walk.budget.refusals > refusals
+  walk.found.texts.push({ ...place, before, after, format, isTooLong })
   const [from, to] = [contentsOf(before, old, now), contentsOf(after, now, old)]
   const isComparable =
     from === undefined ||
@@ -245,16 +256,18 @@ function compareLists(walk: Walk, place: Place, lists: Sides<readonly Json[]>): 
     return compareRecords(walk, place, record)
   }
   const matching = matchItems(before, after)
-  const compareItems = (at: number, from: Json | undefined, to: Json | undefined): void => {
-    if (from === to) return
+  const compareItems = (at: number, from: Json | undefined, to: Json | undefined): boolean => {
+    if (from === to) return false
     const identity = identityOf(to ?? from, matching.identity)
     const inside = `${place.inside}[${at}]`
     const item = identity ?? place.item
-    compare(walk, { ...place, inside, item, parent: place, within, isItem: true }, from, to)
+    return compare(walk, { ...place, inside, item, parent: place, within, isItem: true }, from, to)
   }
-  for (const { from, to } of matching.matches) compareItems(to, before[from], after[to])
+  const edited = matching.matches.filter(({ from, to }) =>
+    compareItems(to, before[from], after[to]),
+  )
   for (const from of matching.removed) compareItems(from, before[from], undefined)
   for (const to of matching.added) compareItems(to, undefined, after[to])
-  walk.found.lists.push({ ...place, ...lists, ...matching })
+  walk.found.lists.push({ ...place, ...lists, ...matching, edited })
   return true
 }

@@ -44,6 +44,8 @@ export interface Match {
 export interface ChangedList extends Place, Sides<readonly Json[]> {
   /** The items that are in both lists, changed or not, in their new order. */
   readonly matches: readonly Match[]
+  /** The matches whose item has changed. */
+  readonly edited: readonly Match[]
   /** Positions in `after`. */
   readonly added: readonly number[]
   /** Positions in `before`. */
@@ -64,6 +66,8 @@ export interface ChangedRecord extends Place, Sides<JsonObject> {
 /** A text that holds a document or a list on at least one side. */
 export interface ChangedText extends Place, Sides<string> {
   readonly format: Sides<Format>
+  /** True if a side was too long to be parsed, so its format is unknown. */
+  readonly isTooLong: boolean
 }
 
 export type Format = 'json' | 'yaml' | 'settings' | 'blocks' | 'arguments' | 'list' | 'lines'

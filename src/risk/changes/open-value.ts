@@ -19,9 +19,11 @@ export interface Opened {
 /** The YAML parser is far slower than the other readers, so one comparison gives it only this many characters. */
 export interface YamlBudget {
   characters: number
+  /** The number of texts that did not fit. */
+  refusals: number
 }
 
-export const newYamlBudget = (): YamlBudget => ({ characters: 128 * 1024 })
+export const newYamlBudget = (): YamlBudget => ({ characters: 128 * 1024, refusals: 0 })
 
 /** Returns undefined for a text that is a single value. */
 export function openText(whole: string, budget: YamlBudget): Opened | undefined {
@@ -32,7 +34,10 @@ export function openText(whole: string, budget: YamlBudget): Opened | undefined 
   if (!whole.includes('\n')) return openLine(text)
   const lines = linesOf(text)
   const isYaml = /^(---|- |["']?[\w./-]+["']?:(\s|$))/.test(lines[0] ?? '')
-  if (isYaml && text.length > budget.characters) return undefined
+  if (isYaml && text.length > budget.characters) {
+    budget.refusals++
+    return as('lines', lines)
+  }
   if (isYaml) budget.characters -= text.length
   const hasBraces = lines.some((line) => line.endsWith('{'))
   return (

@@ -1,0 +1,229 @@
+/** Reports values that no longer fit the other values around them: dangling names, loops, two roles for one thing. */
+import { groupedBy } from '../../base/grouped-by.js'
+import { memberOf, type ChangedLeaf, type Differences } from '../changes/differences.js'
+import { findingAt, shown } from '../changes/wording.js'
+import type { Finding } from '../subject.js'
+import { isTypoOf } from '../values/names.js'
+import { isDenial, isProse, isSelector, nearWords, vocabulary, wordsIn } from './meanings.js'
+import { isNameKey, mentionsOf, wordsOfTrail, type Mention, type Mentions } from './mentions.js'
+
+interface Context {
+  readonly before: Mentions
+  readonly after: Mentions
+  readonly byKey: ReadonlyMap<string, readonly Mention[]>
+  /** The mentions that lead from one entry to another, by the entry that they start at. */
+  readonly links: ReadonlyMap<string | undefined, readonly Mention[]>
+}
+
+/** A leaf is compared with at most this many others. */
+const othersMax = 16
+
+export function findBrokenReferences(differences: Differences): readonly Finding[] {
+  const [before, after] = [mentionsOf(differences, 'before'), mentionsOf(differences, 'after')]
+  const swaps = swapped(differences.leaves)
+  if (!before.isComplete || !after.isComplete) return swaps
+  const links = groupedBy(after.all, ({ origin }) => origin)
+  const context: Context = { before, after, byKey: groupedBy(before.all, ({ key }) => key), links }
+  const leaves = differences.leaves.filter(
+    (leaf) => leaf.after !== undefined && typeof leaf.after !== 'boolean' && !isProse(leaf),
+  )
+  return [
+    ...swaps,
+    ...stillMentioned(context),
+    ...leaves.flatMap(
+      (leaf) =>
+        loop(context, leaf) ??
+        twoRoles(context, leaf) ??
+        unknownName(context, leaf) ??
+        oneSided(context, leaf) ??
+        [],
+    ),
+  ]
+}
+
+const isName = (text: string): boolean =>
+  /^[A-Za-z][\w.-]{1,80}$/.test(text) &&
+  !/^(true|false|default|none|enabled|name|type|all)$/i.test(text)
+
+/** `http://api` and `${API}` mention the names `api` and `API`. */
+const nameIn = (text: string): string =>
+  /^\w+:\/\/([\w-]+)\/?$|\$[{(](\w+)[})]/.exec(text)?.slice(1).join('') ?? text
+
+const danglingAdvice = 'Change the name and all its uses together.'
+
+function stillMentioned({ before, after }: Context): readonly Finding[] {
+  return after.all.flatMap((mention) => {
+    const name = nameIn(mention.text)
+    if (
+      !isName(name) ||
+      !before.defined.has(name) ||
+      after.defined.has(name) ||
+      !before.byText.has(mention.text)
+    )
+      return []
+    if (isProse({ name: wordsIn(mention.key) }) || /repo|image/i.test(mention.key)) return []
+    const what = `${shown({ words: [] }, mention.key)} still names ${shown({ words: wordsIn(mention.key) }, name)}, which the change removes or renames`
+    return findingAt(
+      { path: mention.path, inside: '' },
+      { ruleId: 'reference.dangling', severity: 'medium', what, advice: danglingAdvice },
+    )
+  })
+}
+
+function unknownName({ before, after, byKey }: Context, leaf: ChangedLeaf): Finding | undefined {
+  const name = nameIn(String(leaf.after))
+  if (
+    !isName(name) ||
+    after.defined.has(name) ||
+    isNameKey(leaf.key) ||
+    before.byText.has(String(leaf.after))
+  )
+    return undefined
+  const earlier = byKey.get(leaf.key)?.slice(0, othersMax) ?? []
+  const homes = new Set(
+    earlier.map(({ text, owner }) =>
+      text === owner ? undefined : before.defined.get(nameIn(text)),
+    ),
+  )
+  const [home] = homes
+  if (home === undefined || homes.size > 1) return undefined
+  return findingAt(leaf, {
+    ruleId: 'reference.dangling',
+    severity: 'medium',
+    what: `${shown(leaf, name)} is not defined in ${shown({ words: [] }, home)}, as the earlier values were`,
+    advice: 'Check the spelling, or define it in the same change.',
+  })
+}
+
+/** A selector and its label, or a probe and its port, had one value, and only one of them changes. */
+function oneSided({ before, after }: Context, leaf: ChangedLeaf): Finding | undefined {
+  const [old, now] = [String(leaf.before), String(leaf.after)]
+  if (leaf.before === undefined || old === now || leaf.isItem) return undefined
+  const isPort = leaf.name.at(-1) === 'port'
+  const isFollowing = (words: readonly string[]): boolean =>
+    isPort ? isFollower(words) : isSelector(words)
+  const left = after.byText
+    .get(old)
+    ?.slice(0, othersMax)
+    .find((other) => {
+      const words = wordsOfTrail(other)
+      if (
+        !isPort &&
+        isTypoOf(wordsIn(old).join(''), wordsIn(now).join('')) &&
+        !before.byText.has(now)
+      )
+        return true
+      const isAlike = isPort
+        ? words.at(-1) === 'port'
+        : other.key === leaf.key && [...words, ...leaf.words].includes('labels')
+      return isAlike && isFollowing(words) !== isFollowing(leaf.words.slice(-5))
+    })
+  if (left === undefined || (after.byText.get(now)?.length ?? 0) > 1) return undefined
+  return findingAt(leaf, {
+    ruleId: 'reference.mismatch',
+    severity: 'medium',
+    what: `${shown(leaf, leaf.before)} -> ${shown(leaf, leaf.after)} no longer matches ${shortTrail(left)}`,
+    advice: 'Change both together.',
+  })
+}
+
+const isFollower = vocabulary('target probe health healthcheck check upstream backend')
+
+const shortTrail = ({ trail }: Mention): string =>
+  shown({ words: [] }, trail.split('/').slice(-2).join('.'))
+
+function loop({ after, links }: Context, leaf: ChangedLeaf): Finding | undefined {
+  const target = String(leaf.after)
+  const origins = (after.byText.get(target)?.slice(0, othersMax) ?? []).flatMap(
+    ({ key, path, origin }) => (key === leaf.key && path === leaf.path ? (origin ?? []) : []),
+  )
+  if (origins.length === 0) return undefined
+  const reached = new Set([target])
+  for (const name of reached) {
+    if (reached.size > othersMax * 4) break
+    for (const { text } of links.get(name)?.slice(0, othersMax) ?? []) reached.add(text)
+  }
+  const start = origins.find((origin) => reached.has(origin))
+  if (start === undefined) return undefined
+  return findingAt(leaf, {
+    ruleId: 'reference.loop',
+    severity: 'medium',
+    what: `${shown(leaf, leaf.after)} ${target === start ? 'refers to itself' : 'leads back to where it starts'}`,
+    advice: 'Break the loop.',
+  })
+}
+
+const isSecond = vocabulary(
+  'standby secondary fallback backup failover replica mirror dr deadletter dlq destination dest dst target to output sink upstream archive',
+)
+
+/** The standby becomes the primary, the destination becomes the source, or something in use becomes blocked. */
+function twoRoles({ before, after }: Context, leaf: ChangedLeaf): Finding | undefined {
+  const text = leaf.after
+  if (
+    typeof text !== 'string' ||
+    text.length < 2 ||
+    /^[\d.]{1,6}\w{0,3}$|^(true|false)$/.test(text)
+  )
+    return undefined
+  const own = nearWords(leaf)
+  const isRefused = leaf.isItem && leaf.within === 'kept' && isDenial(leaf.name)
+  const other = after.byText
+    .get(text)
+    ?.slice(0, othersMax)
+    .find((mention) => {
+      const words = wordsIn(mention.trail.split('/').slice(-2).join(' '))
+      if (isRefused) return !isDenial(wordsOfTrail(mention)) && before.byText.has(text)
+      if (leaf.before === undefined || leaf.isItem) return false
+      const isBeside = memberOf(leaf.record.after, mention.key) === text && mention.key !== leaf.key
+      const [mine, theirs] = isBeside ? [leaf.name, wordsIn(mention.key)] : [own, words]
+      const isCounterpart = isBeside || (mention.key === leaf.key && isLocating(leaf.name))
+      return (
+        isCounterpart &&
+        !isNameKey(isBeside ? mention.key : '') &&
+        isSecond(mine) !== isSecond(theirs) &&
+        !isOtherAspect(leaf.name)
+      )
+    })
+  if (other === undefined) return undefined
+  return findingAt(leaf, {
+    ruleId: 'reference.same-target',
+    severity: 'medium',
+    what: `${shown(leaf, text)} is also the value of ${shortTrail(other)}`,
+    advice: isRefused
+      ? 'Check that you do not block something that is in use.'
+      : 'Keep the two apart. Otherwise one fails with the other, or feeds itself.',
+  })
+}
+
+const isLocating = vocabulary(
+  'host hostname address addr url uri endpoint bucket path dir region zone queue topic server cluster name',
+)
+const isOtherAspect = vocabulary('version tag image revision size type class')
+const isRotating = vocabulary(
+  'active standby secondary blue green current previous next idle live oncall weight priority order rank',
+)
+
+function swapped(leaves: readonly ChangedLeaf[]): readonly Finding[] {
+  const keyOf = (one: unknown, other: unknown): string => JSON.stringify([one, other])
+  const earlier = new Map<string, ChangedLeaf>()
+  return leaves.flatMap((leaf) => {
+    const { before, after } = leaf
+    if (before === undefined || after === undefined || typeof after === 'boolean' || isProse(leaf))
+      return []
+    const other = earlier.get(keyOf(after, before))
+    earlier.set(keyOf(before, after), leaf)
+    if (other === undefined || /^(true|false)$/.test(String(after))) return []
+    const isAmount =
+      other.key === leaf.key &&
+      /^\d[\d.]*[A-Za-z]{0,3}$/.test(String(after)) &&
+      other.path !== leaf.path
+    const isPlanned = isAmount || isRotating([...leaf.words.slice(-4), ...other.name])
+    return findingAt(leaf, {
+      ruleId: 'reference.swapped',
+      severity: isPlanned ? 'low' : 'medium',
+      what: `trades values with ${shown({ words: [] }, other.inside === '' ? other.path : other.inside)}`,
+      advice: 'Check that the two are not mixed up.',
+    })
+  })
+}

@@ -1,0 +1,269 @@
+/** Reports a value that points at the wrong kind of place: another environment or region, a replica, a scratch disk. */
+import { memberOf, type ChangedLeaf, type Differences } from '../changes/differences.js'
+import { findingAt, shown } from '../changes/wording.js'
+import type { Finding } from '../subject.js'
+import {
+  isDenial,
+  isEssential,
+  isProse,
+  lastWord,
+  nearWords,
+  vocabulary,
+  wordsIn,
+} from './meanings.js'
+
+export function findWrongTargets({ leaves, records }: Differences): readonly Finding[] {
+  const volumes = records
+    .filter(({ added, removed }) => added.includes('emptyDir') && removed.length > 0)
+    .map((record) =>
+      findingAt(record, {
+        ruleId: 'target.temporary',
+        severity: 'medium',
+        what: 'becomes an emptyDir, which is lost with its pod',
+        advice: advice.temporary,
+      }),
+    )
+  return [
+    ...volumes,
+    ...leaves.flatMap((leaf) => {
+      const { before, after } = leaf
+      if (
+        typeof after !== 'string' ||
+        after.length > 400 ||
+        /\s/.test(after.trim()) ||
+        isProse(leaf)
+      )
+        return []
+      const target: Target = {
+        leaf,
+        before: typeof before === 'string' ? before.slice(0, 400) : undefined,
+        after,
+      }
+      for (const [kind, check] of checks) {
+        const what = check(target)
+        if (what === undefined) continue
+        const values =
+          before === undefined
+            ? shown(leaf, after)
+            : `${shown(leaf, before)} -> ${shown(leaf, after)}`
+        return findingAt(leaf, {
+          ruleId: `target.${kind}`,
+          severity: 'medium',
+          what: `${values} ${what}`,
+          advice: advice[kind],
+        })
+      }
+      return []
+    }),
+  ]
+}
+
+interface Target {
+  readonly leaf: ChangedLeaf
+  readonly before: string | undefined
+  readonly after: string
+}
+
+const advice = {
+  environment: 'Check that the value was not copied from another environment.',
+  region: 'Check the latency, and whether the data may leave its region.',
+  role: 'Check which of the two takes the writes, and which can carry the reads.',
+  temporary: 'Keep data that must survive a restart on a lasting disk.',
+  nowhere: 'Check that nobody waits for what is sent there.',
+  address: 'Compare the address with its source, letter by letter.',
+}
+
+const checks: readonly (readonly [keyof typeof advice, (target: Target) => string | undefined])[] =
+  [
+    ['environment', otherEnvironment],
+    ['environment', ownMachine],
+    ['region', otherRegion],
+    ['role', otherRole],
+    ['temporary', temporaryStorage],
+    ['address', alteredAddress],
+    ['nowhere', nowhere],
+  ]
+
+const isTrial = vocabulary(
+  'staging stage stg dev development test testing qa uat sandbox sbx preprod nonprod demo mock fake dummy stub testnet',
+)
+const isProduction = vocabulary('prod production prd live')
+
+/** Numbers are cut off, so that `staging2` is `staging`. */
+const namesIn = (text: string): readonly string[] =>
+  wordsIn(text).map((word) => word.replace(/\d{1,4}$/, ''))
+
+const isAddress = (text: string): boolean => /:\/\/|^[\w-]+(\.[\w-]+){2,}(:\d+)?$/.test(text)
+
+function otherEnvironment({ leaf, before, after }: Target): string | undefined {
+  const around = [...namesIn(leaf.path), ...leaf.words, ...namesIn(leaf.item ?? '')]
+  // `.test` is the top-level domain of examples.
+  const [old = [], now = []] = [before ?? '', after].map((text) =>
+    namesIn(text.replace(/\.(test|dev)(?=$|[:/])/, '')),
+  )
+  if (isDenial(leaf.name)) return undefined
+  const [owner, other] = [before ?? '', after].map((text) =>
+    /^arn:[\w:-]*?:(\d{12}):|^(\d{12})\.dkr\./.exec(text)?.slice(1).join(''),
+  )
+  if (owner !== undefined && other !== undefined && owner !== other)
+    return 'points at another account'
+  if (isTrial(around)) {
+    const isCrossing =
+      before !== undefined && isProduction(now) && !isProduction(old) && !isTrial(now)
+    return isCrossing ? 'points from a test environment at production' : undefined
+  }
+  if (!isTrial(now) || isTrial(old)) return undefined
+  const isNewTarget = leaf.within === 'kept' && isAddress(after) && isProduction(around)
+  return before !== undefined || isNewTarget ? 'points at a test environment' : undefined
+}
+
+const loopback = /(^|[/@])(localhost|127\.\d+\.\d+\.\d+|\[?::1\]?|host\.docker\.internal)($|[:/])/
+const isPrivateService = vocabulary(
+  'admin debug pprof metric management jmx status stat sidecar agent',
+)
+
+function ownMachine({ leaf, before, after }: Target): string | undefined {
+  if (before === undefined || before === '' || !loopback.test(after) || loopback.test(before))
+    return undefined
+  if (
+    isPrivateService(leaf.words) ||
+    isTrial(namesIn(leaf.path)) ||
+    /allow|trust/.test(leaf.words.join())
+  )
+    return undefined
+  return /0\.0\.0\.0|^\[?::|^\*/.test(before)
+    ? 'can be reached only from its own machine'
+    : 'points at its own machine'
+}
+
+const continents: Readonly<Record<string, string>> = {
+  eu: 'eu',
+  europe: 'eu',
+  emea: 'eu',
+  us: 'us',
+  na: 'us',
+  ap: 'ap',
+  apac: 'ap',
+  asia: 'ap',
+  sa: 'sa',
+  cn: 'cn',
+}
+
+function regionsIn(text: string): readonly string[] {
+  const exact =
+    text
+      .slice(0, 400)
+      .match(/\b(us|eu|ap|sa|ca|me|af|europe|asia)-(north|south|east|west|central){1,2}-?\d/g) ?? []
+  return [
+    ...exact,
+    ...namesIn(text).flatMap((word) =>
+      Object.hasOwn(continents, word) ? (continents[word] ?? []) : [],
+    ),
+  ]
+}
+
+function otherRegion({ leaf, before, after }: Target): string | undefined {
+  const now = regionsIn(after)
+  if (
+    before === undefined ||
+    now.length === 0 ||
+    /backup|replica|failover|fallback|secondary|\bdr\b/.test(leaf.words.join())
+  )
+    return undefined
+  const left = regionsIn(before).filter((region) => !now.includes(region))
+  const stated = [
+    'region',
+    'location',
+    'residency',
+    'data_residency',
+    'jurisdiction',
+    'REGION',
+    'AWS_REGION',
+  ].map((key) => memberOf(leaf.record.after, key) ?? memberOf(leaf.parent?.record.after, key))
+  const home = [leaf.path, leaf.inside, leaf.item, ...stated].flatMap((text) =>
+    typeof text === 'string' ? regionsIn(text) : [],
+  )
+  return left.some((region) => home.includes(region))
+    ? 'points at another region than the one that it belongs to'
+    : undefined
+}
+
+const isReadOnly = vocabulary('replica readonly ro reader read standby slave follower secondary')
+const isWritable = vocabulary('primary master writer write rw leader')
+
+function otherRole({ leaf, before, after }: Target): string | undefined {
+  if (
+    before === undefined ||
+    !(
+      isAddress(after) ||
+      isEssential(lastWord(leaf)) ||
+      isWritable(leaf.name) ||
+      isReadOnly(leaf.name)
+    )
+  )
+    return undefined
+  const [old, now, words] = [namesIn(before), namesIn(after), nearWords(leaf)]
+  const isForReading = isReadOnly(words) || /report|analytic/.test(leaf.words.join())
+  if (isForReading)
+    return isReadOnly(old) && isWritable(now) && !isReadOnly(now)
+      ? 'sends the reads to the primary'
+      : undefined
+  return isReadOnly(now) && !isReadOnly(old) && (isWritable(words) || isWritable(old))
+    ? 'sends the writes to a replica'
+    : undefined
+}
+
+const temporary =
+  /^(file:\/\/)?\/(tmp|var\/tmp|dev\/shm|dev\/null)(\/|$)|^(tmpfs|emptyDir|ephemeral|:memory:|in-?memory)$/i
+const isScratch = vocabulary('tmp temp temporary cache scratch pid socket sock lock work build')
+
+function temporaryStorage({ leaf, before, after }: Target): string | undefined {
+  const isNew = before !== undefined && temporary.test(after) && !temporary.test(before)
+  return isNew && !isScratch(nearWords(leaf)) ? 'keeps nothing over a restart' : undefined
+}
+
+const domainOf = (text: string): string | undefined =>
+  /([a-z][a-z-]{2,60}\.[a-z]{2,10})(:\d+)?$/.exec(
+    text.replace(/^\w+:\/\//, '').split(/[/?]/)[0] ?? '',
+  )?.[1]
+
+const sink =
+  /^(none|noop|no-op|nobody|black-?hole|dev-?null|discard|void|null[_-]\w+)$|^no-?reply@/i
+
+function nowhere({ leaf, before, after }: Target): string | undefined {
+  const isNew = before !== undefined && sink.test(after) && !sink.test(before)
+  return isNew && isEssential(lastWord(leaf)) && !/from|sender/.test(leaf.words.join())
+    ? 'leads nowhere'
+    : undefined
+}
+
+function alteredAddress({ leaf, before, after }: Target): string | undefined {
+  const isCaseSensitive =
+    before?.includes('/') === true ||
+    /bucket|topic|queue|table|secret|database/.test(nearWords(leaf).join())
+  if (isCaseSensitive && before?.toLowerCase() === after.toLowerCase())
+    return 'differs only in case, which makes it another name'
+  if (before === `${after}.` && isAddress(after))
+    return 'loses its final dot, so the zone is appended to it'
+  const wrongPort = /^https:\/\/[\w.-]+:80(\/|$)|^http:\/\/[\w.-]+:443(\/|$)/
+  if (wrongPort.test(after) && !wrongPort.test(before ?? ''))
+    return 'has the port of the other scheme'
+  if (before === undefined || !(isAddress(before) || before.includes('@'))) return undefined
+  if (/^https?:\/\//.test(before) && before.replace(/^https?:\/\//, '') === after)
+    return 'loses its scheme'
+  const [old, now] = [domainOf(before), domainOf(after)]
+  if (old === undefined || now === undefined || old === now) return undefined
+  const isSlip =
+    Math.abs(old.length - now.length) <= 1 &&
+    before.replace(old, now) === after &&
+    differingSpan(old, now) <= 2
+  return isSlip ? 'has a domain that looks like the old one with a typo' : undefined
+}
+
+/** The length of the part that is left when the common start and end are taken away. */
+function differingSpan(one: string, other: string): number {
+  let [start, end] = [0, 0]
+  while (start < one.length && one[start] === other[start]) start++
+  while (end < one.length - start && one.at(-1 - end) === other.at(-1 - end)) end++
+  return Math.max(one.length, other.length) - start - end
+}
