@@ -27,7 +27,7 @@ export function shownPlace(inside: string): string {
 const insideLengthMax = 160
 const valueLengthMax = 60
 const secretName =
-  /pass(word|wd|phrase)?(?![a-z])|pwd|secret|token|credential|private|(api|access).?key|bearer|authorization/i
+  /pass(word|wd|phrase)?(?![a-z])|pwd|secret|token|credential|private|(api|access).?key|bearer|authorization|\bsalt\b|pepper|(encryption|signing|master|license|hmac).?key/i
 
 /** Formats the value at a place. A record or a list is described by its size. */
 export function shown(place: Pick<Place, 'words'>, value: Json | undefined): string {
@@ -58,6 +58,7 @@ function masked(text: string, lengthMax: number): string {
     .slice(0, 2000)
     .replace(/\s+/g, ' ')
     .replace(/:\/\/\S*@/g, '://…@')
+    .replace(/(:\/\/[^\s?]{1,200})\?\S*/g, '$1?…')
     .replace(/[^\s:/]{1,64}:[^\s/]{1,200}@/g, '…@')
     .replace(/[A-Za-z0-9+]{16,}/g, (word) => (/\d/.test(word) || word.length > 32 ? '…' : word))
     .replace(/[0-9a-f]{8}-[0-9a-f-]{27}/gi, '…')

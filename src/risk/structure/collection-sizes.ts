@@ -82,7 +82,8 @@ function shrunk(collection: Collection): Finding | undefined {
   const lost = before.length - after.length
   const isMost = lost >= 3 && lost * 2 >= before.length
   if (after.length === 0 || !(isMost || (lost >= 10 && lost * 3 >= before.length))) return undefined
-  const isGrave = isTable(collection) || (lost >= 5 && lost * 3 >= before.length * 2)
+  const isGrave =
+    (isTable(collection) && before.length > 4) || (lost >= 5 && lost * 3 >= before.length * 2)
   return findingAt(place, {
     ruleId: 'collection.shrunk',
     severity: isGrave && !isSpare(collection) ? 'medium' : 'low',

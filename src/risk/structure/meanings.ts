@@ -41,7 +41,7 @@ export function isProse(place: Pick<Place, 'name'>): boolean {
 export const isDispensable = vocabulary(`
   legacy deprecated obsolete old unused retired expired temp temporary tmp debug trace experiment experimental beta
   preview promo promotion campaign notice banner announcement maintenance silence mute muted snooze override
-  pending todo note comment tag annotation keyword featured holiday seasonal cosmetic example sample draining
+  pending todo note comment tag annotation keyword featured holiday seasonal cosmetic branding homepage draining
   quarantine quarantined disabled paused known flaky waiver`)
 
 /** Settings without which a program cannot reach or identify something. */

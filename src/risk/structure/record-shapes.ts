@@ -22,7 +22,7 @@ export function findOddRecords(differences: Differences): readonly Finding[] {
         const { before, after } = place
         const found = odd(place, `was ${kindOf(before)}, and becomes ${kindOf(after)}`)
         const isEncoded = typeof after === 'string' && /^\s*[[{]/.test(after)
-        const isGrave = isEncoded || isList(after) || (isList(before) && !isReference(after))
+        const isGrave = isEncoded || isList(after) || (isList(before) && isScalar(after))
         return isGrave ? found : { ...found, severity: 'low' }
       }),
   ]
@@ -92,6 +92,8 @@ function judgeOfRecords(peers: readonly JsonObject[]): Judge {
           ),
         ] as const,
     )
+  // Entries with nested blocks differ more often than the rows of a table do.
+  const isFlat = peers.every((peer) => Object.values(peer).every(isScalar))
   const described = [...known].filter((key) => isProse({ name: wordsIn(key) })).length
   return ({ before, after }) => {
     if (!isRecord(after)) return `is ${kindOf(after)}, and the other entries are objects`
@@ -106,11 +108,12 @@ function judgeOfRecords(peers: readonly JsonObject[]): Judge {
     )
     // An entry with fields of its own may be another variant, such as another type of volume.
     const isUniform =
-      known.size === common.length + described && (unknown.length === 0 || peers.length > 2)
+      isFlat &&
+      known.size === common.length + described &&
+      (unknown.length === 0 || peers.length > 2)
     const isNeeded =
       unknown.length === 0 &&
-      peers.length > 2 &&
-      missing.some((key) => isEssential(wordsIn(key).slice(-1)))
+      missing.some((key) => isEssential(wordsIn(key).slice(-1)) && isScalar(peers[0]?.[key]))
     if (missing.length > 0 && (isRenamed || isUniform || isNeeded)) {
       return `lacks ${shownNames(missing)}, which the other entries have`
     }

@@ -42,9 +42,10 @@ export function isMisspelling(one: string, other: string): boolean {
 function misspelt(record: ChangedRecord, key: string): Finding | undefined {
   const written = record.added.slice(0, comparedMax).find((name) => isMisspelling(key, name))
   if (written === undefined) return undefined
+  const isRestyled = wordsIn(key).join() === wordsIn(written).join()
   return findingAt(memberPlace(record, written), {
     ruleId: 'record.misspelt',
-    severity: 'medium',
+    severity: isRecord(memberOf(record.after, written)) && isRestyled ? 'low' : 'medium',
     what: `replaces ${shownNames([key])}, which is spelt almost the same`,
     advice: 'Check the spelling. Most programs ignore a name that they do not know.',
   })
@@ -118,8 +119,22 @@ function removed(
   return findingAt(memberPlace(record, key), {
     ruleId: isSafeguard ? 'removed.safeguard' : 'removed.setting',
     // Many teams remove limits on processor time on purpose, because they cause throttling.
-    severity: name.includes('cpu') ? 'low' : 'medium',
+    severity: (isSafeguard ? name.includes('cpu') : !isStillInUse(record, name)) ? 'low' : 'medium',
     what: `is removed${was}, and is named like ${isSafeguard ? 'a safeguard' : 'something that is needed to connect or to start'}`,
     advice: 'Check which default applies without it.',
   })
 }
+
+/** The host goes while the port stays, so the connection is still meant to be made. A database is always needed. */
+function isStillInUse({ after = {} }: ChangedRecord, name: readonly string[]): boolean {
+  if (name.includes('database') || name.includes('db')) return true
+  const names = remainingNames.get(after) ?? Object.keys(after).slice(0, 64).map(wordsIn)
+  remainingNames.set(after, names)
+  return names.some((other) =>
+    name.length > 1
+      ? other[0] === name[0] && other.length > 1
+      : isEssential(other.slice(-1)) && !other[0]?.startsWith(name[0] ?? ''),
+  )
+}
+
+const remainingNames = new WeakMap<object, readonly (readonly string[])[]>()

@@ -110,7 +110,8 @@ function droppedConditions(differences: Differences, record: ChangedRecord): rea
   const isReplaced = record.added.length >= record.removed.length
   return record.removed.flatMap((key) => {
     const [words, value] = [wordsIn(key), memberOf(record.before, key)]
-    const isOne = isSelector(words.slice(-1)) || isSelector(words.slice(0, 1))
+    const isOne =
+      (isSelector(words.slice(-1)) && words.at(-1) !== 'only') || isSelector(words.slice(0, 1))
     const isDropped = isCondition || isOne || (isJob && isNarrowing(words))
     if (!isDropped || isReplaced || isDispensable(words) || isMoved(differences, [[key, value]]))
       return []

@@ -116,7 +116,11 @@ function placeholder(leaf: ChangedLeaf, isInUse: (syntax: RegExp) => boolean): F
   if (isProse(leaf)) return undefined
   if (isNew(reminder))
     return report('looks like a placeholder', before !== undefined || isEssential(leaf.name))
-  if (isTemplate(leaf.name) || !syntaxes.some((syntax) => isNew(syntax) && !isInUse(syntax)))
+  if (
+    isTemplate(leaf.name) ||
+    String(before).includes('{') ||
+    !syntaxes.some((syntax) => isNew(syntax) && !isInUse(syntax))
+  )
     return undefined
   return report(
     'has a template expression that is not filled in',
