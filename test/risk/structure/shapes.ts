@@ -217,9 +217,9 @@ export const shapes: readonly Shape[] = [
   [
     'removed.setting',
     'env',
-    'SMTP_HOST=mx\nLANG=C\nTZ=UTC\n',
-    'LANG=C\nTZ=UTC\n',
-    'SMTP_HOST=mx\nTZ=UTC\n',
+    'SMTP_HOST=mx\nSMTP_PORT=25\nTZ=UTC\n',
+    'SMTP_PORT=25\nTZ=UTC\n',
+    'SMTP_HOST=mx\nSMTP_PORT=25\n',
   ],
   ['record.misspelt', 'pool', { workers: 4 }, { wrokers: 4 }, { workers: 4, queue: 9 }],
   [
