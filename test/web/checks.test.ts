@@ -30,7 +30,7 @@ await t.test(
     })
     const checks = page.getByRole('list', { name: 'Checks' })
     await checks.getByText(/lint waits for linter since/).waitFor()
-    await page.getByText('If no result comes, ask who runs linter').waitFor()
+    await page.getByText('If no result comes, ask the owner of linter').waitFor()
 
     const [text, link] = ['<img src=x onerror=alert(1)> a\u202eb', 'https://ci.example/runs/41']
     const { contentDigest } = await change(changeId)

@@ -98,12 +98,12 @@ export function checkAdvice(changeId: string, checks: readonly ShownCheck[]): re
       ? []
       : [
           `To correct the change: countersign revise ${id}`,
-          `If the check is wrong, ask who runs ${failed} to run it again: countersign agent <plan> --recheck ${id}`,
+          `If the check is wrong, ask the owner of ${failed} to run it again: countersign agent <plan> --recheck ${id}`,
         ]),
     ...(waiting === ''
       ? []
       : [
-          `If no result comes, ask who runs ${waiting} to look at its log. Only an emergency or a new policy gets past a check.`,
+          `If no result comes, ask the owner of ${waiting} to look at its log. Only an emergency or a new policy gets past a check.`,
         ]),
   ]
 }

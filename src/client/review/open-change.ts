@@ -14,6 +14,7 @@ import {
   type OpenedRisk,
 } from '../raw.js'
 import type { ClaimedDiff } from '../shown-diff.js'
+import { shownChecks } from './checks.js'
 import { shownReport } from './shown-report.js'
 
 export interface CheckedChange {
@@ -36,6 +37,8 @@ export function openChange(change: ChangeView, requested: RequestedChange): Chec
     throw new CountersignError('CONTENT_MISMATCH', 'The node sent a different change.')
   }
   const opened = openRevision(change, requested)
+  // Throws if the node passes off another message as the result of a check.
+  shownChecks(change)
   // `openRevision` has verified `change.contentDigest`, also when it opened an earlier revision.
   return { change, opened, risk: openRisk(change, change) ?? lateReport(change) }
 }

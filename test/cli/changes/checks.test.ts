@@ -3,7 +3,8 @@ import { Readable } from 'node:stream'
 import t from 'tap'
 import { checkedCluster } from '../checked-cluster.js'
 
-const { cs, csWith, signed, propose, approve, put, change, checkOf, rule } = await checkedCluster(t)
+const { client, cs, csWith, signed, propose, approve, put, change, checkOf, rule } =
+  await checkedCluster(t)
 
 const show = async (id: string): Promise<string> => (await cs('show', id)).stdout
 const report = async (id: string, ...argv: string[]) => {
@@ -33,13 +34,13 @@ await t.test('the check is named before a proposal, and its absence blocks visib
   const id = await approve(await propose('--set', '/prod/shop/a=3'))
   t.match(
     await show(id),
-    /\(CHECK_PENDING\)\n {2}-- lint waits for linter since \d{4}-.*\n {2}If no result comes, ask who runs linter/,
+    /\(CHECK_PENDING\)\n {2}-- lint waits for linter since \d{4}-.*\n {2}If no result comes, ask the owner of linter/,
   )
   t.match((await cs('changes')).stdout, `${id.slice(0, 8)} checks: lint waiting`)
   t.match((await cs('show', id, '--json')).json.result['checks'], [
     { name: 'lint', by: ['linter'], state: 'waiting', waitingSince: Number, results: [] },
   ])
-  t.match(await explained(id), { checks: [{ state: 'waiting' }], next: /ask who runs linter/ })
+  t.match(await explained(id), { checks: [{ state: 'waiting' }], next: /ask the owner of linter/ })
 })
 
 await t.test('a fail shows its text as text, and its link, also to an approver', async (t) => {
@@ -100,6 +101,15 @@ await t.test('report-check signs only for the revision that was tried', async (t
   const asBob = await cs('report-check', id, 'lint', 'pass', ...code, '--as', 'bob')
   t.match(asBob.stderr, /does not require the check lint from bob/)
   t.strictSame((await checkOf(id))?.results, [])
+})
+
+await t.test('a node cannot show the pass of another change', async (t) => {
+  const passed = await propose('--set', '/prod/shop/c=1')
+  const id = await propose('--set', '/prod/shop/c=2')
+  await report(passed, 'pass')
+  const value = { ...(await change(id)), checks: (await change(passed)).checks ?? [] }
+  const lying = { ...client, getChange: () => Promise.resolve({ value, revision: 1 }) }
+  t.match((await csWith({ client: lying }, 'show', id)).stderr, /result of another check/)
 })
 
 await t.test('a key that signs checks is for nothing else, and for a service', async (t) => {

@@ -149,6 +149,25 @@ await t.test('a node that swaps the content gets no run and no signature', async
   t.strictSame([await seen(), await resultOf(id)], [[], undefined])
 })
 
+await t.test('a change that cannot be read does not hold up the others', async (t) => {
+  const lost = await propose('--set', '/prod/shop/a=20')
+  const id = await propose('--set', '/prod/shop/a=21')
+  const getChange: CountersignClient['getChange'] = (asked) =>
+    asked === lost
+      ? Promise.reject(new CountersignError('UNKNOWN_CHANGE', 'It is gone.'))
+      : client.getChange(asked)
+  t.match((await once({ ...client, getChange })).stderr, `Nothing signed for ${lost.slice(0, 8)}`)
+  t.equal((await checkOf(id))?.state, 'passed')
+})
+
+await t.test('an interrupt ends the command, and signs nothing', async (t) => {
+  const id = await propose('--set', '/prod/shop/a=22')
+  await plan({ run: '[sleep, "600"]' })
+  const argv = ['agent', 'shop.yaml', '--as', 'linter', '--check', '--once']
+  t.match((await csWith({ environment, isInterrupted: true }, ...argv)).stderr, /Interrupted/)
+  t.equal(await resultOf(id), undefined)
+})
+
 await t.test('--recheck replaces a result, and refuses a change that needs none', async (t) => {
   const id = await propose('--set', '/prod/shop/a=11')
   await plan({ run: '["false"]' })

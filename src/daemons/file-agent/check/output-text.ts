@@ -27,7 +27,7 @@ const mask = '(secret)'
 function secretsQuoted(text: string, path: string, value: Json): readonly string[] {
   if (typeof value === 'object') {
     return Object.entries(value ?? {}).flatMap(([name, member]) =>
-      secretsQuoted(text, `${path}/${name}`, member as Json),
+      secretsQuoted(text, `${path}/${name}`, member),
     )
   }
   const written = String(value)

@@ -90,6 +90,9 @@ export class Runner {
     const { signal, report } = this.#options
     let isAway = false
     let pollAtMs = 0
+    signal.addEventListener('abort', () => {
+      this.#wake.abort()
+    })
     try {
       while (!signal.aborted) {
         const beganMs = performance.now()
@@ -103,8 +106,7 @@ export class Runner {
           pollAtMs = performance.now() + Math.min(pollMs + 4 * tookMs, 10 * pollMs)
         }
         if (!isAway) this.#startDue()
-        const woken = AbortSignal.any([signal, this.#wake.signal])
-        await pause(Math.max(0, pollAtMs - performance.now()), woken)
+        await pause(Math.max(0, pollAtMs - performance.now()), this.#wake.signal)
       }
     } finally {
       await this.#stopAll()
@@ -115,10 +117,13 @@ export class Runner {
   async once(): Promise<number> {
     await this.#poll()
     const count = this.#jobs.size
-    for (this.#startDue(); this.#runs.size > 0; this.#startDue()) {
+    this.#startDue()
+    while (this.#runs.size > 0) {
       await Promise.race(this.#runs)
       for (const job of this.#jobs.values()) if (job.troubles > 0) this.#jobs.delete(job.changeId)
+      this.#startDue()
     }
+    if (this.#options.signal.aborted) throw interrupted()
     if (this.#firstTrouble !== undefined) throw this.#firstTrouble
     return count
   }
@@ -129,7 +134,11 @@ export class Runner {
     const { value: change, revision } = await client.getChange(changeId)
     refuseUnrequired(change, plan.check.name, author.person)
     this.#index = revision
-    await this.#check(changeId, { seenAt: revision, replaces: true, signal })
+    try {
+      await this.#check(changeId, { seenAt: revision, replaces: true, signal })
+    } catch (thrown) {
+      throw signal.aborted ? interrupted() : thrown
+    }
   }
 
   async #poll(): Promise<void> {
@@ -149,8 +158,11 @@ export class Runner {
       const summary = JSON.stringify([updatedIndex, checks])
       if (checks === undefined || this.#jobs.has(changeId)) continue
       if (this.#read.get(changeId) === summary) continue
-      const { value: change } = await client.getChange(changeId)
-      if (this.#isWaiting(change)) {
+      const found = await client.getChange(changeId).catch((thrown: unknown) => {
+        // A change that cannot be read becomes a job, whose trouble is reported and delays no other.
+        if (errorTable[CountersignError.from(thrown).code].retryable) throw thrown
+      })
+      if (found === undefined || this.#isWaiting(found.value)) {
         const job = { changeId, contentDigest, author, seenAt: revision }
         this.#jobs.set(changeId, { ...job, troubles: 0, notBeforeMs: 0 })
       } else this.#read.set(changeId, summary)
@@ -315,6 +327,10 @@ function passingError(thrown: unknown): CountersignError {
   const error = CountersignError.from(thrown)
   if (errorTable[error.code].retryable) return error
   throw thrown
+}
+
+function interrupted(): CountersignError {
+  return new CountersignError('CANCELLED', 'Interrupted. Checks that were running are not signed.')
 }
 
 async function pause(ms: number, signal: AbortSignal): Promise<void> {
