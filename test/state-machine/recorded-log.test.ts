@@ -16,6 +16,7 @@ import { recordHealed, recordLevelSeven } from './record-level-7.js'
 import { recordLevelNine } from './record-level-9.js'
 import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
 import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
+import { recordLevelTwelve } from './record-level-12.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -32,6 +33,7 @@ const logs = {
   'level-10': recordLevelTen,
   'level-11': recordLevelEleven,
   'acknowledged-at-11': recordAcknowledged,
+  'level-12': recordLevelTwelve,
   'refused-at-9': recordRefusedAtNine,
 } as const
 

@@ -43,6 +43,7 @@ const example = genesisOf({
       veto: [line(1, 'oncall')],
       distinct: 'global',
       keys: 'device-bound',
+      checks: [{ name: 'nginx', by: ['detector'] }],
     },
     risk: { medium: { need: [line(3, 'operators')] }, high: { need: [line(1, 'oncall')] } },
     windows: [{ days: ['mon', 'tue'], from: '8h', to: '17h' }],

@@ -18,6 +18,7 @@ const logs = [
   'level-9',
   'level-10',
   'level-11',
+  'level-12',
 ]
 
 const lines = logs.flatMap((name) =>
