@@ -2,7 +2,7 @@
  * The input of an analysis: a change that is not active yet, the current configuration, the other open changes, and
  * past changes. It is plain data from the caller, so the same subject always gives the same findings.
  */
-import type { ApprovalGap, Genesis, Rule } from '../approval/index.js'
+import type { ApprovalGap, Genesis, Sentence } from '../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../signing/index.js'
 
 export interface Edit {
@@ -60,8 +60,8 @@ interface Approvals {
   /** The cool-off period from the genesis, such as `24h`. */
   readonly coolOff: string
   readonly defaults?: Genesis['defaults']
-  /** All rules, if the change writes a group. They say which vetoes and rollbacks depend on it. */
-  readonly rules?: readonly Rule[]
+  /** The vetoes and rollbacks that a change of people, keys or groups weakens. */
+  readonly lostPowers?: readonly Sentence[]
 }
 
 /** The values that a change specifies for its own rollback. */

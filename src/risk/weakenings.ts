@@ -1,20 +1,31 @@
 /** Reports each weakening of a document under `/sys/`, in the sentences that its signers read. */
-import { describeDocuments, type Weakening } from '../approval/index.js'
-import type { Finding, Severity, Subject } from './subject.js'
+import { describeDocuments, type Sentence, type Weakening } from '../approval/index.js'
+import { listOf, membersOf } from '../base/unknown-json.js'
+import { servicesPrefix } from './impact/services.js'
+import type { ConfigurationView, Finding, Severity, Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
 /** A rule counts once for the score, so a new person with a key and a group is as risky as one of the three. */
 const rules: Readonly<Record<Weakening, readonly [severity: Severity, advice: string]>> = {
-  approvals: ['high', 'Check that the remaining approvers are enough for the worst change to these paths.'],
+  approvals: [
+    'high',
+    'Check that the remaining approvers are enough for the worst change to these paths.',
+  ],
   veto: ['high', 'Ask those who lose the veto whether they agree.'],
   rollback: ['high', 'Check how a bad change will be undone, and how long that takes.'],
   bypass: ['high', 'Check who can use this rule, because it replaces the usual approvals.'],
   access: ['medium', 'Check who gains this right, and that they need it.'],
   safeguard: ['medium', 'Check why the safeguard was there, and that the reason is gone.'],
   monitoring: ['medium', 'Check that harm would still be noticed in time.'],
-  freeze: ['medium', 'Check which approved changes wait for the freeze. They may activate at once.'],
+  freeze: [
+    'medium',
+    'Check which approved changes wait for the freeze. They may activate at once.',
+  ],
   schema: ['medium', 'Check that every service that reads these paths can handle the new values.'],
-  cluster: ['medium', 'Check who runs each node, and that a majority of the voters stays available.'],
+  cluster: [
+    'medium',
+    'Check who runs each node, and that a majority of the voters stays available.',
+  ],
   unknown: ['medium', 'Read the JSON of the change: `countersign diff` shows it.'],
 }
 
@@ -24,19 +35,31 @@ const msMax = 253_402_300_800_000
 export function findWeakenings({
   edits,
   approvals,
-}: Pick<Subject, 'edits' | 'approvals'>): readonly Finding[] {
+  configuration,
+}: Pick<Subject, 'edits' | 'approvals' | 'configuration'>): readonly Finding[] {
+  let claimed: ReadonlySet<unknown> | undefined
   const described = describeDocuments(edits, {
     timeText: (ms) => (ms < msMax ? utcText(ms) : 'a time after the year 9999'),
     defaults: approvals?.defaults,
-    rules: approvals?.rules,
+    isClaimed: (signal) => (claimed ??= signalsOfServices(configuration)).has(signal),
   })
-  return [...described].flatMap(([path, sentences]) =>
-    sentences.flatMap(({ text, weakens }) => {
-      if (weakens === undefined) return []
-      const [severity, advice] = rules[weakens]
-      // The values that a sentence introduces are left out, because they may hold a secret.
-      const message = text.endsWith(':') ? `${text.slice(0, -1)} (see the diff)` : text.slice(0, -1)
-      return { ruleId: `rules.${weakens}`, severity, path, message, advice }
-    }),
-  )
+  return [
+    ...[...described].flatMap(([path, sentences]) =>
+      sentences.flatMap(findingOf).map((finding) => ({ ...finding, path })),
+    ),
+    ...(approvals?.lostPowers ?? []).flatMap(findingOf),
+  ]
+}
+
+function signalsOfServices(configuration: ConfigurationView): ReadonlySet<unknown> {
+  const services = [...configuration.under(servicesPrefix)]
+  return new Set(services.flatMap(([, service]) => listOf(membersOf(service)['signals'])))
+}
+
+/** The values that a sentence introduces are left out, because they may hold a secret. */
+function findingOf({ text, weakens }: Sentence): readonly Finding[] {
+  if (weakens === undefined) return []
+  const [severity, advice] = rules[weakens]
+  const message = text.slice(0, -1) + (text.endsWith(':') ? ' (see the diff)' : '')
+  return [{ ruleId: `rules.${weakens}`, severity, message, advice }]
 }

@@ -1,7 +1,19 @@
 import t from 'tap'
-import type { Rule } from '../../src/approval/index.js'
-import { assess, configurationOf, findWeakenings, type Edit, type Subject } from '../../src/risk/index.js'
-import { keyOf } from '../approval/example.js'
+import { atOnce } from '../../src/base/steps.js'
+import {
+  assess,
+  configurationOf,
+  findWeakenings,
+  type Edit,
+  type Subject,
+} from '../../src/risk/index.js'
+import type { Json } from '../../src/signing/index.js'
+import {
+  group as groupOf,
+  StateMachineHarness,
+  keyOf,
+  person as personOf,
+} from '../support/state-machine/harness.js'
 
 const line = (count: number, group: string) => ({ count, group })
 const rule = { id: 'prod', paths: ['/prod/**'], need: [line(2, 'ops')], veto: [line(2, 'sre')] }
@@ -37,7 +49,7 @@ await t.test('a rollback plan cannot bring in a weakening', async (t) => {
 const group = (...members: readonly string[]) => ({ name: 'sre', purpose: '', members })
 
 await t.test('a new person or key is medium, and a removal is low', async (t) => {
-  const key = keyOf('eve', ['approve'])
+  const key = keyOf('eve')
   const path = `/sys/keys/${key.keyId}`
   const person = { id: 'eve', kind: 'human', displayName: 'Eve', status: 'active' }
   const added = [
@@ -54,12 +66,38 @@ await t.test('a new person or key is medium, and a removal is low', async (t) =>
   t.same(reportOn(removed), ['low'])
 })
 
-await t.test('a group that becomes too small for its veto has lost it', async (t) => {
-  const approvals = { gaps: [], coolOff: '24h', rules: [rule as Rule] }
-  t.same(reportOn([edit('/sys/groups/sre', group('al', 'bo'), group('al'))], { approvals }), [
-    'high',
-    'rules.veto Group sre: too few are left to veto under the rule prod',
+await t.test('a veto or a rollback can be lost without an edit of its policy', async (t) => {
+  const rollback = { plan: 'inverse', by: [{ count: 3, group: 'security' }] } as const
+  const harness = new StateMachineHarness({
+    humans: ['alice', 'bob', 'carol', 'dave', 'erin', 'fred'],
+    groups: [groupOf('security', ['dave', 'erin', 'fred'])],
+    prod: { veto: [{ count: 2, group: 'security' }], rollback },
+  })
+  const found = (set: Readonly<Record<string, unknown>>): readonly string[] => {
+    const { changeId } = harness.propose({ by: 'alice', set: set as Record<string, Json> })
+    return findWeakenings(atOnce(harness.machine.reads.subject(changeId))!).map(
+      ({ severity, message }) => `${severity} ${message}`,
+    )
+  }
+  const noRollback = 'high Rule prod: too few of security are left to roll back'
+  t.same(found({ '/sys/groups/security': groupOf('security', ['dave', 'erin']) }), [
+    'medium Rule prod: fred can no longer veto for security',
+    noRollback,
   ])
+  const key = { ...keyOf('erin'), status: 'revoked' }
+  const suspended = personOf('dave', { status: 'suspended' })
+  t.same(found({ '/sys/people/dave': suspended, [`/sys/keys/${key.keyId}`]: key }), [
+    'high Rule prod: too few of security are left to veto',
+    noRollback,
+  ])
+})
+
+await t.test('a service cannot quietly claim the signal of another', async (t) => {
+  const service = (name: string) => ({ name, reads: [], calls: [], signals: ['errors'] })
+  const configuration = configurationOf(new Map([['/sys/services/shop', service('shop')]]))
+  const edits = [edit('/sys/services/other', undefined, service('other'))]
+  t.same(reportOn(edits), ['low'])
+  t.match(reportOn(edits, { configuration }), ['medium', /^rules.monitoring .* another service/])
 })
 
 await t.test('a finding does not repeat the values that its sentence introduces', async (t) => {

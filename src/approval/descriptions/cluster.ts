@@ -64,20 +64,25 @@ const autopilot: Wording<Autopilot> = {
     const text = (list: readonly string[]): string => list.join(', then ') || 'no node'
     const old = before.length === 0 ? undefined : text(before)
     const isWider = after.some((id) => !before.includes(id))
-    return [clause(`a dead voter is replaced by ${text(after)}${insteadOf(old)}`, isWider && 'cluster')]
+    return [
+      clause(`a dead voter is replaced by ${text(after)}${insteadOf(old)}`, isWider && 'cluster'),
+    ]
   },
   after: length((before, after = '', growth) =>
     clause(`a voter counts as dead after ${after}${insteadOf(before)}`, growth < 0 && 'cluster'),
   ),
   safe: names(
-    (_text, added) => clause(`detectors can ${actions(added)} without a record of success`, 'cluster'),
+    (_text, added) =>
+      clause(`detectors can ${actions(added)} without a record of success`, 'cluster'),
     (_text, removed) => clause(`detectors need a record of success to ${actions(removed)}`),
   ),
 }
 
 export function describeAutopilot({ before, after }: Sides<Autopilot>): readonly Clause[] {
   if (after !== undefined) return compareFields(autopilot, before, after)
-  return [clause('is deleted, so detectors can no longer act against unhealthy nodes', 'monitoring')]
+  return [
+    clause('is deleted, so detectors can no longer act against unhealthy nodes', 'monitoring'),
+  ]
 }
 
 const isolatedNode: Wording<IsolatedNode> = {
@@ -127,7 +132,9 @@ function keyOfPerson(one: FederatedPerson): string {
 const federatedPeople: FieldWording<readonly FederatedPerson[]> = items<FederatedPerson>(
   ({ publicKey }) => publicKey,
   (_key, before, after) => [
-    ...(before === undefined ? [] : [clause(`approvals by ${keyOfPerson(before)} no longer count`)]),
+    ...(before === undefined
+      ? []
+      : [clause(`approvals by ${keyOfPerson(before)} no longer count`)]),
     ...(after === undefined ? [] : [clause(`approvals by ${keyOfPerson(after)} count`, 'access')]),
   ],
 )
@@ -163,11 +170,17 @@ const federation: Wording<FederatedCluster> = {
     (from, before, after) => [
       after === undefined
         ? clause(`changes to ${from} there are no longer carried to ${before?.to ?? ''}`)
-        : clause(`changes to ${from} there are carried to ${after.to}${insteadOf(before?.to)}`, 'access'),
+        : clause(
+            `changes to ${from} there are carried to ${after.to}${insteadOf(before?.to)}`,
+            'access',
+          ),
     ],
   ),
   after: length((before, after = '', growth) =>
-    clause(`a change must be active there for ${after}${insteadOf(before)}`, growth < 0 && 'safeguard'),
+    clause(
+      `a change must be active there for ${after}${insteadOf(before)}`,
+      growth < 0 && 'safeguard',
+    ),
   ),
   since: (before, after = 0) => [
     clause(
@@ -181,5 +194,7 @@ export function describeFederation({ before, after }: Sides<FederatedCluster>): 
   if (after === undefined) return [clause('is deleted, so its changes are no longer accepted')]
   const clauses = compareFields(federation, before, after)
   // The first clause already says that a new cluster gains trust.
-  return before === undefined ? clauses.map((said, at) => (at === 0 ? said : unmarked(said))) : clauses
+  return before === undefined
+    ? clauses.map((said, at) => (at === 0 ? said : unmarked(said)))
+    : clauses
 }

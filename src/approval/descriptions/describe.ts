@@ -61,8 +61,9 @@ export function describeDocuments(
 function isDescribable({ path, before, after }: DocumentEdit): boolean {
   if (isSame(before, after)) return false
   const isValid = (value: Json | undefined): boolean =>
-    decodeDocument(value === undefined ? { action: 'delete', path } : { action: 'put', path, value })
-      .kind === 'ok'
+    decodeDocument(
+      value === undefined ? { action: 'delete', path } : { action: 'put', path, value },
+    ).kind === 'ok'
   return (before === undefined || isValid(before)) && isValid(after)
 }
 
@@ -79,13 +80,16 @@ const describers: {
 } = {
   person: (edit, _context, globs) => [`Person ${edit.name}`, describePerson(edit, globs)],
   key: (edit) => [edit.after === undefined ? 'Key' : keySubject(edit.after), describeKey(edit)],
-  group: (edit, context) => [`Group ${edit.name}`, describeGroup(edit.name, edit, context)],
+  group: (edit) => [`Group ${edit.name}`, describeGroup(edit)],
   freeze: (edit, ...rest) => [`Freeze ${edit.name}`, describeFreeze(edit, ...rest)],
   schema: (edit, _context, globs) => [`Schema ${edit.name}`, describeSchema(edit, globs)],
   node: (edit) => [`Node ${edit.name}`, describeNode(edit)],
-  service: (edit, _context, globs) => [`Service ${edit.name}`, describeService(edit, globs)],
+  service: (edit, ...rest) => [`Service ${edit.name}`, describeService(edit, ...rest)],
   signal: (edit) => [`Signal ${edit.name}`, describeSignal(edit)],
-  readers: (edit, _context, globs) => [`Read restriction ${edit.name}`, describeReaders(edit, globs)],
+  readers: (edit, _context, globs) => [
+    `Read restriction ${edit.name}`,
+    describeReaders(edit, globs),
+  ],
   federation: (edit) => [`Federation ${edit.name}`, describeFederation(edit)],
   autopilot: (edit) => ['Autopilot', describeAutopilot(edit)],
   isolated: (edit) => ['Isolation', describeIsolated(edit)],

@@ -1,7 +1,11 @@
 /** The wording of people, keys and groups. */
-import { isWebAuthn, shortCode, type Authenticator, type KeyDescription } from '../../signing/index.js'
-import type { Group, KeyUse, Line, Person, PersonKey } from '../documents/types.js'
-import type { Id } from '../types.js'
+import {
+  isWebAuthn,
+  shortCode,
+  type Authenticator,
+  type KeyDescription,
+} from '../../signing/index.js'
+import type { Group, KeyUse, Person, PersonKey } from '../documents/types.js'
 import {
   compareFields,
   inSubject,
@@ -13,16 +17,7 @@ import {
   type Wording,
 } from './compare-fields.js'
 import type { Globs } from './globs.js'
-import {
-  clause,
-  counted,
-  insteadOf,
-  listed,
-  nameText,
-  unmarked,
-  type Clause,
-  type DescriptionContext,
-} from './sentence.js'
+import { clause, counted, insteadOf, listed, nameText, unmarked, type Clause } from './sentence.js'
 
 const kinds = { human: 'a human', agent: 'an agent', service: 'a service' }
 
@@ -75,7 +70,9 @@ export function describePerson({ before, after }: Sides<Person>, globs: Globs): 
   }
   const clauses = compareFields(wording, before, after)
   // The first clause already says that a new person gains access.
-  return before === undefined ? clauses.map((said, at) => (at === 0 ? said : unmarked(said))) : clauses
+  return before === undefined
+    ? clauses.map((said, at) => (at === 0 ? said : unmarked(said)))
+    : clauses
 }
 
 /** Returns a text such as `passkey, device-bound`, or undefined for a plain key. */
@@ -127,19 +124,17 @@ const keyWording: Wording<PersonKey> = {
   }),
   // The nodes check the proof of a new key, and refuse any later edit of it.
   proof: (before, after, sides) =>
-    sides.before === undefined ? [] : quoted('its proof of possession', 'access')(before, after, sides),
+    sides.before === undefined
+      ? []
+      : quoted('its proof of possession', 'access')(before, after, sides),
 }
 
 export function describeKey({ before, after }: Sides<PersonKey>): readonly Clause[] {
   return compareFields(keyWording, before, after)
 }
 
-export function describeGroup(
-  name: Id,
-  { before, after }: Sides<Group>,
-  context: DescriptionContext,
-): readonly Clause[] {
-  const [had, left] = [before?.members.length ?? 0, after?.members.length ?? 0]
+export function describeGroup({ before, after }: Sides<Group>): readonly Clause[] {
+  const left = after?.members.length ?? 0
   const remain = left === 0 ? 'no member' : counted(left, 'member')
   const wording: Wording<Group> = {
     name: () => [clause(after === undefined ? 'is deleted' : 'is new')],
@@ -154,14 +149,5 @@ export function describeGroup(
     ),
     purpose: quoted('its purpose'),
   }
-  const isLost = (lines: readonly Line[] = []): boolean =>
-    lines.some(({ count, group }) => group === name && left < count && count <= had)
-  const { rules = [] } = context
-  const vetoes = rules.filter(({ veto }) => isLost(veto))
-  const grants = rules.filter(({ rollback }) => rollback?.plan === 'inverse' && isLost(rollback.by))
-  return [
-    ...compareFields(wording, before, after),
-    ...vetoes.map(({ id }) => clause(`too few are left to veto under the rule ${id}`, 'veto')),
-    ...grants.map(({ id }) => clause(`too few are left to roll back under the rule ${id}`, 'rollback')),
-  ]
+  return compareFields(wording, before, after)
 }

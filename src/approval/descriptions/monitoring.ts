@@ -20,11 +20,20 @@ import {
 } from './compare-fields.js'
 import type { Globs } from './globs.js'
 import { length } from './rule.js'
-import { clause, insteadOf, prefixed, unmarked, type Clause } from './sentence.js'
+import {
+  clause,
+  insteadOf,
+  prefixed,
+  unmarked,
+  type Clause,
+  type DescriptionContext,
+} from './sentence.js'
 
 const source: Wording<SignalSource> = {
   id: inSubject,
-  kind: (before, after = 'push') => [clause(`is of kind ${after}${insteadOf(before)}`, 'monitoring')],
+  kind: (before, after = 'push') => [
+    clause(`is of kind ${after}${insteadOf(before)}`, 'monitoring'),
+  ],
   query: quoted('its query', 'monitoring'),
   posters: names(
     (services) => clause(`${services} can post samples`, 'monitoring'),
@@ -74,7 +83,10 @@ const signal: Wording<Signal> = {
   critical: (before, after) => [
     after === 'yes'
       ? clause('missing data counts as a failure')
-      : clause(`missing data ${before ? 'no longer counts' : 'does not count'} as a failure`, 'monitoring'),
+      : clause(
+          `missing data ${before ? 'no longer counts' : 'does not count'} as a failure`,
+          'monitoring',
+        ),
   ],
   interval: length((before, after = '', growth) =>
     clause(`is read every ${after}${insteadOf(before)}`, growth > 0 && 'monitoring'),
@@ -118,7 +130,11 @@ const call: Wording<ServiceCall> = {
   pool: amount('the limit on concurrent calls'),
 }
 
-export function describeService({ before, after }: Sides<Service>, globs: Globs): readonly Clause[] {
+export function describeService(
+  { before, after }: Sides<Service>,
+  { isClaimed }: DescriptionContext,
+  globs: Globs,
+): readonly Clause[] {
   // A change is blamed through the signals of the services that read its paths.
   const isWatched = (before?.signals ?? []).length > 0
   const wording: Wording<Service> = {
@@ -144,7 +160,14 @@ export function describeService({ before, after }: Sides<Service>, globs: Globs)
         ),
     ),
     signals: names(
-      (text) => clause(`its health is read from ${text}`),
+      (text, added) =>
+        // A second claim hides the signal's owner, and so the changes that may be to blame.
+        added.some((signal) => isClaimed?.(signal))
+          ? clause(
+              `its health is read from ${text}, which another service claims too`,
+              'monitoring',
+            )
+          : clause(`its health is read from ${text}`),
       (text) => clause(`its health is no longer read from ${text}`, 'monitoring'),
     ),
     calls: items<ServiceCall>(

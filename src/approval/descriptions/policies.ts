@@ -226,14 +226,18 @@ class RuleComparison {
       const clauses = compareField(this.#wording, name, sides)
       // A second `propose` only narrows. If the first one goes, its loss is reported.
       const had = (old: Rule): boolean =>
-        old[name] !== undefined && (name === 'propose' || this.#weaker(name, old, rule).length === 0)
+        old[name] !== undefined &&
+        (name === 'propose' || this.#weaker(name, old, rule).length === 0)
       const isKnown = clauses.some(isWeaker) && earlier.every((some) => some.some(had))
       return isKnown ? clauses.map(unmarked) : clauses
     })
     const skipsRules = own.some(({ weakens }) => weakens === 'bypass')
     const ordinary = skipsRules ? this.#overlapping(this.#olds, 'ordinary', paths) : []
     // A rollback must meet one line of every rule, so a second list can shut out a group of the first.
-    const granting = rule.rollback?.plan === 'inverse' ? this.#overlapping(this.#olds, ruleKindOf(rule), paths) : []
+    const granting =
+      rule.rollback?.plan === 'inverse'
+        ? this.#overlapping(this.#olds, ruleKindOf(rule), paths)
+        : []
     const against = (old: Rule, name: Name): readonly Clause[] =>
       prefixed(`compared with the rule ${old.id}, `, this.#weaker(name, old, rule))
     return [
@@ -262,7 +266,11 @@ class RuleComparison {
       .slice(0, neighboursMax)
   }
 
-  #overlapping(rules: readonly Rule[], kind: Rule['kind'], paths: readonly Glob[]): readonly Rule[] {
+  #overlapping(
+    rules: readonly Rule[],
+    kind: Rule['kind'],
+    paths: readonly Glob[],
+  ): readonly Rule[] {
     return rules
       .filter((rule) => ruleKindOf(rule) === kind && this.#globs.overlap(rule.paths, paths))
       .slice(0, neighboursMax)

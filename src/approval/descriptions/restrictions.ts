@@ -36,7 +36,11 @@ export function covered(
     )(before, after, sides)
 }
 
-const kinds = { ordinary: 'ordinary changes', rollback: 'proposed rollbacks', emergency: 'emergencies' }
+const kinds = {
+  ordinary: 'ordinary changes',
+  rollback: 'proposed rollbacks',
+  emergency: 'emergencies',
+}
 
 const kindsText = (list: readonly string[]): string =>
   listed(list.map((kind) => kinds[kind as RuleKind]))
@@ -76,7 +80,10 @@ export function describeFreeze(
   ]
 }
 
-export function describeReaders({ before, after }: Sides<Readers>, globs: Globs): readonly Clause[] {
+export function describeReaders(
+  { before, after }: Sides<Readers>,
+  globs: Globs,
+): readonly Clause[] {
   if (after === undefined) {
     return [clause(`is deleted, so it no longer hides ${listed(before?.paths ?? [])}`, 'access')]
   }

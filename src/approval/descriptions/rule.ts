@@ -163,7 +163,8 @@ function deadline(
   const usualText = `the cluster's default${usual === undefined ? '' : ` of ${usual}`}`
   return length((before, after) => {
     const old = before ?? usual
-    const next = after === undefined ? [usual, ...others.flatMap((rule) => rule[name] ?? [])] : [after]
+    const next =
+      after === undefined ? [usual, ...others.flatMap((rule) => rule[name] ?? [])] : [after]
     const isLonger = next.some(
       (now) => old === undefined || now === undefined || durationMs(now) > durationMs(old),
     )
@@ -201,7 +202,10 @@ const bake: Field<'bake'> = (before, after, rules) => {
     (...added) => clause(`watches ${signals(...added)}`),
     (...removed) =>
       isBlind
-        ? clause(`no longer watches ${signals(...removed)}, so no signal triggers a rollback`, 'rollback')
+        ? clause(
+            `no longer watches ${signals(...removed)}, so no signal triggers a rollback`,
+            'rollback',
+          )
         : clause(`no longer watches ${signals(...removed)}`, 'monitoring'),
   )
   return compareFields({ for: time, watch }, before, after)

@@ -174,11 +174,14 @@ const type: Keyword = ({ before, after, place }) => {
   const typesIn = (value: Json): readonly string[] => [value].flat() as string[]
   const old = before === undefined ? undefined : typesIn(before)
   const oldText = old && listed(old, 'or')
-  if (after === undefined) return [about(place, `no longer has to be of type ${oldText ?? ''}`, true)]
+  if (after === undefined)
+    return [about(place, `no longer has to be of type ${oldText ?? ''}`, true)]
   const now = typesIn(after)
   const isNew = (one: string): boolean =>
     old !== undefined && !old.includes(one) && !(one === 'integer' && old.includes('number'))
-  return [about(place, `must be of type ${listed(now, 'or')}${insteadOf(oldText)}`, now.some(isNew))]
+  return [
+    about(place, `must be of type ${listed(now, 'or')}${insteadOf(oldText)}`, now.some(isNew)),
+  ]
 }
 
 const choices: Keyword = (edit) => {
@@ -190,14 +193,19 @@ const choices: Keyword = (edit) => {
   }
   const [lost, gained] = [only(before, after), only(after, before)]
   return [
-    ...(lost.length === 0 ? [] : [withValues(about(place, 'can no longer be', false), lost, undefined)]),
-    ...(gained.length === 0 ? [] : [withValues(about(place, 'can also be', true), undefined, gained)]),
+    ...(lost.length === 0
+      ? []
+      : [withValues(about(place, 'can no longer be', false), lost, undefined)]),
+    ...(gained.length === 0
+      ? []
+      : [withValues(about(place, 'can also be', true), undefined, gained)]),
   ]
 }
 
 const multipleOf: Keyword = ({ before, after, place }) => {
   const [old, now] = [before as number | undefined, after as number | undefined]
-  if (now === undefined) return [about(place, `no longer has to be a multiple of ${old ?? 0}`, true)]
+  if (now === undefined)
+    return [about(place, `no longer has to be a multiple of ${old ?? 0}`, true)]
   const isStricter = old === undefined || (Number.isSafeInteger(old) && now % old === 0)
   return [about(place, `must be a multiple of ${now}${insteadOf(old)}`, !isStricter)]
 }
@@ -254,7 +262,9 @@ const branches: Keyword = (edit) => {
     const number = (to ?? from ?? 0) + 1
     if (now === undefined) {
       const isLooser = name !== 'anyOf' || after.length === 0
-      return [withValues(about(place, `loses branch ${number} of ${name}`, isLooser), old, undefined)]
+      return [
+        withValues(about(place, `loses branch ${number} of ${name}`, isLooser), old, undefined),
+      ]
     }
     const clauses = compareSchemas(old, now, under(edit, ` ${number}`))
     if (old !== undefined) return clauses
@@ -268,7 +278,8 @@ function members(
   words: (key: string, sides: Sides<Json>, edit: KeywordEdit) => readonly Clause[],
 ): Keyword {
   return (edit) => {
-    const mapOf = (side: Json | undefined) => new Map(Object.entries<Json>((side ?? {}) as JsonObject))
+    const mapOf = (side: Json | undefined) =>
+      new Map(Object.entries<Json>((side ?? {}) as JsonObject))
     const [old, now] = [mapOf(edit.before), mapOf(edit.after)]
     return [...old.keys(), ...without([...now.keys()], [...old.keys()])].flatMap((key) => {
       const sides = { before: old.get(key), after: now.get(key) }
@@ -280,7 +291,9 @@ function members(
 /** Words one of several schemas, and says so if its edit changes nothing. */
 function compareNamed({ before, after }: Sides<Json>, place: Place): readonly Clause[] {
   const clauses = compareSchemas(before, after, place)
-  const same = clause(`the schema of ${subjectOf(place)} is written differently, with the same meaning`)
+  const same = clause(
+    `the schema of ${subjectOf(place)} is written differently, with the same meaning`,
+  )
   return clauses.length > 0 ? clauses : [withValues(same, before, after)]
 }
 
@@ -307,7 +320,8 @@ const definitions = members((key, sides, { place: outer }) => {
   const { before, after } = sides
   if (before !== undefined && after !== undefined) return compareNamed(sides, place)
   // A reference that leads nowhere is refused, so an added or removed definition matters only through its references.
-  if (after === undefined) return [withValues(clause(`${place.name} is removed`), before, undefined)]
+  if (after === undefined)
+    return [withValues(clause(`${place.name} is removed`), before, undefined)]
   return [clause(`${place.name} is new`), ...compareSchemas(undefined, after, place).map(unmarked)]
 })
 
@@ -323,7 +337,9 @@ const dependencies = members((key, { before, after }, { place }) => {
 /** Items beyond the list fall under another keyword, so a list of another length may allow more. */
 const tuple: Keyword = (edit) => {
   const { before, after, place } = edit
-  const [old, now] = [before, after].map((one) => (isList(one ?? null) ? (one as Json[]) : undefined))
+  const [old, now] = [before, after].map((one) =>
+    isList(one ?? null) ? (one as Json[]) : undefined,
+  )
   if (old === undefined && now === undefined) return inner((of) => `each item of ${of}`)(edit)
   if (old === undefined || old.length !== now?.length) {
     const hasRest = ['items', 'additionalItems'].some((name) => name in (edit.schemas.before ?? {}))

@@ -1,7 +1,7 @@
 /** What a description of a change to a document under `/sys/` is made of. Nothing here is replicated. */
 import type { Json } from '../../signing/index.js'
-import type { Genesis, Line, Rule } from '../documents/types.js'
-import type { Ms } from '../types.js'
+import type { Genesis, Line } from '../documents/types.js'
+import type { Id, Ms } from '../types.js'
 
 /** What a change loosens. The risk report has one rule for each (docs/risk.md#changes-of-the-rules). */
 export type Weakening =
@@ -36,8 +36,8 @@ export interface DescriptionContext {
   readonly timeText: (ms: Ms) => string
   /** The deadlines from genesis. Without them, a rule that sets or drops its own counts as weakened. */
   readonly defaults?: Genesis['defaults'] | undefined
-  /** All rules after the change. Without them, the vetoes and rollbacks of a group are unknown. */
-  readonly rules?: readonly Rule[] | undefined
+  /** Reports whether a service already names the signal. Only the risk report knows the other services. */
+  readonly isClaimed?: (signal: Id) => boolean
 }
 
 /** `weakens` may be false, so that callers can write `isLonger && 'safeguard'`. */

@@ -41,7 +41,7 @@ export function define(command: Command, open: OpenSession): void {
             output.style,
             isPassed ? 'SUPERSEDED' : change.state,
             reviewed.body.kind,
-            { defaults: reviewed.defaults },
+            { defaults: reviewed.defaults, pastDiff: reviewed.pastDiff },
           ),
           output.style.dim(`short code ${shortCode(reviewed.contentDigest)}`),
         ],

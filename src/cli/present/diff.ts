@@ -1,6 +1,12 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
 import stringWidth from 'string-width'
-import { isOpen, type ChangeKind, type ChangeState, type Genesis, type Sentence } from '../../approval/index.js'
+import {
+  isOpen,
+  type ChangeKind,
+  type ChangeState,
+  type Genesis,
+  type Sentence,
+} from '../../approval/index.js'
 import { timeText } from '../../base/time-text.js'
 import {
   compareContents,
@@ -28,16 +34,29 @@ export interface DiffOptions {
   readonly defaults?: Genesis['defaults'] | undefined
   /** Where the JSON of a document can be read. If absent, the JSON follows the document's sentences. */
   readonly jsonHint?: string | undefined
+  /** What the sentences about a closed change are computed from. */
+  readonly pastDiff?: readonly ShownDiff[] | undefined
 }
 
 export function diffLines(
   diff: readonly ShownDiff[],
   style: Style,
-  { defaults, jsonHint }: DiffOptions = {},
+  options: DiffOptions = {},
 ): string[] {
-  const described = sentencesOf(diff, { timeText, defaults })
+  return describedLines(diff, diff, (item) => itemLines(item, style), style, options)
+}
+
+/** `render` returns the heading of a path, and then its JSON. */
+function describedLines(
+  diff: readonly ShownDiff[],
+  verified: readonly ShownDiff[],
+  render: (item: ShownDiff) => readonly string[],
+  style: Style,
+  { defaults, jsonHint }: DiffOptions,
+): string[] {
+  const described = sentencesOf(verified, { timeText, defaults })
   const lines = diff.flatMap((item) => {
-    const [head = '', ...json] = itemLines(item, style)
+    const [head = '', ...json] = render(item)
     const sentences = described.get(item.path)
     if (sentences === undefined) return [head, ...json]
     const said = [head, ...sentenceLines(sentences, style)]
@@ -60,13 +79,16 @@ export function changeLines(
   style: Style,
   state: ChangeState,
   kind?: ChangeKind,
-  options?: DiffOptions,
+  options: DiffOptions = {},
 ): string[] {
   if (isOpen(state)) return diffLines(diff, style, options)
   const hasWritten = state === 'ACTIVE' || state === 'ROLLED_BACK'
   const heading = hasWritten ? 'What it wrote:' : 'What it would have written:'
-  const lines = isShownAsDiff(state, kind) ? diffLines : writtenLines
-  return [style.dim(heading), ...lines(diff, style)]
+  const written = (item: ShownDiff): string[] => writtenLines([item], style)
+  const lines = isShownAsDiff(state, kind)
+    ? diffLines(diff, style)
+    : describedLines(diff, options.pastDiff ?? [], written, style, options)
+  return [style.dim(heading), ...lines]
 }
 
 export function writtenLines(diff: readonly ShownDiff[], style: Style): string[] {
@@ -211,7 +233,8 @@ function writeLines({ path, before, after }: WriteDifference, style: Style): str
   // Only the full diff points out look-alike characters, so the short form is limited to ASCII.
   const isShort = was.length + is.length <= shortColumns && /^[ -~]*$/.test(was + is)
   const isFlat = !hasFields(before) && !hasFields(after)
-  if ((isShort && isFlat) || !isContent(before) || !isContent(after)) return [`  ${name}: ${was} -> ${is}`]
+  if ((isShort && isFlat) || !isContent(before) || !isContent(after))
+    return [`  ${name}: ${was} -> ${is}`]
   const [, ...lines] = diffLines([{ path, modRevision: 0, before, after }], style)
   return [`  ${name}:`, ...lines]
 }

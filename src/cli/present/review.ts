@@ -33,11 +33,11 @@ export function reviewLines(
   style: Style,
   stage: ChangeState | 'preview' | 'proposal' = 'proposal',
 ): string[] {
-  const { body, contentDigest, diff, rollbackDiff, defaults } = reviewed
+  const { body, contentDigest, diff, rollbackDiff, defaults, pastDiff } = reviewed
   const state = stage === 'preview' || stage === 'proposal' ? 'OPEN' : stage
   const when = stage === 'proposal' ? ', once it is proposed' : ''
   const hint = `As JSON${when}: countersign diff ${shortId(body.changeId)}`
-  const options = { defaults, jsonHint: stage === 'preview' ? undefined : hint }
+  const options = { defaults, pastDiff, jsonHint: stage === 'preview' ? undefined : hint }
   return [
     style.bold(escapeLine(body.title)),
     ...fact('change', `${body.changeId}, revision ${body.revision}, ${escapeLine(body.kind)}`),

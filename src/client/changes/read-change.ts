@@ -1,5 +1,5 @@
 /** Reads a change for the terminal and MCP: fetches it, checks it with `openChange`, and verifies its old values. */
-import type { ProposeBody } from '../../approval/index.js'
+import { isSystemPath, type ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -75,6 +75,7 @@ export async function readChange(
   const paths = body.ops.map((op) => op.path)
   const { entries } = await readCurrent(client, paths, read)
   const { claimed, moved } = compareWithCurrent(found, entries)
+  const isCurrent = isShownAsDiff(change.state, body.kind)
   const checked = async () =>
     options.showsDiff === false ? unasked(claimed) : verifiedDiff(access, claimed, read)
   return {
@@ -84,7 +85,8 @@ export async function readChange(
     reviewed: {
       body,
       contentDigest: opened.contentDigest,
-      diff: isShownAsDiff(change.state, body.kind) ? await checked() : claimed.diff,
+      diff: isCurrent ? await checked() : claimed.diff,
+      ...(!isCurrent && paths.some(isSystemPath) && { pastDiff: await checked() }),
       rollbackDiff: diffWayBack(opened),
       defaults: genesis.defaults,
       missing: opened.missing,

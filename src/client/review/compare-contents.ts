@@ -35,7 +35,10 @@ export function compareContents(
 }
 
 /** Compares the values that a sentence introduces. */
-export function compareValues(before: Json | undefined, after: Json | undefined): ContentDifference {
+export function compareValues(
+  before: Json | undefined,
+  after: Json | undefined,
+): ContentDifference {
   const contentOf = (value: Json | undefined): WrittenContent | undefined =>
     value === undefined ? undefined : { kind: 'value', value }
   return compareContents(contentOf(before), contentOf(after))
@@ -55,7 +58,8 @@ function compareTexts(before: string, after: string): ContentDifference {
     return { form: 'value', remarks: [], ...lines }
   }
   const isLong = Math.max(before.length, after.length) > lineColumns
-  const isLaidOut = isJson && (isLong || [before, after].some((text) => holdsFields(JSON.parse(text) as Json)))
+  const isLaidOut =
+    isJson && (isLong || [before, after].some((text) => holdsFields(JSON.parse(text) as Json)))
   const members = isLaidOut ? linesOfJsonTexts(before, after) : undefined
   const [was, is] = members ?? [before.split('\n'), after.split('\n')]
   return {

@@ -3,7 +3,8 @@ import type { Path, ProposeBody } from '../../approval/index.js'
 import { canonicalText, compareCodeUnits, type Json } from '../../signing/index.js'
 import type { ChangeView, DecisionView } from '../../state-machine/index.js'
 import {
-  contentLine, holdsFields,
+  contentLine,
+  holdsFields,
   isSameWritten,
   writtenAt,
   type SignedRevision,

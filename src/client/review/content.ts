@@ -102,7 +102,9 @@ export function fieldLines(value: Json): string[] {
 /** Reports whether the value is an object with a field, or a list that holds one. */
 export function holdsFields(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false
-  return Array.isArray(value) ? (value as readonly Json[]).some(holdsFields) : Object.keys(value).length > 0
+  return Array.isArray(value)
+    ? (value as readonly Json[]).some(holdsFields)
+    : Object.keys(value).length > 0
 }
 
 /**

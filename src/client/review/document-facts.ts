@@ -3,12 +3,7 @@
  * value that is not exactly such a document gets neither.
  */
 import { membersOf } from '../../base/unknown-json.js'
-import {
-  decodePersonKey,
-  shortCode,
-  type Json,
-  type KeyDescription,
-} from '../../signing/index.js'
+import { decodePersonKey, shortCode, type Json, type KeyDescription } from '../../signing/index.js'
 import { deploymentAt, checkDeployment } from '../deployments/index.js'
 import type { WrittenContent } from './content.js'
 import { escapeLine } from './escape.js'

@@ -9,7 +9,12 @@ export {
   isSameWritten,
   type WrittenContent,
 } from './content.js'
-export { compareContents, compareValues, wholeContent, type ContentDifference } from './compare-contents.js'
+export {
+  compareContents,
+  compareValues,
+  wholeContent,
+  type ContentDifference,
+} from './compare-contents.js'
 export { compareLines, type DiffLine, type DiffPart, type LeftOut } from './compare-lines.js'
 export {
   refuseUnread,

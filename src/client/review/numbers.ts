@@ -8,7 +8,8 @@ const lengthMax = 25
 
 /** Returns the offsets of each number's first character and of the character after its last. */
 export function numbersIn(line: string): readonly (readonly [start: number, end: number])[] {
-  return Array.from(line.matchAll(number), ({ 0: text, index }) => [index, index + text.length] as const).filter(
-    ([start, end]) => end - start <= lengthMax,
-  )
+  return Array.from(
+    line.matchAll(number),
+    ({ 0: text, index }) => [index, index + text.length] as const,
+  ).filter(([start, end]) => end - start <= lengthMax)
 }

@@ -28,11 +28,20 @@ export function sentencesOf(
   const isNew = new Set(edits.flatMap(({ path, before }) => (before === undefined ? path : [])))
   const rank = ({ weakens }: Sentence): number => (weakens === undefined ? 1 : 0)
   return new Map(
-    [...described].map(([path, said]) => [path, isNew.has(path) ? said : [...said].sort((a, b) => rank(a) - rank(b))]),
+    [...described].map(([path, said]) => [
+      path,
+      isNew.has(path) ? said : [...said].sort((a, b) => rank(a) - rank(b)),
+    ]),
   )
 }
 
-function editOf({ path, before, after, unverified, missing }: WrittenDiff): readonly DocumentEdit[] {
+function editOf({
+  path,
+  before,
+  after,
+  unverified,
+  missing,
+}: WrittenDiff): readonly DocumentEdit[] {
   if (unverified !== undefined || missing !== undefined) return []
   if ([before, after].some((side) => side?.kind === 'sealed' || side?.kind === 'missing')) return []
   const valueIn = (side: WrittenContent | undefined) =>

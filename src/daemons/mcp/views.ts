@@ -74,7 +74,7 @@ export function summaryOf(change: ChangeSummary): JsonObject {
 /** Leaves out an unverified old value, because a model would take it as a fact. */
 function diffOf(
   diff: readonly ShownDiff[],
-  described: ReadonlyMap<string, readonly Sentence[]> = new Map(),
+  described: ReadonlyMap<string, readonly Sentence[]>,
 ): readonly Json[] {
   return diff.map(({ path, before, after, unverified, missing }) => ({
     path,
@@ -134,7 +134,10 @@ export function changeOf(found: OpenChange, wording: Wording): JsonObject {
     ...definedFields({ reason: reviewed.rationale }),
     diff: isShownAsDiff(change.state, opened.body.kind)
       ? describedDiff(reviewed)
-      : diffOf(reviewed.diff.map(withoutBefore)),
+      : diffOf(
+          reviewed.diff.map(withoutBefore),
+          sentencesOf(reviewed.pastDiff ?? [], { timeText, defaults: reviewed.defaults }),
+        ),
     ...(reviewed.rollbackDiff.length !== 0 && { rollbackWrites: describedPlan(reviewed) }),
     ...(isWaiting && {
       blockedBy: explanation.blocked.map(({ code, message }) => ({

@@ -4,6 +4,7 @@
  */
 import {
   decodeDocuments,
+  describeLostPowers,
   findApprovalGaps,
   grantTermsOf,
   kindOfPath,
@@ -18,7 +19,6 @@ import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { configurationOf, type Edit, type Plan, type Subject } from '../../risk/index.js'
 import type { BindingRules, ReadContext } from '../apply-context.js'
-import { compareCodeUnits } from '../../signing/index.js'
 import { changesGovernance, contentAfter, valueIn, type Parts } from '../state/config-tree.js'
 import type { ChangeRow } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -168,10 +168,6 @@ function approvalsAfter(
     now: state.logTime,
   })
   const { coolOff, defaults } = constants.genesis
-  const writesGroup = decoded.documents.some((document) => document.kind === 'group')
-  const policies = writesGroup ? [...after.policies()] : []
-  const rules = policies
-    .sort((a, b) => compareCodeUnits(a.name, b.name))
-    .flatMap(({ document }) => document.rules)
-  return { approvals: { gaps, coolOff, defaults, rules } }
+  const lostPowers = kind === 'identity' ? describeLostPowers(governance, after) : []
+  return { approvals: { gaps, coolOff, defaults, lostPowers } }
 }

@@ -227,7 +227,9 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
     <ul class="asked">
       {diff.slice(0, pathsMax).map((item) => (
         <li key={item.path}>
-          <code><Unbroken text={pathText(item)} /></code>
+          <code>
+            <Unbroken text={pathText(item)} />
+          </code>
         </li>
       ))}
       {more > 0 && <li class="quiet">and {more} more</li>}
@@ -238,7 +240,9 @@ function Paths({ diff }: Pick<OpenedChange, 'diff'>) {
 /** Shows the writes of a rollback in full, because the page behind the dialog shows only the change itself. */
 function Restored({ shown }: Pick<ConfirmProps, 'shown'>) {
   const { items, doubt } = rollbackWritesOf(shown)
-  const fitsList = items.length <= pathsMax && items.every((item) => isSpelledOut(item) && !isSystemPath(item.path))
+  const fitsList =
+    items.length <= pathsMax &&
+    items.every((item) => isSpelledOut(item) && !isSystemPath(item.path))
   return (
     <>
       <p>The rollback sets:</p>

@@ -8,6 +8,7 @@ import {
 } from '../../client/review/index.js'
 import { useSigner } from '../keys/signer.js'
 import { ValueDiff } from '../parts/value-diff.js'
+import { useSentences } from './use-sentences.js'
 import { betweenRevisions, type OpenedChange } from './open-answer.js'
 
 /** Starts expanded for a person who decided on an earlier revision and may have to decide again. */
@@ -58,7 +59,16 @@ function Terms({ terms }: { readonly terms: readonly TermDifference[] }) {
 }
 
 function Writes({ writes }: { readonly writes: readonly WriteDifference[] }) {
-  return writes.map((write) => <ValueDiff key={write.path} {...write} note={noteOn(write)} />)
+  // A side is absent if that revision does not write the path, which says nothing about the document.
+  const sentences = useSentences(writes.filter(({ before, after }) => before && after))
+  return writes.map((write) => (
+    <ValueDiff
+      key={write.path}
+      {...write}
+      sentences={sentences.get(write.path)}
+      note={noteOn(write)}
+    />
+  ))
 }
 
 function noteOn({ before, after }: WriteDifference): string | undefined {

@@ -27,7 +27,7 @@ export function Parts({ parts }: Pick<DiffLine, 'parts'>) {
   let [at, used] = [0, 0]
   const take = (length: number): readonly ComponentChild[] => {
     const taken: ComponentChild[] = []
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       const { text, isMarked } = parts[at] as DiffPart
       const piece = text.slice(used, used + left)
       taken.push(isMarked ? <mark>{piece}</mark> : piece)

@@ -25,7 +25,10 @@ export function Sentences({
         const finding = found[at]
         const isAdvised = found.findLastIndex((one) => one?.ruleId === finding?.ruleId) === at
         return (
-          <li key={at} class={weakens === undefined ? undefined : `weakens ${finding?.severity ?? ''}`}>
+          <li
+            key={at}
+            class={weakens === undefined ? undefined : `weakens ${finding?.severity ?? ''}`}
+          >
             <p>
               {weakens !== undefined && (
                 <strong>Weakens{finding && `, ${finding.severity} risk`} </strong>
@@ -46,7 +49,9 @@ export function Sentences({
 }
 
 function Values({ before, after }: Record<'before' | 'after', Sentence['before']>) {
-  const lines = compareValues(before, after).rows.flatMap((row) => ('leftOut' in row ? row.lines : row))
+  const lines = compareValues(before, after).rows.flatMap((row) =>
+    'leftOut' in row ? row.lines : row,
+  )
   return (
     <div class="diff-lines">
       {lines.map((line, at) => (

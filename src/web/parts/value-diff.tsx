@@ -87,7 +87,8 @@ export function ValueDiff(props: Props) {
   const deployment = useMemo(() => deploymentOf(sides), [sides])
   const isKnown = deployment !== undefined || sentences !== undefined
   const row = isKnown ? undefined : oneRowOf(difference, sides)
-  const key = before === undefined && unverified === undefined ? newKeyCheck(path, after) : undefined
+  const key =
+    before === undefined && unverified === undefined ? newKeyCheck(path, after) : undefined
   const { note = edit === 'changed' ? undefined : edit } = props
   const nodeCheck = before === undefined ? newNodeCheck(path, after) : undefined
   const hasRevision = before !== undefined && modRevision !== undefined
@@ -180,7 +181,9 @@ function OneRow({ lines }: { readonly lines: readonly DiffLine[] }) {
         return (
           <>
             {at > 0 && ' → '}
-            <Tag><Parts parts={parts} /></Tag>
+            <Tag>
+              <Parts parts={parts} />
+            </Tag>
           </>
         )
       })}

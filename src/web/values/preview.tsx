@@ -1,6 +1,12 @@
 import { useEffect, useState } from 'preact/hooks'
 import { lengthInWords } from '../../approval/index.js'
-import { escapeLine, groupApprovals, needText, plainWords, planDiff } from '../../client/review/index.js'
+import {
+  escapeLine,
+  groupApprovals,
+  needText,
+  plainWords,
+  planDiff,
+} from '../../client/review/index.js'
 import { readReport, type RiskReport } from '../../risk/index.js'
 import { shortCode } from '../../signing/index.js'
 import type { RollbackView } from '../../state-machine/index.js'

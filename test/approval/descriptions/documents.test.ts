@@ -9,35 +9,72 @@ import { describe, documents, hardwareKey, lines } from './examples.js'
 /** Describes an edit of the last example of a kind. Null deletes it. */
 function edit(kind: DocumentName, fields: object | null): readonly string[] {
   const { path, value } = documents.findLast((one) => one.kind === kind)!
-  return lines(describe(path, value, fields === null ? undefined : { ...(value as object), ...fields }))
+  return lines(
+    describe(path, value, fields === null ? undefined : { ...(value as object), ...fields }),
+  )
 }
 
 await t.test('each kind says what it loses, and marks no tightening', async (t) => {
   const code = shortCode(hardwareKey.keyId)
   const cases: readonly (readonly [DocumentName, object | null, ...string[]])[] = [
-    ['group', { members: ['al', 'eve'] }, 'Group ops: bob leaves it, so it has 2 members.', '[access] Group ops: eve joins it.'],
+    [
+      'group',
+      { members: ['al', 'eve'] },
+      'Group ops: bob leaves it, so it has 2 members.',
+      '[access] Group ops: eve joins it.',
+    ],
     ['person', { status: 'suspended' }, 'Person bob: is suspended, and can sign nothing.'],
-    ['person', { quota: { open: 3, perDay: 1 } }, '[access] Person bob: is limited to 3 open changes instead of 2.', 'Person bob: is limited to 1 change a day instead of 2.'],
+    [
+      'person',
+      { quota: { open: 3, perDay: 1 } },
+      '[access] Person bob: is limited to 3 open changes instead of 2.',
+      'Person bob: is limited to 1 change a day instead of 2.',
+    ],
     ['key', { status: 'revoked' }, `Key ${code} of bob: is revoked.`],
     ['freeze', { until: 4 }, '[freeze] Freeze x: ends earlier, at t4 instead of t5.'],
     ['freeze', { until: 6 }, 'Freeze x: ends later, at t6 instead of t5.'],
     ['freeze', null, '[freeze] Freeze x: is lifted. It froze /prod/** until t5.'],
-    ['signal', { critical: 'no' }, '[monitoring] Signal errors: missing data no longer counts as a failure.'],
+    [
+      'signal',
+      { critical: 'no' },
+      '[monitoring] Signal errors: missing data no longer counts as a failure.',
+    ],
     ['signal', { interval: '1s' }, 'Signal errors: is read every 1s instead of 5s.'],
-    ['service', { oneWay: ['/prod/db', '/prod/a'] }, '[rollback] Service shop: /prod/a is never rolled back.'],
-    ['readers', { people: ['eve'] }, 'Read restriction x: bob can no longer read.', '[access] Read restriction x: eve can read.'],
-    ['federation', { need: 1 }, '[approvals] Federation eu: a change needs 1 approval there instead of 2.'],
+    [
+      'service',
+      { oneWay: ['/prod/db', '/prod/a'] },
+      '[rollback] Service shop: /prod/a is never rolled back.',
+    ],
+    [
+      'readers',
+      { people: ['eve'] },
+      'Read restriction x: bob can no longer read.',
+      '[access] Read restriction x: eve can read.',
+    ],
+    [
+      'federation',
+      { need: 1 },
+      '[approvals] Federation eu: a change needs 1 approval there instead of 2.',
+    ],
     ['federation', null, 'Federation eu: is deleted, so its changes are no longer accepted.'],
     ['node', { role: 'learner' }, '[cluster] Node node-1: becomes a learner.'],
   ]
   for (const [kind, fields, ...expected] of cases) t.same(edit(kind, fields), expected)
   const freeze = { paths: ['/a'], from: 1, until: 2, reason: 'x' }
-  t.match(lines(describe('/sys/freezes/x', freeze, { ...freeze, stops: ['emergency'] })), [/^\[freeze].*no longer blocks ordinary/, /blocks emergencies/])
-  t.match(lines(describe('/sys/cluster/automation', undefined, 'off')), [/^\[rollback]/])
-  t.same(lines(describe(`/sys/keys/${hardwareKey.keyId}`, undefined, hardwareKey)).map((one) => one.replace(`Key ${code} of bob: `, '')), [
-    ...['is new.', '[access] can approve and propose.'],
-    ...['is a security key, device-bound (sk-ssh-ed25519).', 'is made for "ssh:".'],
+  t.match(lines(describe('/sys/freezes/x', freeze, { ...freeze, stops: ['emergency'] })), [
+    /^\[freeze].*no longer blocks ordinary/,
+    /blocks emergencies/,
   ])
+  t.match(lines(describe('/sys/cluster/automation', undefined, 'off')), [/^\[rollback]/])
+  t.same(
+    lines(describe(`/sys/keys/${hardwareKey.keyId}`, undefined, hardwareKey)).map((one) =>
+      one.replace(`Key ${code} of bob: `, ''),
+    ),
+    [
+      ...['is new.', '[access] can approve and propose.'],
+      ...['is a security key, device-bound (sk-ssh-ed25519).', 'is made for "ssh:".'],
+    ],
+  )
 })
 
 const path = '/sys/schemas/limits'
@@ -59,24 +96,46 @@ await t.test('a schema is described member by member', async (t) => {
 
 await t.test("users' text stays out of the sentences", async (t) => {
   const text = 'x.\n  * Rule prod: needs 9 approvals \u202e'
-  const sentences = schemaEdit({ enum: [1] }, { title: text, enum: [text], required: [text], properties: { [text]: { const: text } } })
+  const sentences = schemaEdit(
+    { enum: [1] },
+    { title: text, enum: [text], required: [text], properties: { [text]: { const: text } } },
+  )
   t.ok(sentences.length >= 5)
   for (const sentence of sentences) t.notMatch(sentence.text, /Rule prod|[^ -~]/)
 })
 
 const names = fc.constantFrom('a', 'b')
 const { schema } = fc.letrec<{ schema: Json; inner: Json }>((tie) => ({
-  inner: fc.oneof({ maxDepth: 2 }, fc.constantFrom(true, false, { type: 'integer' }, { $ref: '#/$defs/d' }), tie('schema')),
+  inner: fc.oneof(
+    { maxDepth: 2 },
+    fc.constantFrom(true, false, { type: 'integer' }, { $ref: '#/$defs/d' }),
+    tie('schema'),
+  ),
   schema: fc
     .array(
       fc.oneof(
-        fc.tuple(fc.constant('type'), fc.constantFrom('integer', 'number', 'object', ['array', 'integer'])),
-        fc.tuple(fc.constantFrom('minimum', 'maximum', 'exclusiveMaximum', 'minItems', 'maxProperties'), fc.nat(2)),
+        fc.tuple(
+          fc.constant('type'),
+          fc.constantFrom('integer', 'number', 'object', ['array', 'integer']),
+        ),
+        fc.tuple(
+          fc.constantFrom('minimum', 'maximum', 'exclusiveMaximum', 'minItems', 'maxProperties'),
+          fc.nat(2),
+        ),
         fc.tuple(fc.constantFrom('enum', 'const'), fc.subarray([0, 1, 'a'], { minLength: 1 })),
         fc.tuple(fc.constant('required'), fc.uniqueArray(names)),
-        fc.tuple(fc.constant('properties'), fc.dictionary(names, tie('inner'), { noNullPrototype: true })),
-        fc.tuple(fc.constantFrom('additionalProperties', 'items', 'not', 'if', 'then', 'else'), tie('inner')),
-        fc.tuple(fc.constantFrom('allOf', 'anyOf', 'oneOf'), fc.array(tie('inner'), { minLength: 1, maxLength: 2 })),
+        fc.tuple(
+          fc.constant('properties'),
+          fc.dictionary(names, tie('inner'), { noNullPrototype: true }),
+        ),
+        fc.tuple(
+          fc.constantFrom('additionalProperties', 'items', 'not', 'if', 'then', 'else'),
+          tie('inner'),
+        ),
+        fc.tuple(
+          fc.constantFrom('allOf', 'anyOf', 'oneOf'),
+          fc.array(tie('inner'), { minLength: 1, maxLength: 2 }),
+        ),
       ),
       { maxLength: 3 },
     )
@@ -84,16 +143,35 @@ const { schema } = fc.letrec<{ schema: Json; inner: Json }>((tie) => ({
 }))
 
 await t.test('property: without a weakening, no refused value becomes valid', async (t) => {
-  const values = [0, 1, 1.5, 2, 3, 'a', [], [0], [1, 'a'], {}, { a: 1 }, { a: 'a', b: 0 }, { b: {} }, { c: 1 }]
+  const values = [
+    0,
+    1,
+    1.5,
+    2,
+    3,
+    'a',
+    [],
+    [0],
+    [1, 'a'],
+    {},
+    { a: 1 },
+    { a: 'a', b: 0 },
+    { b: {} },
+    { c: 1 },
+  ]
   const ajv = new Ajv2020({ strict: false, validateSchema: false, code: { optimize: false } })
   let unmarked = 0
   fc.assert(
     fc.property(schema, schema, fc.nat(1), fc.nat(1), (base, more, old, now) => {
       const before = { ...(base as object), $defs: { d: { minimum: old } } }
       const after = { ...before, ...(more as object), $defs: { d: { minimum: now } } }
-      return [[before, after], [after, before]].every(([from = {}, to = {}]) => {
+      return [
+        [before, after],
+        [after, before],
+      ].every(([from = {}, to = {}]) => {
         const sentences = schemaEdit(from, to)
-        if (sentences.length === 0 || sentences.some(({ weakens }) => weakens !== undefined)) return true
+        if (sentences.length === 0 || sentences.some(({ weakens }) => weakens !== undefined))
+          return true
         unmarked += 1
         return values.every((value) => !ajv.validate(to, value) || ajv.validate(from, value))
       })

@@ -48,7 +48,11 @@ const key = { ...keyOf('bob', ['approve', 'propose']), proof: {} }
 const authenticator = { rpId: 'ssh:', deviceBound: 'yes' }
 const hardware = { algorithm: 'sk-ssh-ed25519', publicKey: key.publicKey, authenticator } as const
 const decoded = decodePersonKey(hardware as never)
-export const hardwareKey = { ...key, ...hardware, keyId: decoded.kind === 'ok' ? decoded.keyId : '' }
+export const hardwareKey = {
+  ...key,
+  ...hardware,
+  keyId: decoded.kind === 'ok' ? decoded.keyId : '',
+}
 const { logKey, cosignerKey } = nodeOf('eu-1')
 const person = { id: 'bob', displayName: 'Bob', status: 'active' }
 
@@ -56,7 +60,16 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
   person: [
     ['bob', { ...person, kind: 'human', accounts: ['github:bob'] }],
     ['bob', { ...person, kind: 'service', node: 'node-1' }],
-    ['bob', { ...person, kind: 'agent', sponsor: 'al', scope: ['/prod/**'], quota: { open: 2, perDay: 2 } }],
+    [
+      'bob',
+      {
+        ...person,
+        kind: 'agent',
+        sponsor: 'al',
+        scope: ['/prod/**'],
+        quota: { open: 2, perDay: 2 },
+      },
+    ],
   ],
   key: [
     [key.keyId, key],
@@ -111,7 +124,12 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
   auditFrom: [['auditFrom', 2]],
   cosignQuorum: [],
   automation: [['automation', 'on']],
-  autopilot: [['autopilot', { standby: ['node-4'], after: '2h', by: [line(2, 'detectors')], safe: ['isolate'] }]],
+  autopilot: [
+    [
+      'autopilot',
+      { standby: ['node-4'], after: '2h', by: [line(2, 'detectors')], safe: ['isolate'] },
+    ],
+  ],
   isolated: [['isolated', [{ node: 'node-1', symptoms: ['slow'], reason: 'Disk' }]]],
   clock: [['clock', 2]],
   noiseAcknowledged: [['noiseAcknowledged', 2]],
@@ -152,7 +170,8 @@ export function edited(whole: Json, { steps: [step, ...steps], value }: FieldEdi
   if (step === undefined) return value as Json
   if (typeof whole !== 'object' || whole === null || !(step in whole)) return whole
   const entries = Object.entries<Json>(whole as Record<string, Json>).flatMap(([name, member]) => {
-    const now = name === String(step) ? (edited(member, { steps, value }) as Json | undefined) : member
+    const now =
+      name === String(step) ? (edited(member, { steps, value }) as Json | undefined) : member
     return now === undefined ? [] : [[name, now] as const]
   })
   return Array.isArray(whole) ? entries.map(([, member]) => member) : Object.fromEntries(entries)

@@ -165,10 +165,7 @@ await t.test('approvers of a new key see the code that `key new` showed', async 
   const [, code = 'none'] = / code +(\w{4}-\S+)/.exec(stdout) ?? []
   const id = await idOf('person', 'add', 'erin', '--group', 'operators')
   const { stderr } = await cs('approve', id, '--as', 'bob', '--yes')
-  t.match(
-    stderr,
-    `  ! weakens Key ${code} of erin: can approve and propose.\n`,
-  )
+  t.match(stderr, `  ! weakens Key ${code} of erin: can approve and propose.\n`)
   t.notMatch(stderr, /publicKey|payload/, 'and no JSON of the key')
   t.match(
     stderr,

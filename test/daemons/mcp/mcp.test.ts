@@ -187,9 +187,15 @@ await t.test('a change of the rules is explained in sentences, beside its values
   const freeze = { paths: ['/prod/**'], from: 1, until: 2, reason: 'Sale' }
   const set = `/sys/freezes/sale=${JSON.stringify(freeze)}`
   const options = '--as alice --title Freeze --yes --json --dir c'.split(' ')
-  const { stdout } = await run(['propose', '--set', set, ...options], { workingDirectory, client: lone })
+  const { stdout } = await run(['propose', '--set', set, ...options], {
+    workingDirectory,
+    client: lone,
+  })
   const { changeId } = (JSON.parse(stdout) as { result: { changeId: string } }).result
-  const [isNew, paths] = ['is new', 'freezes /prod/**'].map((text) => ({ text: `Freeze sale: ${text}.`, weakens: false }))
+  const [isNew, paths] = ['is new', 'freezes /prod/**'].map((text) => ({
+    text: `Freeze sale: ${text}.`,
+    weakens: false,
+  }))
   t.match(await call('explain_change', { change: changeId }), {
     diff: [{ sentences: [isNew, paths], after: freeze }],
   })
