@@ -45,7 +45,9 @@ export function describeSchema(
     before,
     after,
   )
-  return before === undefined ? [clause('is new'), ...clauses.map(unmarked)] : clauses
+  if (before === undefined) return [clause('is new'), ...clauses.map(unmarked)]
+  const isDoubtful = root.isOpaque && !isSame(before.schema, after.schema)
+  return isDoubtful ? clauses.map((said) => ({ ...said, weakens: 'schema' })) : clauses
 }
 
 /** Where a schema stands in its document. */
@@ -57,6 +59,8 @@ interface Place {
   /** The same holds for definitions, because such a place refers to them. */
   readonly invertsDefinitions: boolean
   readonly hasReferences: boolean
+  /** A reference is dynamic, or leads into a value such as `default`, so any edit may change its target. */
+  readonly isOpaque: boolean
   /** With `unevaluatedProperties` or `unevaluatedItems`, any added subschema may allow more. */
   readonly hasUnevaluated: boolean
 }
@@ -65,12 +69,13 @@ const inverting = new Set(['not', 'if', 'oneOf', 'contains'])
 
 /** Members are taken for keywords by their names alone, which can only add weakenings. */
 function linksIn(schemas: Json): Omit<Place, 'name'> {
-  const found = { inverted: false, outside: false, any: false, unevaluated: false }
+  const found = { inverted: false, outside: false, any: false, unevaluated: false, opaque: false }
   const visit = (value: Json, isInverted: boolean): void => {
     if (typeof value !== 'object' || value === null) return
     for (const [name, member] of Object.entries<Json>(value as JsonObject)) {
       if (typeof member === 'string' && /^\$(ref|dynamicRef|recursiveRef)$/.test(name)) {
         found.any = true
+        found.opaque ||= name !== '$ref' || leadsIntoValue(member)
         found.inverted ||= isInverted
         found.outside ||= !/^#\/(\$defs|definitions)\//.test(member)
       }
@@ -83,8 +88,16 @@ function linksIn(schemas: Json): Omit<Place, 'name'> {
     mayInvert: found.inverted && found.outside,
     invertsDefinitions: found.inverted,
     hasReferences: found.any,
+    isOpaque: found.opaque,
     hasUnevaluated: found.unevaluated,
   }
+}
+
+function leadsIntoValue(reference: string): boolean {
+  const [, pointer = ''] = reference.split('#')
+  // What follows a keyword that holds named schemas is a name, not a keyword.
+  const steps = pointer.replace(/\/(properties|patternProperties|\$defs|definitions)\/[^/%]*/g, '')
+  return /%|\/(\$comment|description|default|examples|enum|const)(\/|$)/.test(steps)
 }
 
 const subjectOf = ({ name }: Place): string => name || 'the value'

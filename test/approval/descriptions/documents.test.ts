@@ -1,6 +1,7 @@
 import { Ajv2020 } from 'ajv/dist/2020.js'
 import fc from 'fast-check'
 import t from 'tap'
+import { formOfKeyword } from '../../../src/approval/schemas/keywords.js'
 import type { DocumentName } from '../../../src/approval/index.js'
 import { shortCode, type Json } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
@@ -94,6 +95,48 @@ await t.test('a schema is described member by member', async (t) => {
   t.match(schemaEdit({ not: { minimum: 1 } }, { not: { minimum: 2 } }), [{ weakens: 'schema' }])
 })
 
+await t.test('every keyword of a schema has words of its own', async (t) => {
+  const values = [
+    2,
+    true,
+    'integer',
+    '#',
+    ['a'],
+    [{ minimum: 1 }],
+    { a: { minimum: 1 } },
+    { a: ['b'] },
+  ]
+  for (const keyword of formOfKeyword.keys()) {
+    const base = { $defs: { d: {} }, properties: { b: { $anchor: 'b' } } }
+    const place = (value: unknown) => ({ ...base, items: { [keyword]: value } })
+    const said = values.flatMap((value) => lines(schemaEdit({ ...base, items: {} }, place(value))))
+    t.ok(said.length > 0, `${keyword} has an example`)
+    t.notMatch(
+      said.join(),
+      /do not know|undefined/,
+      `${keyword} is worded in descriptions/schema.ts`,
+    )
+  }
+  t.same(
+    schemaEdit({ pattern: '^a$', multipleOf: 5 }, { pattern: 'a', multipleOf: 10, format: 'uri' }),
+    [
+      {
+        text: 'Schema limits: the value must match the pattern:',
+        weakens: 'schema',
+        before: '^a$',
+        after: 'a',
+      },
+      { text: 'Schema limits: the value must be a multiple of 10 instead of 5.' },
+      { text: 'Schema limits: the value must have the format:', after: 'uri' },
+    ],
+  )
+})
+
+await t.test('a note that a reference leads into is a rule', async (t) => {
+  const schema = (maximum: number) => ({ $ref: '#/default', default: { maximum } })
+  t.notOk(schemaEdit(schema(1), schema(9)).some(({ weakens }) => weakens === undefined))
+})
+
 await t.test("users' text stays out of the sentences", async (t) => {
   const text = 'x.\n  * Rule prod: needs 9 approvals \u202e'
   const sentences = schemaEdit(
@@ -125,11 +168,20 @@ const { schema } = fc.letrec<{ schema: Json; inner: Json }>((tie) => ({
         fc.tuple(fc.constantFrom('enum', 'const'), fc.subarray([0, 1, 'a'], { minLength: 1 })),
         fc.tuple(fc.constant('required'), fc.uniqueArray(names)),
         fc.tuple(
-          fc.constant('properties'),
+          fc.constantFrom('properties', 'patternProperties', 'dependentSchemas'),
           fc.dictionary(names, tie('inner'), { noNullPrototype: true }),
         ),
         fc.tuple(
-          fc.constantFrom('additionalProperties', 'items', 'not', 'if', 'then', 'else'),
+          fc.constantFrom(
+            'additionalProperties',
+            'unevaluatedProperties',
+            'contains',
+            'items',
+            'not',
+            'if',
+            'then',
+            'else',
+          ),
           tie('inner'),
         ),
         fc.tuple(
