@@ -113,7 +113,7 @@ await t.test('every keyword of a schema has words of its own', async (t) => {
     t.ok(said.length > 0, `${keyword} has an example`)
     t.notMatch(
       said.join(),
-      /do not know|undefined/,
+      `the keyword ${keyword} of`,
       `${keyword} is worded in descriptions/schema.ts`,
     )
   }
