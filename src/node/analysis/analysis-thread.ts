@@ -187,12 +187,15 @@ interface ScanText {
 /** Names are truncated, because the name of a list is repeated for each item. */
 const nameLengthMax = 64
 
+/** The scanner would take the placeholder in `mysql://shop:<PASSWORD>@db` for a password. */
+const passwordPlaceholder = /:(<[A-Za-z_-]{1,40}>|\$\([A-Z_]{1,40}\)|\{\{[^{}]{1,100}\}\})@/g
+
 /** Renders the new values as `name=value` lines. Some secrets are recognised only next to their name. */
 function* scanTextOf(edits: readonly Edit[]): Steps<ScanText> {
   const starts: { from: number; path: string }[] = []
   let text = ''
   const write = (name: string, value: Json): void => {
-    if (typeof value === 'string') text += `${name}=${value}\n`
+    if (typeof value === 'string') text += `${name}=${value.replace(passwordPlaceholder, '@')}\n`
     else if (Array.isArray(value)) for (const one of value as readonly Json[]) write(name, one)
     else if (typeof value === 'object' && value !== null) {
       for (const [inner, one] of Object.entries(value)) write(inner.slice(-nameLengthMax), one)

@@ -214,7 +214,9 @@ function pathMismatch(text: string): Mismatch | undefined {
   if (place.includes('//')) {
     return mismatch('path', 'has a double slash', 'Remove the extra slash.')
   }
-  return place.includes('/') && place.includes('\\')
+  // In a pattern or its replacement, a backslash is no separator.
+  const isPattern = /[([^+]|\\[\d.]/.test(place)
+  return place.includes('/') && place.includes('\\') && !isPattern
     ? mismatch('path', 'mixes / and \\', 'Use one kind of separator.')
     : undefined
 }

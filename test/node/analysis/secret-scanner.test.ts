@@ -12,6 +12,7 @@ await t.test('secrets of known form are found in their paths, and not repeated',
     { path: '/prod/a/note', before: undefined, after: 'nothing here' },
     { path: '/prod/b/hook', before: undefined, after: { url: 'x', with: ['y', github] } },
     { path: '/prod/c/db', before: undefined, after: 'postgres://app:pa55w0rd@db.example/app' },
+    { path: '/prod/c/form', before: undefined, after: 'mysql://app:<PASSWORD>@db.example/app' },
     { path: '/prod/d/gone', before: github, after: undefined },
   ]
   const known = await scanner.scan(edits)

@@ -96,7 +96,7 @@ const values: readonly (readonly [Form, fits: readonly string[], not: readonly s
     ],
     ['http:', 'a', 'http://10.0.0.300/'],
   ],
-  ['path', ['/a/b/', 'a', 'hdfs://h/x', 'C:\\a'], ['/a//b', '/a\\b']],
+  ['path', ['/a/b/', 'a', 'hdfs://h/x', 'C:\\a', '/v1/(\\w+)', '/to/\\1'], ['/a//b', '/a\\b']],
   ['permissions', ['0750', '644', 'rwxr-x---', 'u=rw,g=r', '0o644'], ['0780', 'all']],
   ['class', ['org.example.A', 'file', 'A,B'], ['SOME_CONSTANT', '/a']],
   ['full class', ['org.example.A$B'], ['A']],
