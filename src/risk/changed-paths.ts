@@ -1,5 +1,5 @@
 import { shortId } from '../base/short-id.js'
-import { isSame, type Finding, type PastChange, type Subject } from './subject.js'
+import { isSame, type Edit, type Finding, type PastChange, type Subject } from './subject.js'
 import { utcText } from './utc-text.js'
 
 /** More paths than an approver will compare one by one. */
@@ -50,13 +50,16 @@ export function recallEarlierChanges({
   edits,
   history,
 }: Pick<Subject, 'edits' | 'history'>): readonly Finding[] {
-  const badly = history.filter(({ outcome }) => outcome === 'rolled-back' || outcome === 'blamed')
+  const latest = new Map<string, readonly [PastChange, Edit]>()
+  for (const past of history) {
+    if (past.outcome !== 'rolled-back' && past.outcome !== 'blamed') continue
+    for (const edit of past.edits) latest.set(edit.path, [past, edit])
+  }
   const pathsOf = new Map<PastChange, string[]>()
   for (const { path, after } of edits) {
-    const past = badly.findLast((one) => one.edits.some((edit) => edit.path === path))
-    const then = past?.edits.find((edit) => edit.path === path)?.after
+    const [past, then] = latest.get(path) ?? []
     // Writing the same value again is reported separately, as values.failed-before.
-    if (past === undefined || (after !== undefined && isSame(then, after))) continue
+    if (past === undefined || (after !== undefined && isSame(then?.after, after))) continue
     const paths = pathsOf.get(past)
     if (paths === undefined) pathsOf.set(past, [path])
     else paths.push(path)

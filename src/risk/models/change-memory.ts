@@ -32,7 +32,7 @@ export type PastTouch = Pick<TouchingChange, 'author' | 'at'> & {
 }
 
 interface FilePast {
-  readonly authors: Set<string>
+  readonly authors: string[]
   changedAt: number
   revisions: number
 }
@@ -60,14 +60,13 @@ export class ChangeMemory {
     own.touches.push({ at, files: files.length })
     own.touchedFiles += files.length
     for (const { path, service } of files) {
-      const file: FilePast = this.#files.get(path) ?? {
-        authors: new Set(),
-        changedAt: at,
-        revisions: 0,
+      let file = this.#files.get(path)
+      if (file === undefined) {
+        file = { authors: [], changedAt: at, revisions: 0 }
+        this.#files.set(path, file)
       }
-      this.#files.set(path, file)
-      if (!file.authors.has(author)) {
-        file.authors.add(author)
+      if (!file.authors.includes(author)) {
+        file.authors.push(author)
         own.filesOfService.set(service, (own.filesOfService.get(service) ?? 0) + 1)
       }
       file.changedAt = at
@@ -76,22 +75,29 @@ export class ChangeMemory {
   }
 
   featuresOf({ author, at, restores, files }: TouchingChange): Features<ChangeFeature> {
-    const { services, ...shape } = shapeOf(files)
+    const { services, folders, spread, added, removed, size } = shapeOf(files)
     const own = this.#authors.get(author)
     const authors = new Set([author])
+    const authorsMax = this.#authors.size + (own === undefined ? 1 : 0)
     const daysSince = (then: number): number => Math.max(0, at - then) / dayMs
     let [idleDays, revisions, known] = [0, files.length, 0]
     for (const { path } of files) {
       const past = this.#files.get(path)
       // A new file has an age of zero, as in the training data.
       if (past === undefined) continue
-      for (const one of past.authors) authors.add(one)
-      if (past.authors.has(author)) known += 1
+      if (authors.size < authorsMax) for (const one of past.authors) authors.add(one)
+      if (past.authors.includes(author)) known += 1
       idleDays += daysSince(past.changedAt)
       revisions += past.revisions
     }
+    // This runs for every past change in every analysis, and spreading an object takes several times as long.
     return {
-      ...shape,
+      folders,
+      files: files.length,
+      spread,
+      added,
+      removed,
+      size,
       services: services.size,
       restores: restores ? 1 : 0,
       authors: authors.size,
@@ -115,7 +121,6 @@ export class ChangeMemory {
 interface Shape {
   readonly services: ReadonlySet<string>
   readonly folders: number
-  readonly files: number
   readonly spread: number
   readonly added: number
   readonly removed: number
@@ -133,7 +138,6 @@ function shapeOf(files: readonly TouchedFile[]): Shape {
     shape = {
       services: new Set(files.map(({ service }) => service)),
       folders: new Set(files.map(({ folder }) => folder)).size,
-      files: files.length,
       spread: entropyOf(files.map(({ added, removed }) => added + removed)),
       added: total(({ added }) => added),
       removed: total(({ removed }) => removed),

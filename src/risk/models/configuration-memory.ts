@@ -52,13 +52,12 @@ export class ConfigurationMemory {
     const { files, services, jump } = diffOf(change)
     const restores = edits.some((edit) => this.#restores(edit))
     const ends = services.map((service) => this.#ends.get(endsKey(author, service)))
-    return {
-      ...this.#touches.featuresOf({ author, at, restores, files }),
+    return Object.assign(this.#touches.featuresOf({ author, at, restores, files }), {
       jump,
       hourOfWeek: (Math.floor(at / hourMs) + firstHourOfWeek) % (7 * 24),
       sameDay: services.reduce((sum, service) => sum + this.#sinceYesterday(service, at), 0),
       incidents: Math.max(0, ...ends.map(badShare)),
-    }
+    })
   }
 
   /** Returns true if the edit restores the value from before the path's last change. */
@@ -99,8 +98,11 @@ function diffOf({ edits }: ConfigurationChange): Diff {
 
 function touchedFile({ path, before, after }: Edit): TouchedFile {
   const [old, next] = [leavesOf(before), leavesOf(after)]
+  const { service, folder } = placeOf(path)
   return {
-    ...placeOf(path),
+    path,
+    service,
+    folder,
     added: leavesBeyond(next, old),
     removed: leavesBeyond(old, next),
     size: leavesBeyond(old, new Map()),
@@ -108,7 +110,6 @@ function touchedFile({ path, before, after }: Edit): TouchedFile {
 }
 
 const placeOf = memoized((path) => ({
-  path,
   /** The service is the first two segments: `/prod/payments` for `/prod/payments/limits/timeout_ms`. */
   service: path.split('/').slice(0, 3).join('/'),
   folder: path.slice(0, path.lastIndexOf('/')),

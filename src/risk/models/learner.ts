@@ -45,9 +45,9 @@ export class RiskLearner {
   }
 
   /** Schedules an activated change for learning. Changes must be added in order of `knownAt`. */
-  expect({ opinion }: RiskEstimate, example: Example, knownAt: number): void {
-    this.#model.observe(example.features)
-    this.#pending.add({ ...example, logOdds: opinion.logOdds }, knownAt)
+  expect({ opinion }: RiskEstimate, { features, bad }: Example, knownAt: number): void {
+    this.#model.observe(features)
+    this.#pending.add({ features, bad, logOdds: opinion.logOdds }, knownAt)
   }
 
   /**

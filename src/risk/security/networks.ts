@@ -13,7 +13,9 @@ export interface Network {
 export function parseNetwork(text: string): Network | null {
   // The library also takes `10` and `0x7f.1` for addresses, and is slow to refuse other texts.
   const [, written, length] =
-    /^(\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{0,4}:[\da-f]{0,4}:[\da-f:]{0,35})(?:\/(\d{1,3}))?$/i.exec(text) ?? []
+    /^(\d{1,3}(?:\.\d{1,3}){3}|[\da-f]{0,4}:[\da-f]{0,4}:[\da-f:]{0,35})(?:\/(\d{1,3}))?$/i.exec(
+      text,
+    ) ?? []
   if (written === undefined || !ipaddr.isValid(written)) return null
   const bytes = ipaddr.parse(written).toByteArray()
   const bits = bytes.length * 8

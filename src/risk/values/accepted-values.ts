@@ -1,5 +1,6 @@
 /** The values that a setting had before, from the history of its path. */
 import { groupedBy } from '../../base/grouped-by.js'
+import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
 import type { ChangedLeaf, Scalar } from '../changes/differences.js'
 import type { Edit, PastChange } from '../subject.js'
@@ -56,12 +57,20 @@ export function acceptedValues(
   }
 }
 
+/** Returns true for a value that has no parts, and so needs no comparison. */
+function isPlain(value: Json | undefined): value is Scalar | undefined {
+  return typeof value === 'string' ? /^[\w./][\w./-]*$/.test(value) : typeof value !== 'object'
+}
+
 /** Cached, because consecutive analyses see the same history. */
 const compared = new WeakMap<Edit, readonly Write['leaf'][]>()
 
 function leavesOf(edit: Edit): readonly Write['leaf'][] {
   let leaves = compared.get(edit)
   if (leaves === undefined) {
+    const { path, before, after } = edit
+    if (isPlain(before) && isPlain(after))
+      return before === after ? [] : [{ path, inside: '', before, after }]
     leaves = differencesOf({ edits: [edit] }).leaves.map(({ path, inside, before, after }) => ({
       path,
       inside,

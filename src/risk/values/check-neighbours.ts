@@ -2,7 +2,7 @@ import type { Json } from '../../signing/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { ConfigurationView, Edit, Finding, Subject } from '../subject.js'
 import { dependsOn, describesOff, settingsOf, type Setting } from './setting.js'
-import { checkOrders, learnOrders, ordersByName } from './order.js'
+import { checkOrders, heldMin, learnOrders, ordersByName } from './order.js'
 import { checkNames } from './names.js'
 
 type Values = ReadonlyMap<string, Json>
@@ -52,7 +52,9 @@ function checkBelow(
   )
   const orders = [
     ...ordersByName([...byName.keys()]),
-    ...learnOrders(versionsOf(before, past), (name) => isWritten.has(name)),
+    ...(past.length + 1 < heldMin
+      ? []
+      : learnOrders(versionsOf(before, past), (name) => isWritten.has(name))),
   ]
   const added = [...after.keys()].filter((path) => !before.has(path))
   return [

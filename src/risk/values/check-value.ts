@@ -153,9 +153,10 @@ function magnitudeMismatch(ratios: readonly number[]): Mismatch | undefined {
 function ratiosTo({ name, text }: Setting, accepted: readonly string[]): readonly number[] {
   const words = wordsOf(name)
   const now = readQuantity(text, words)
+  if (now === undefined) return []
   return accepted.flatMap((value) => {
     const old = readQuantity(value, words)
-    const [known = 0, amount = 0] = (old && now && inSameUnit(old, now)) ?? []
+    const [known = 0, amount = 0] = (old && inSameUnit(old, now)) ?? []
     return known > 0 && amount > 0 ? known / amount : []
   })
 }

@@ -15,12 +15,16 @@ const opposites: readonly (readonly [less: string, more: string])[] = [
   ['initial', 'max'],
 ]
 
+const mayBeLess = new RegExp([...opposites.map(([less]) => less), 'per'].join('|'), 'i')
+
 /** A pair of keys in which the first value must not exceed the second. */
 type Order = readonly [less: string, more: string]
 
 export function ordersByName(names: readonly string[]): readonly Order[] {
+  const lower = names.filter((name) => mayBeLess.test(name))
+  if (lower.length === 0) return []
   const byWords = new Map(names.map((name) => [wordsOf(name).join(' '), name]))
-  return names.flatMap((less) => {
+  return lower.flatMap((less) => {
     const words = wordsOf(less)
     return words.flatMap((word, at) => {
       const others = counterpartsOf(word).map((other) => words.with(at, other))
@@ -128,7 +132,7 @@ export function learnOrders(
 }
 
 /** Versions in which an order must hold, with at most one exception. Hardly any pair achieves that by chance. */
-const heldMin = 20
+export const heldMin = 20
 
 function neighbours(version: readonly Setting[]): Iterable<readonly (readonly [string, number])[]> {
   const groups = new Map<string, (readonly [string, number])[]>()

@@ -2,6 +2,7 @@
  * The classification of a value by its text alone. The narrowest kind wins: `true` is a bool and not a word, and `1` is
  * an int and not a fraction.
  */
+import { memoized } from '../memoized.js'
 import { readQuantity, type Quantity } from '../quantities/read-quantity.js'
 
 export type Reading =
@@ -40,7 +41,7 @@ export function readSwitch(text: string): string | undefined {
 const elsewhere =
   /\$[{(]|\{\{|\{\w+\}|##\w|^@\w+@$|^<\w[^>]*>$|^\$\w|%\(|<%|^[\w.]+\(.*\)$|^\d+(\s*\*\s*\d+)+$/
 
-export function readValue(text: string): Reading {
+export const readValue = memoized((text): Reading => {
   if (/^(|none|null|nil|~)$/i.test(text)) return { kind: 'empty' }
   if (elsewhere.test(text)) return { kind: 'reference' }
   const pair = readSwitch(text)
@@ -61,7 +62,7 @@ export function readValue(text: string): Reading {
   if (/^([a-z_]\w*\.)+[A-Z][\w$]*$/.test(text)) return { kind: 'class' }
   if (/^[\w$-]+(\.[\w$-]+)+$/.test(text)) return { kind: 'dotted' }
   return /^[A-Za-z_][\w-]*$/.test(text) ? { kind: 'word' } : { kind: 'text' }
-}
+})
 
 /** Returns a value as a number in milliseconds, in bytes or without a unit. Undefined if it is not numeric. */
 export function amountOf(reading: Reading): number | undefined {

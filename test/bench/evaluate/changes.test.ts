@@ -17,7 +17,11 @@ const port = (id: string, harmful: boolean, before: number, after: number): unkn
 })
 
 await t.test('bad and good changes are counted apart, and each miss is named', async (t) => {
-  const changes = [port('a', true, 80, 99999), port('b', false, 81, 88888), port('c', false, 82, 82)]
+  const changes = [
+    port('a', true, 80, 99999),
+    port('b', false, 81, 88888),
+    port('c', false, 82, 82),
+  ]
   const { json, details } = await evaluateChanges(fileOf(t, changes), true)
   t.match(json['all'], { bad: 1, caught: 1, good: 2, falseAlarms: 1 })
   t.same(new Set(details?.map((line) => line.split(':')[0])), new Set(['false alarm b (port)']))
