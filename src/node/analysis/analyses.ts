@@ -18,21 +18,24 @@ import {
   findQuantityFaults,
   findSecurityFaults,
   findStructuralFaults,
+  withoutRepeats,
 } from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
     checkExtent,
-    checkValues,
     findApprovalGaps,
     findDeprecatedNames,
-    findQuantityFaults,
     findSealed,
     findStructuralFaults,
     findWeakenings,
     recallEarlierChanges,
-    (subject) => findSecurityFaults(subject, secrets),
+    (subject) =>
+      withoutRepeats(
+        [...checkValues(subject), ...findSecurityFaults(subject, secrets)],
+        findQuantityFaults(subject),
+      ),
     (subject) => findConflicts(subject),
     (subject) => findImpact(subject),
     (subject) => previewRollback(subject).findings,

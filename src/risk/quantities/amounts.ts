@@ -7,7 +7,7 @@ import { inSameUnit, type Dimension, type Quantity } from './read-quantity.js'
 
 export function checkAmount(setting: ChangedSetting): Wording | undefined {
   const { from, to } = setting
-  if (from === undefined) return undefined
+  if (from === undefined || /^(enable|disable|use|is) /.test(setting.name)) return undefined
   const purpose = purposeOf(setting)
   if (!hasMagnitude(purpose)) return undefined
   const found =
@@ -52,7 +52,7 @@ function checkUnit({ name }: ChangedSetting, from: Quantity, to: Quantity): Word
     if (from.unit !== to.unit || !fractional.test(name)) return undefined
     const isPercent = a < 1 && b > 1 && b / a >= 20 && to.amounts.share === undefined
     if (isPercent) return wrong('looks like a percentage where a fraction was')
-    return a > 1 && b < 1 && a / b >= 50
+    return a > 1 && b < 1 && a / b >= 50 && /percent|pct|utili|threshold/.test(name)
       ? wrong('looks like a fraction where a percentage was')
       : undefined
   }

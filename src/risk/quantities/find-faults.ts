@@ -70,19 +70,36 @@ export function findQuantityFaults(
     if (found?.severity === 'medium') reported.add(group.after)
     report(group, found)
   }
-  for (const leaf of ours) {
+  const replaced = ours.filter(({ before, after }) => before !== undefined && after !== undefined)
+  const added = ours.filter(({ before }) => before === undefined)
+  for (const leaf of [...replaced, ...added].slice(0, valuesMax)) {
     if (reported.has(leaf.record.after)) continue
     const found = worstOf(leaf, checks)
     report(leaf, found)
     if (found === undefined)
       for (const inner of leavesInText(leaf)) report(inner, worstOf(inner, checks))
   }
+  if (replaced.length + added.length > valuesMax)
+    findings.push(tooMany(replaced.length > valuesMax))
   for (const list of lists.filter(isOurs)) report(list, worstOf(lengthOf(list), [related]))
   for (const record of records.filter(isOurs)) {
     report(record, checkRenamedUnit(record) ?? checkUnpinned(record) ?? checkManySwitches(record))
     for (const key of patternKeys(record)) report(record, worstOf(key, [pattern]))
   }
   return findings
+}
+
+/** Bounds the time of one report. */
+const valuesMax = 5000
+
+/** Many new values are an import. Among many replaced ones, a harmful one could hide. */
+function tooMany(areReplaced: boolean): Finding {
+  return {
+    ruleId: 'quantity.unchecked',
+    severity: areReplaced ? 'medium' : 'low',
+    message: `only the first ${valuesMax} changed values were checked for their effect`,
+    advice: 'Split the change.',
+  }
 }
 
 function worstOf(leaf: ChangedLeaf, checks: readonly Check[]): Wording | undefined {
@@ -99,7 +116,14 @@ function worstOf(leaf: ChangedLeaf, checks: readonly Check[]): Wording | undefin
 }
 
 /** Debugging, shrinking and prereleases are what a development environment is for. Mistakes still count there. */
-function isExperiment({ names }: ChangedSetting, { ruleId }: Wording): boolean {
+function isExperiment({ names, context, name }: ChangedSetting, { ruleId }: Wording): boolean {
+  // A few instances that try the next release come and go.
+  if (
+    /^quantity\.(cut|zero)$/.test(ruleId) &&
+    /replica/.test(name) &&
+    / (canary|next|preview) /.test(context)
+  )
+    return true
   const isDeliberate = /^(switch|version)\.|^quantity\.(cut|zero|rollout)$/.test(ruleId)
   return (
     isDeliberate &&

@@ -50,7 +50,8 @@ export function checkRange(setting: ChangedSetting): Wording | undefined {
   const isOutside = ({ number }: Quantity): boolean => number < least || number > most
   // An old value outside the range shows that the name means something else, and 0 and -1 often mean "automatic".
   if (!isOutside(to) || (from !== undefined && from.number > 0 && isOutside(from))) return undefined
-  if (to.number === 0 || (to.number === -1 && from === undefined)) return undefined
+  if (to.number === 0 || (from === undefined && (to.number === -1 || name === 'hour')))
+    return undefined
   return change(setting, {
     ruleId: 'quantity.impossible',
     severity: 'medium',

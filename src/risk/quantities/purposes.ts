@@ -201,7 +201,7 @@ const purposes: readonly Purpose[] = [
     name: anyOf(
       '\\w*memory | mem | ram | heap | xmx | v?cpus? | cores? | disk | storage | volume | iops | throughput | bandwidth | buffers? | cache | nofile | open files | descriptors',
     ),
-    cut: [4, 'the program may run out of it'],
+    cut: [5, 'the program may run out of it'],
     grown: [30, 'no machine may have that much'],
     zero: noneOrAll,
     unbounded: 'one program can use up the machine',
@@ -210,8 +210,8 @@ const purposes: readonly Purpose[] = [
     name: anyOf(
       'replicas? | instances? | nodes? | servers? | hosts? | pods? | workers? | tasks? | machines? | consumers? | brokers? | capacity | desired | fleet | cluster size | (min|max) size | dynos? | scale',
     ),
-    cut: [4, 'what is left may not carry the load'],
-    grown: [15, 'the cost and the load on shared services grow with it'],
+    cut: [5, 'what is left may not carry the load'],
+    grown: [25, 'the cost and the load on shared services grow with it'],
     one: 'no second instance takes over',
     zero: 'nothing is left to do the work',
   },

@@ -104,7 +104,7 @@ function checkDistance(name: string, before: string, after: string): Wording | u
     const [majors, minors] = [old.major - now.major, old.minor - now.minor]
     // Going back to the previous release is the usual answer to a bad one.
     const isFar = isDated
-      ? majors * 12 + minors >= 6
+      ? majors * 12 + minors > 6
       : isCounter
         ? majors > old.major / 5
         : majors > 1 || (majors === 1 ? old.minor > 0 : minors >= 4)

@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
+import { withoutRepeats } from '../../../src/risk/rules.js'
 import { checkRows, findingsOf } from './findings.js'
 
 await t.test('a number is reported when it moves far in the direction that hurts', async (t) => {
@@ -200,4 +201,26 @@ await t.test('the pools of all instances must fit the server', async (t) => {
     ['quantity.relation', 'api', service(10), service(30)],
     ['', 'api', service(10), service(20)],
   ])
+})
+
+await t.test('a change with too many values says that not all were checked', async (t) => {
+  const all = (value: number) =>
+    Object.fromEntries(Array.from({ length: 5001 }, (_, at) => [`k${at}`, value]))
+  t.match(findingsOf({ x: all(10) }, { x: all(11) }), [
+    { ruleId: 'quantity.unchecked', severity: 'medium' },
+  ])
+})
+
+await t.test('a field that another rule has reported gets no second finding', async (t) => {
+  const own = findingsOf({ api: { port: 80, pool: 90 } }, { api: { port: 99_999, pool: 9 } })
+  const range = {
+    ...own[0]!,
+    ruleId: 'values.range',
+    message: 'port: 99999 is outside the port range',
+  }
+  t.same(
+    own.map(({ ruleId }) => ruleId),
+    ['quantity.impossible', 'quantity.cut'],
+  )
+  t.same(withoutRepeats([range], own), [range, own[1]])
 })
