@@ -144,7 +144,7 @@ function checkLevel(genesis: Genesis): Refusal | null {
   }
   for (const [i, { document }] of genesis.schemas.entries()) {
     const at = `genesis: schemas[${i}].document.schema`
-    const [fault] = schemaFaultsOf(document.schema as Json, at, genesis.featureLevel)
+    const [fault] = schemaFaultsOf(document.schema, at, genesis.featureLevel)
     if (fault !== undefined) return refusal('GENESIS_INVALID', fault.message, { field: 'schemas' })
   }
   if (genesis.schemas.length === 0 || hasFeature(genesis, 'schemas')) return null

@@ -501,7 +501,7 @@ function checkCombined(
   evaluated: Evaluated,
 ): void {
   if ((schema.$ref ?? schema.$dynamicRef ?? schema.$recursiveRef) !== undefined) {
-    for (const link of outlineOf(checking.root as Json).parts.get(schema)?.links ?? []) {
+    for (const link of outlineOf(checking.root).parts.get(schema)?.links ?? []) {
       checkOne(targetOf(link, checking), value, at, checking, evaluated)
     }
   }
@@ -523,7 +523,7 @@ function targetOf(
   { root, applying, work }: Checking,
 ): ValueSchema {
   if (dynamicAnchor === undefined) return target
-  const { parts } = outlineOf(root as Json)
+  const { parts } = outlineOf(root)
   for (const schema of applying) {
     work.left -= 1
     const outermost = parts.get(schema)?.resource.dynamicAnchors.get(dynamicAnchor)

@@ -84,7 +84,12 @@ export function missingNeighboursOf(
 const referenceKeywords = ['$ref', '$dynamicRef', '$recursiveRef'] as const
 
 class Reader {
-  readonly #faults: Fault[] = []
+  /** `misspelled` is the value of a keyword that looks like a typing error. */
+  readonly #faults: (Fault & { readonly misspelled?: Json })[] = []
+  /** There is no fault but such keywords. */
+  #isSound = true
+  /** The objects that pointers have led to or through. */
+  readonly #followed = new Set<Json | undefined>()
   readonly #parts = new Map<JsonObject, Part>()
   readonly #missing = new Set<string>()
   readonly #resources: Named<Resource> = new Map()
@@ -92,10 +97,11 @@ class Reader {
   read(root: Json): Outline {
     this.#visit(root, '', undefined, true)
     // A reference into an unknown keyword adds parts, which this loop then reaches too.
-    if (this.#faults.length === 0)
-      for (const [schema, part] of this.#parts) this.#link(schema, part)
-    if (this.#faults.length === 0) this.#checkLoops()
-    return { faults: this.#faults, parts: this.#parts, missing: this.#missing }
+    if (this.#isSound) for (const [schema, part] of this.#parts) this.#link(schema, part)
+    if (this.#isSound) this.#checkLoops()
+    // An unknown keyword that a reference leads into holds definitions, and is no typing error.
+    const faults = this.#faults.filter(({ misspelled }) => !this.#followed.has(misspelled))
+    return { faults, parts: this.#parts, missing: this.#missing }
   }
 
   /** `hasNames` is false inside an unknown keyword, where `$id` and anchors mean nothing. */
@@ -129,7 +135,7 @@ class Reader {
       const meant = meantKeyword(keyword, value)
       if (meant === undefined) return false
       const why = `is not a known keyword: write ${meant}, or x-${keyword} if it is only a note`
-      this.#fail(`${place}.${keyword}`, why)
+      this.#faults.push({ place: `${place}.${keyword}`, why, misspelled: value })
       return false
     }
     const fault = form(value, keyword)
@@ -186,7 +192,7 @@ class Reader {
       const isDynamic = keyword !== '$ref' && resource.dynamicAnchors.get(anchor) === target
       part.links.push({ target, dynamicAnchor: isDynamic ? anchor : undefined })
       // A loop through a dynamic reference depends on the value, so only validation can end it.
-      if (!isDynamic) part.inPlace.push(target as Json)
+      if (!isDynamic) part.inPlace.push(target)
     }
   }
 
@@ -219,6 +225,7 @@ class Reader {
       if (typeof found !== 'object' || found === null || !Object.hasOwn(found, step))
         return undefined
       found = (found as JsonObject)[step] as Json
+      if (isObject(found)) this.#followed.add(found)
       const part = isObject(found) ? this.#parts.get(found) : undefined
       above = part ?? above
       place = part?.place ?? `${place}.${cut(step)}`
@@ -251,6 +258,7 @@ class Reader {
   }
 
   #fail(place: string, why: string): void {
+    this.#isSound = false
     this.#faults.push({ place, why })
   }
 }

@@ -10,7 +10,7 @@ import { outlineOf } from './outline.js'
 
 /** Returns ever shorter forms of a valid schema. One with dynamic references has none. */
 export function* shorterForms(schema: ValueSchema): Iterable<Json> {
-  const bare = withoutNotes(schema as Json)
+  const bare = withoutNotes(schema)
   if (bare === undefined) return
   yield bare
   yield withSharedParts(bare)

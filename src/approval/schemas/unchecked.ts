@@ -17,7 +17,7 @@ export interface Unchecked {
 
 /** The schema must be valid. Keywords that only document, such as `description`, are left out. */
 export function uncheckedIn(root: ValueSchema): readonly Unchecked[] {
-  const { parts } = outlineOf(root as Json)
+  const { parts } = outlineOf(root)
   const holdsSchema = (value: Json): boolean =>
     isObject(value) && (parts.has(value) || Object.values<Json>(value).some(holdsSchema))
   const found = new Map<string, Unchecked>()

@@ -7,6 +7,7 @@ import {
   limits,
   validateAgainst,
   schemaFaultsOf,
+  workOfEntry,
   type Glob,
   type SchemaDocument,
 } from '../../approval/index.js'
@@ -128,7 +129,7 @@ async function requireLevel(
   file: string,
 ): Promise<void> {
   const needed = features.schemaPatterns
-  if (schemaFaultsOf(schema as Json, 'schema', needed - 1).length === 0) return
+  if (schemaFaultsOf(schema, 'schema', needed - 1).length === 0) return
   const client = await session.client()
   const { content } = (await client.get(featureLevelPath)).value
   const level = content.kind === 'value' ? Number(content.value) : needed
@@ -168,7 +169,7 @@ function folderOf(glob: Glob): string {
 
 function checkValue({ schema }: SchemaDocument, { from, value }: CheckedValue) {
   const most = limits.schemaStepsMax
-  const work = { left: most }
+  const work = workOfEntry()
   const { faults, deprecated } = validateAgainst(schema, value, work, { faultsMax })
   if (work.left < 0) {
     const why = `takes more than ${most} steps to check: split it, or simplify the schema`

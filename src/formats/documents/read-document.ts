@@ -9,8 +9,11 @@ import { inPlainWords } from '../settings/read-yaml.js'
 import { inFormat, ParseError } from '../settings/raw-value.js'
 import { findLookAlike } from '../settings/look-alikes.js'
 
-export async function readDocument(file: string): Promise<Json> {
-  const parsed = parseYaml(await readTextFile(file))
+/** Edits a parsed document in place, before it is checked to be I-JSON. */
+type Adjust = (value: unknown) => void
+
+export async function readDocument(file: string, adjust?: Adjust): Promise<Json> {
+  const parsed = parseYaml(await readTextFile(file), adjust)
   if (parsed.kind === 'ok') return parsed.value
   const where = parsed.line === undefined ? file : `${file}, line ${parsed.line}`
   throw badInput(
@@ -27,28 +30,29 @@ type YamlResult =
  * Parses a hand-written document under a strict YAML profile: YAML 1.2 core schema, one document, unique keys, no
  * aliases, no merge keys, no unknown tags. Parser warnings count as errors. JSON is a subset, so it passes too.
  */
-export function parseYaml(text: string): YamlResult {
-  return looksLikeJson(text) ? parseJson(text) : parseStrict(text)
+export function parseYaml(text: string, adjust?: Adjust): YamlResult {
+  return looksLikeJson(text) ? parseJson(text, adjust) : parseStrict(text, adjust)
 }
 
 export const looksLikeJson = (text: string): boolean => /^\s*([{[]|\/[/*])/.test(text)
 
 /** Text in braces may be YAML too. If neither parser accepts it, the JSON error is reported. */
-function parseJson(text: string): YamlResult {
+function parseJson(text: string, adjust?: Adjust): YamlResult {
   try {
     const value = inFormat(readJson(text))
+    adjust?.(value)
     const fault = findFault(value, '')
     return fault === undefined ? { kind: 'ok', value } : { kind: 'error', message: fault }
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
-    const parsed = parseStrict(text)
+    const parsed = parseStrict(text, adjust)
     if (parsed.kind === 'ok') return parsed
     const { message, line } = error
     return { kind: 'error', message, ...(line !== undefined && { line }) }
   }
 }
 
-function parseStrict(text: string): YamlResult {
+function parseStrict(text: string, adjust?: Adjust): YamlResult {
   const document = parseDocument(text, {
     version: '1.2',
     schema: 'core',
@@ -71,6 +75,7 @@ function parseStrict(text: string): YamlResult {
   } catch (error) {
     return { kind: 'error', message: messageOf(error) }
   }
+  adjust?.(value)
   const fault = findFault(value, '')
   if (fault !== undefined) return { kind: 'error', message: fault }
   return { kind: 'ok', value: value as Json }

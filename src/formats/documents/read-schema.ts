@@ -16,6 +16,7 @@ import { CountersignError } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { encodeCanonical, type Json, type JsonObject } from '../../signing/index.js'
 import { readDocument } from './read-document.js'
+import { depthMax } from './read-text.js'
 
 export interface SchemaFile {
   /** `paths` is empty if the file is a plain JSON Schema. */
@@ -32,8 +33,8 @@ const documentBytesMax = limits.bodyBytesMax - 1024
 export async function readSchemaFile(file: string, name: string): Promise<SchemaFile> {
   const document = await documentIn(file, name)
   const unchecked = uncheckedIn(document.schema)
-  const bytesWith = (schema: unknown): number =>
-    encodeCanonical({ paths: document.paths, schema: schema as Json }).length
+  const bytesWith = (schema: Json): number =>
+    encodeCanonical({ paths: document.paths, schema }).length
   const fromBytes = bytesWith(document.schema)
   if (fromBytes <= documentBytesMax) return { document, unchecked }
   let toBytes = fromBytes
@@ -55,17 +56,39 @@ export async function readSchemaFile(file: string, name: string): Promise<Schema
 }
 
 async function documentIn(file: string, name: string): Promise<SchemaDocument> {
-  const written = await readDocument(file)
+  const written = await readClamped(file)
   const isPlain = !isObject(written) || !('paths' in written || 'schema' in written)
-  const given = isPlain ? written : 'schema' in written ? (written['schema'] as Json) : true
+  const given = isPlain ? written : 'schema' in written ? written['schema'] : true
   const isNamed = !isPlain && typeof given === 'string' && isData(given)
   const source = isNamed ? path.resolve(path.dirname(file), given) : file
-  const schema = await withNeighbours(isNamed ? await readDocument(source) : given, source)
+  const schema = await withNeighbours(isNamed ? await readClamped(source) : given, source)
   refuseFaults(name, schemaFaultsOf(schema, 'schema'))
   if (isPlain) return { paths: [], schema: schema as ValueSchema }
   const fault = schemaDocument('schema' in written ? { ...written, schema } : written, '')
   refuseFaults(name, fault === null ? [] : [fault])
   return { ...written, schema } as unknown as SchemaDocument
+}
+
+const readClamped = (file: string): Promise<Json> => readDocument(file, clampBounds)
+
+const upperBounds = new Set([
+  'maximum',
+  'exclusiveMaximum',
+  'maxLength',
+  'maxItems',
+  'maxProperties',
+])
+const lowerBounds = new Set(['minimum', 'exclusiveMinimum'])
+
+/** Generated schemas bound integers by 2^63. That cannot be signed, and no value comes near it. */
+function clampBounds(value: unknown, depth = 0): void {
+  if (typeof value !== 'object' || value === null || depth > depthMax) return
+  const members = value as Record<string, unknown>
+  for (const [name, inner] of Object.entries(members)) {
+    if (typeof inner !== 'number') clampBounds(inner, depth + 1)
+    else if (upperBounds.has(name)) members[name] = Math.min(inner, Number.MAX_SAFE_INTEGER)
+    else if (lowerBounds.has(name)) members[name] = Math.max(inner, -Number.MAX_SAFE_INTEGER)
+  }
 }
 
 const isData = (file: string): boolean => /\.(json|ya?ml)$/i.test(file)
@@ -81,7 +104,7 @@ async function withNeighbours(root: Json, source: string): Promise<Json> {
       const isInside = !path.relative(path.dirname(source), at).startsWith('..')
       if (tried.has(address) || !isData(file) || !isInside || !existsSync(at)) continue
       tried.add(address)
-      const other = await readDocument(at)
+      const other = await readClamped(at)
       added.push([file, resourceOf(other, address)])
     }
     if (added.length === 0) break

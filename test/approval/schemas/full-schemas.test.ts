@@ -118,6 +118,7 @@ await t.test('a reference finds its schema by pointer, id or anchor', async (t) 
   const schemas: readonly Json[] = [
     { $ref: '#/properties/a', properties: { a: text } },
     { $ref: '#/$defs/a~1b%20~0', $defs: { 'a/b ~': text } },
+    { $ref: '#/item', item: text },
     { $ref: '#/components/0/a', components: [{ a: text }] },
     { $ref: '#a', definitions: { x: { $id: '#a', ...text } } },
     { $ref: '#a', definitions: { x: { id: '#a', ...text } } },
@@ -200,7 +201,7 @@ await t.test('all that is not checked is listed', async (t) => {
     replicas: { type: 'integer' },
   }
   t.equal(formOf(schema), '')
-  const found = uncheckedIn(schema as ValueSchema)
+  const found = uncheckedIn(schema)
   t.match(
     found.map(({ keyword, place, count, why }) => `${keyword} ${count} ${place}: ${why}`),
     [

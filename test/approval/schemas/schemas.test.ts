@@ -288,7 +288,7 @@ await t.test('values pass exactly when a library for JSON Schema says so', (t) =
       fc.array(value, { minLength: 5, maxLength: 15 }),
       (one, values) => {
         const root = typeof one === 'boolean' ? one : { ...one, ...definitions }
-        const faults = [...formOf(root as Json), ...schemaFaultsOf(root as Json, '')]
+        const faults = [...formOf(root), ...schemaFaultsOf(root, '')]
         if (faults.length > 0) throw new Error(JSON.stringify(faults))
         const passes = ajv.compile(root)
         for (const each of values) {
@@ -353,7 +353,7 @@ for (const [draft, ajv, more] of drafts) {
         const root = JSON.parse(text) as ValueSchema
         const passes = ajv.compile(root)
         const forms = [root, ...shorterForms(root)] as ValueSchema[]
-        if (forms.some((form) => schemaFaultsOf(form as Json, '').length > 0)) return false
+        if (forms.some((form) => schemaFaultsOf(form, '').length > 0)) return false
         return values.every((each) => {
           const expected = passes(each)
           seen[expected ? 'passed' : 'failed']++

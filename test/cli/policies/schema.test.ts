@@ -25,7 +25,7 @@ const workingDirectory = t.testdir({
     }),
     parts: {
       'image.json': '{"properties": {"tag": {"$ref": "tag.json"}}}',
-      'tag.json': '{"pattern": "^v[0-9]+$"}',
+      'tag.json': '{"pattern": "^v[0-9]+$", "maxLength": 9223372036854775807}',
     },
     'values.yaml': 'base: &base {tag: v1}\nimage: *base\n',
     'latest.yaml': 'image: {tag: latest}\n',
