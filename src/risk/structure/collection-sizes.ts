@@ -48,10 +48,10 @@ function emptied(collection: Collection): Finding | undefined {
   // A removed block of settings is judged by its name, in removed-settings.ts.
   const isGone = isRemoved || kind === 'paths'
   if (isGone && (before.length < 4 || place.isItem || !isTable(collection))) return undefined
-  const isNeeded =
-    before.length > (isTable(collection) ? 1 : 2) ||
-    isEssential(lastWord(place)) ||
-    isGuard(place.name)
+  // A member that is removed with its name falls back to a default. An empty one does not.
+  const hasDefault = isRemoved && place.parent !== undefined
+  const isNamedAsNeeded = isEssential(lastWord(place)) || isGuard(place.name)
+  const isNeeded = isNamedAsNeeded || (!hasDefault && before.length > (isTable(collection) ? 1 : 2))
   return findingAt(place, {
     ruleId: 'collection.emptied',
     severity: isSpare(collection) || !isNeeded ? 'low' : before.length >= 10 ? 'high' : 'medium',
@@ -63,7 +63,7 @@ function emptied(collection: Collection): Finding | undefined {
 
 const isRedundant = vocabulary(`
   server nameserver resolver dns ntp upstream backend broker peer seed member node replica zone az region subnet
-  endpoint origin provider datacenter site link uplink gateway mirror sentinel voter instance target address pool`)
+  endpoint origin provider datacenter site link uplink mirror sentinel voter instance target address pool`)
 
 function lastOneLeft(collection: Collection): Finding | undefined {
   const { place, before, after } = collection
@@ -82,8 +82,10 @@ function shrunk(collection: Collection): Finding | undefined {
   const lost = before.length - after.length
   const isMost = lost >= 3 && lost * 2 >= before.length
   if (after.length === 0 || !(isMost || (lost >= 10 && lost * 3 >= before.length))) return undefined
-  const isGrave =
-    (isTable(collection) && before.length > 4) || (lost >= 5 && lost * 3 >= before.length * 2)
+  // A small pool is halved whenever its machines have been replaced.
+  const isGrave = isTable(collection)
+    ? lost >= 8 || (lost >= 4 && lost * 5 >= before.length * 3)
+    : lost >= 5 && lost * 3 >= before.length * 2
   return findingAt(place, {
     ruleId: 'collection.shrunk',
     severity: isGrave && !isSpare(collection) ? 'medium' : 'low',
@@ -95,7 +97,7 @@ function shrunk(collection: Collection): Finding | undefined {
 function multiplied({ place, kind, before, after }: Collection): Finding | undefined {
   const gained = after.length - before.length
   const isMultiple =
-    gained >= 40 ? gained >= before.length : gained >= 15 && gained >= before.length * 3
+    gained >= before.length * (gained >= 40 ? 1 : 2) && gained >= (before.length < 10 ? 50 : 20)
   if (before.length < 2 || !isMultiple || isProse(place)) return undefined
   const isOfOneKind = kind === 'list' || after.every(isScalar) || peersOf(after).length > 0
   return findingAt(place, {

@@ -12,7 +12,8 @@ export function vocabulary(listed: string): Vocabulary {
       .split(/\s+/)
       .flatMap((word) => [word, `${word}s`, `${word}es`, word.replace(/y$/, 'ies')]),
   )
-  return (words) => words.some((word, at) => known.has(word) || known.has(word + words[at + 1]))
+  return (words) =>
+    words.some((word, at) => known.has(word) || known.has(word + (words[at + 1] ?? '')))
 }
 
 /** Splits a value into words. Only the start of a long text is read. */

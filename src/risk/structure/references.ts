@@ -80,6 +80,8 @@ function unknownName({ before, after, byKey }: Context, leaf: ChangedLeaf): Find
   )
     return undefined
   const earlier = byKey.get(leaf.key)?.slice(0, othersMax) ?? []
+  // The values of another path may have their names defined in another place.
+  if (leaf.before === undefined && !earlier.some(({ path }) => path === leaf.path)) return undefined
   const homes = new Set(
     earlier.map(({ text, owner }) =>
       text === owner ? undefined : before.defined.get(nameIn(text)),

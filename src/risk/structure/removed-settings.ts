@@ -42,10 +42,12 @@ export function isMisspelling(one: string, other: string): boolean {
 function misspelt(record: ChangedRecord, key: string): Finding | undefined {
   const written = record.added.slice(0, comparedMax).find((name) => isMisspelling(key, name))
   if (written === undefined) return undefined
-  const isRestyled = wordsIn(key).join() === wordsIn(written).join()
+  // A block under a name of the user's choice is an entry that is renamed.
+  const isEntry =
+    isRecord(memberOf(record.after, written)) && !isGuard(wordsIn(key)) && /[-\d]/.test(key)
   return findingAt(memberPlace(record, written), {
     ruleId: 'record.misspelt',
-    severity: isRecord(memberOf(record.after, written)) && isRestyled ? 'low' : 'medium',
+    severity: isEntry ? 'low' : 'medium',
     what: `replaces ${shownNames([key])}, which is spelt almost the same`,
     advice: 'Check the spelling. Most programs ignore a name that they do not know.',
   })
@@ -97,7 +99,10 @@ function removed(
     return undefined
   const isSafeguard =
     isGuard(name) ||
-    (isGuard(record.name.slice(-1)) && record.ofPaths === undefined && !record.isItem) ||
+    (isGuard(record.name.slice(-1)) &&
+      record.ofPaths === undefined &&
+      !record.isItem &&
+      isScalar(value)) ||
     (isRecord(value) && name.at(-1) === 'resources' && Object.hasOwn(value, 'limits'))
   const isNeeded =
     isEssential(name.slice(-1)) &&
@@ -119,10 +124,19 @@ function removed(
   return findingAt(memberPlace(record, key), {
     ruleId: isSafeguard ? 'removed.safeguard' : 'removed.setting',
     // Many teams remove limits on processor time on purpose, because they cause throttling.
-    severity: (isSafeguard ? name.includes('cpu') : !isStillInUse(record, name)) ? 'low' : 'medium',
+    severity:
+      isCleanUp(record) || (isSafeguard ? name.includes('cpu') : !isStillInUse(record, name))
+        ? 'low'
+        : 'medium',
     what: `is removed${was}, and is named like ${isSafeguard ? 'a safeguard' : 'something that is needed to connect or to start'}`,
     advice: 'Check which default applies without it.',
   })
+}
+
+/** Settings that go together with several ordinary ones are most often returned to their defaults on purpose. */
+function isCleanUp({ removed }: ChangedRecord): boolean {
+  const ordinary = removed.slice(0, comparedMax).filter((key) => !isGuard(wordsIn(key)))
+  return ordinary.length > 2
 }
 
 /** The host goes while the port stays, so the connection is still meant to be made. A database is always needed. */

@@ -124,7 +124,7 @@ function placeholder(leaf: ChangedLeaf, isInUse: (syntax: RegExp) => boolean): F
     return undefined
   return report(
     'has a template expression that is not filled in',
-    before !== undefined || (leaf.isItem && leaf.within === 'kept'),
+    before !== undefined || (leaf.isItem && leaf.within === 'kept' && !after.includes('%{')),
   )
 }
 
