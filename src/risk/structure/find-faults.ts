@@ -16,8 +16,10 @@ import { findWrongTargets } from './targets.js'
 import { findUnfilledValues } from './unfilled-values.js'
 
 export function findStructuralFaults(subject: Compared): readonly Finding[] {
-  const differences = withoutDocuments(differencesOf(subject))
+  const all = withoutDocuments(differencesOf(subject))
+  const differences = { ...all, leaves: all.leaves.slice(0, leavesMax) }
   return [
+    ...unread(all),
     ...findDamagedTexts(differences),
     ...findShadowedRules(differences),
     ...findBrokenSequences(differences),
@@ -31,6 +33,17 @@ export function findStructuralFaults(subject: Compared): readonly Finding[] {
     ...findBrokenReferences(differences),
     ...findIrreversibleSteps(differences),
   ]
+}
+
+/** The rules read this many single values of a change, and every collection. */
+const leavesMax = 5000
+
+/** The limit is a finding, so that nobody can hide a value behind thousands of others. */
+function unread({ leaves }: Differences): readonly Finding[] {
+  if (leaves.length <= leavesMax) return []
+  const message = `It changes ${leaves.length} single values. Some rules read only the first ${leavesMax}.`
+  const advice = 'Split it, or let a required check validate it.'
+  return [{ ruleId: 'extent.many-values', severity: 'medium', message, advice }]
 }
 
 /** Documents under /sys/ have rules of their own. */

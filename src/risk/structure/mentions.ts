@@ -27,7 +27,7 @@ export interface Mentions {
 }
 
 /** One side of a change is read up to this many values, so that large neighbours cost a bounded time. */
-const valuesMax = 5000
+const valuesMax = 2000
 const textLengthMax = 200
 const documentLengthMax = 16_000
 
@@ -51,6 +51,7 @@ export function mentionsOf({ records }: Differences, side: 'before' | 'after'): 
       if (typeof own === 'string' && !/ref$/i.test(at.key)) defined.set(own, at.key)
       const owner = typeof own === 'string' ? own : at.key
       for (const [whole, inner] of Object.entries(value)) {
+        if (left <= 0) return
         const key = whole.slice(0, textLengthMax)
         // A block such as `upstream api { ... }` defines its last word.
         defined.set(key.slice(key.lastIndexOf(' ') + 1), defined.get(key) ?? at.key)

@@ -19,9 +19,17 @@ interface Context {
 const othersMax = 16
 
 export function findBrokenReferences(differences: Differences): readonly Finding[] {
-  const [before, after] = [mentionsOf(differences, 'before'), mentionsOf(differences, 'after')]
   const swaps = swapped(differences.leaves)
-  if (!before.isComplete || !after.isComplete) return swaps
+  // Most changes replace only amounts and switches, which refer to nothing.
+  const mayRefer = ({ before, after, name }: ChangedLeaf): boolean =>
+    before === undefined ||
+    after === undefined ||
+    typeof after === 'string' ||
+    name.includes('port')
+  if (!differences.leaves.some(mayRefer)) return swaps
+  const before = mentionsOf(differences, 'before')
+  const after = before.isComplete ? mentionsOf(differences, 'after') : before
+  if (!after.isComplete) return swaps
   const links = groupedBy(after.all, ({ origin }) => origin)
   const context: Context = { before, after, byKey: groupedBy(before.all, ({ key }) => key), links }
   const leaves = differences.leaves.filter(

@@ -165,3 +165,10 @@ void t.test('the reads of a list grow in proportion to its length', (t) => {
   t.ok(readsAt(800) < readsAt(200) * 4.4)
   t.end()
 })
+
+void t.test('a change with more values than the rules read says so', (t) => {
+  const numbers = (length: number): Json => Array.from({ length }, (_, at) => at)
+  t.same(graveOf(findingsOf({}, { '/prod/a': numbers(5001) })), ['extent.many-values'])
+  t.same(graveOf(findingsOf({}, { '/prod/a': numbers(50) })), [])
+  t.end()
+})
