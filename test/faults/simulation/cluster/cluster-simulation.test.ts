@@ -76,6 +76,14 @@ await t.test('clocks that are days off for a moment leave nothing behind', async
   }
 })
 
+await t.test('after a majority has booted a year ahead, people set the time back', async (t) => {
+  const booting = { nodes: 3, bootAheadMs: 365 * 24 * 60 * 60 * 1000, faultyMs: 2_000 }
+  // An upgrade would start below the level that can set the time back.
+  const steady = { membershipEveryMs: 0, upgradeEveryMs: 0 }
+  const { machines } = await simulateCluster(3, { ...booting, ...steady })
+  t.equal(machines['log time set back'], 1)
+})
+
 await t.test('people with real signatures', async (t) => {
   const report = await simulateCluster(3, { ...short, realSignatures: true, forgedChance: 0.2 })
   t.ok(report.activated > 0)

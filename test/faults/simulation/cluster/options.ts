@@ -53,6 +53,8 @@ export interface ClusterOptions extends DiskOptions, Omit<LinkOptions, 'checksId
   readonly clockShiftEveryMs: number
   /** The longest that a clock must stay ahead after a jump before its node accepts the new time. */
   readonly clockPatienceMs: number
+  /** How far ahead every clock is when its machine first boots. */
+  readonly bootAheadMs: number
   /** Logs or snapshots are corrupted at rest, on a minority of the nodes. */
   readonly rotEveryMs: number
   /** A node returns under its id with an empty disk, and must never be admitted again. */
@@ -171,6 +173,7 @@ export function clusterOptionsFromSeed(
     shortLifeChance: random.pick([0, 0, 0.05, 0.2]),
     clockShiftEveryMs: on(0.3, 2_000, 15_000),
     clockPatienceMs: patienceMsDefault,
+    bootAheadMs: 0,
     featureLevel: featureLevelMax,
     ...attrition(seed, change.attrition),
     ...dishonest(seed, change.dishonest),

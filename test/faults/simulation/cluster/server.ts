@@ -81,6 +81,7 @@ export class Server {
     const rate = random.between(1 - options.clockDrift, 1 + options.clockDrift)
     const skewMs = random.between(-options.clockSkewMs, options.clockSkewMs)
     this.clock = new MachineClock(context.schedule, rate, skewMs, options.clockPatienceMs)
+    if (options.bootAheadMs > 0) this.clock.set(options.bootAheadMs)
   }
 
   get isAlive(): boolean {

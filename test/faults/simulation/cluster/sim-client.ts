@@ -11,7 +11,7 @@ import {
   type ProposedOp,
   type SignedMessage,
 } from '../../../../src/client/index.js'
-import type { PathRevision } from '../../../../src/approval/index.js'
+import { clockPath, type PathRevision } from '../../../../src/approval/index.js'
 import type { ChangeView } from '../../../../src/state-machine/index.js'
 import type { CommandResult } from '../../../../src/state-machine/index.js'
 import { messageDigest } from '../../../../src/signing/index.js'
@@ -25,6 +25,7 @@ import { epochMs, type People, type PersonId } from './people.js'
 import type { Requests } from './requests.js'
 
 const dayMs = 24 * 60 * 60 * 1000
+const validMs = 20 * dayMs
 const shortLifeMsMin = 500
 const shortLifeMsMax = 120_000
 /** The longest that a client holds a message back, since the run itself is short. */
@@ -48,6 +49,8 @@ export class SimClient {
   private readonly lives: SeededRandom
   private readonly shortLifeChance: number
   private changes = 0
+  /** How far log time is ahead, while this client corrects it. Messages expire by log time. */
+  private logTimeLeadMs = 0
 
   constructor(name: string, context: ClientContext, random: SeededRandom, shortLifeChance = 0) {
     this.name = name
@@ -115,6 +118,24 @@ export class SimClient {
     await this.submitDecision('bob', changeId, 'approve')
     const result = await this.submitDecision('carol', changeId, 'approve')
     return result?.kind === 'accepted' && result.activatedAt !== undefined
+  }
+
+  /**
+   * Follows the runbook if log time is far ahead, as it is after a majority has booted with wrong clocks. Resolves to
+   * true if the time was set back.
+   */
+  async correctLogTime(logTime: number): Promise<boolean> {
+    const nowMs = Math.floor(epochMs + this.context.schedule.nowMs)
+    if (logTime - nowMs < validMs / 2) return false
+    const modRevision = await this.revisionOf(clockPath)
+    if (modRevision === null) return false
+    this.logTimeLeadMs = logTime - nowMs
+    const isSetBack = await this.agree(
+      [{ action: 'put', path: clockPath, value: nowMs }],
+      [{ path: clockPath, modRevision }],
+    )
+    this.logTimeLeadMs = 0
+    return isSetBack
   }
 
   async read(path: string): Promise<void> {
@@ -244,7 +265,7 @@ export class SimClient {
   } {
     const { clusterId, schedule } = this.context
     // The lifetime varies, so that signing the same content again gives a different message.
-    const longMs = 20 * dayMs + this.random.int(0, 1e6)
+    const longMs = this.logTimeLeadMs + validMs + this.random.int(0, 1e6)
     const notAfter = Math.floor(epochMs + schedule.nowMs + (this.shortLifeMs() ?? longMs))
     return { clusterId, person, keyId: this.signer(person).keyId, notAfter }
   }

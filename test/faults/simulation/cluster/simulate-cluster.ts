@@ -311,6 +311,10 @@ class ClusterSimulation {
     let isLive = false
     const serve = async (): Promise<void> => {
       while (!isLive && schedule.nowMs < healedAtMs + 30 * electionMs) {
+        const leader = servers.find((server) => server.isLeader)?.node
+        if (leader && (await visitor?.correctLogTime(leader.status().machine.logTime))) {
+          this.counts.set('log time set back', 1)
+        }
         isLive = (await visitor?.change('/prod/healed')) === true
         // A request to a dead node fails immediately, so without a pause virtual time would not advance.
         if (!isLive) await this.requests.sleep(random.between(10, 300))
