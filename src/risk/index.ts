@@ -22,7 +22,7 @@ export {
   type Coverage,
   type Obstacle,
   type Rating,
-  type Unjudged,
+  type Unevaluated,
 } from './basis/basis.js'
 
 export { checkSettings } from './values/check-settings.js'

@@ -1,6 +1,6 @@
-/** A report says what it had to go by, and is rated low only if it could judge every path. */
+/** A report says what it had to go by, and is rated low only if it could evaluate every path. */
 import t from 'tap'
-import { basisFacts, unjudgedTexts, verdictText } from '../../src/client/review/index.js'
+import { basisFacts, unevaluatedTexts, verdictText } from '../../src/client/review/index.js'
 import { previewedRisk } from '../../src/daemons/mcp/views.js'
 import {
   assess,
@@ -46,11 +46,11 @@ const schemaOf = (schema: Json): Values => ({
 /** Returns the rating, and why if it is unknown. */
 function verdictOn(one: Edit, setup?: Setup): string {
   const { rating, basis } = reportOn([one], setup)
-  const reasons = basis?.unjudged.flatMap(({ why, examples }) => [why, examples[0]?.field ?? []])
+  const reasons = basis?.unevaluated.flatMap(({ why, examples }) => [why, examples[0]?.field ?? []])
   return [rating, ...(reasons ?? [])].flat().join(' ')
 }
 
-await t.test('what can be judged from the old and the new value', (t) => {
+await t.test('what can be evaluated from the old and the new value', (t) => {
   const digest = (digit: string): string => `shop@sha256:${digit.repeat(64)}`
   const long = (last: number): string => `${'key: [1, 2]\n'.repeat(20_000)}last: ${last}\n`
   const cases: readonly (readonly [Edit, string])[] = [
@@ -107,23 +107,26 @@ await t.test('a text that the path has had without harm is known', (t) => {
   t.end()
 })
 
-await t.test('one path that cannot be judged makes the risk unknown, unless it is higher', (t) => {
-  const edits = [edit('pool', 2, 3), edit('image', 'shop:a', 'shop:b')]
-  const report = reportOn(edits)
-  t.match(report, { tier: 'low', rating: 'unknown', basis: { paths: 2, judged: 1 } })
-  t.equal(verdictText(report), 'the automatic analysis could not judge 1 of its 2 paths')
-  const findings = [{ ruleId: 'a', severity: 'medium', message: 'm', advice: 'a' }] as const
-  t.match(reportOn(edits, { findings }), { rating: 'medium', basis: { judged: 1 } })
-  t.same(readReport(report as unknown as Json), report)
-  t.end()
-})
+await t.test(
+  'one path that cannot be evaluated makes the risk unknown, unless it is higher',
+  (t) => {
+    const edits = [edit('pool', 2, 3), edit('image', 'shop:a', 'shop:b')]
+    const report = reportOn(edits)
+    t.match(report, { tier: 'low', rating: 'unknown', basis: { paths: 2, evaluated: 1 } })
+    t.equal(verdictText(report), 'the automatic analysis could not evaluate 1 of its 2 paths')
+    const findings = [{ ruleId: 'a', severity: 'medium', message: 'm', advice: 'a' }] as const
+    t.match(reportOn(edits, { findings }), { rating: 'medium', basis: { evaluated: 1 } })
+    t.same(readReport(report as unknown as Json), report)
+    t.end()
+  },
+)
 
-await t.test('the values of a rollback plan have to be judged too', (t) => {
+await t.test('the values of a rollback plan have to be evaluated too', (t) => {
   const own = [edit('db', { host: 'a', pool: 2 }, { host: 'a', pool: 3 })]
   const planned = (after: Json): RiskReport =>
     reportOn(own, { plan: { edits: [edit('db', { host: 'a', pool: 2 }, after)] } })
   t.equal(planned({ host: 'a', pool: 4 }).rating, 'low')
-  t.match(unjudgedTexts(planned({ host: 'b', pool: 2 }).basis), [
+  t.match(unevaluatedTexts(planned({ host: 'b', pool: 2 }).basis), [
     /^\/prod\/shop\/db \(host\) in the rollback plan: a name/,
   ])
   t.end()
@@ -168,7 +171,7 @@ await t.test('the basis of many paths is a short summary, without values', (t) =
   const { basis } = reportOn(edits, { signals: edits.map((_, at) => `signal-${at}`) })
   t.ok(JSON.stringify(basis).length < 1500)
   t.notMatch(JSON.stringify(basis), token)
-  t.match(unjudgedTexts(basis), [/ and 253 more: a name, address or text/])
+  t.match(unevaluatedTexts(basis), [/ and 253 more: a name, address or text/])
   t.end()
 })
 
@@ -176,7 +179,7 @@ await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
   const told = (one: Edit): Json => previewedRisk(reportOn([one]) as unknown as Json)
   t.match(told(edit('host', 'a', 'b')), {
     ...{ rating: 'unknown', tier: 'low', note: /the risk is unknown/ },
-    ...{ notJudged: [/^\/prod\/shop\/host: /], basis: [/1 earlier value/, /no signal/] },
+    ...{ notEvaluated: [/^\/prod\/shop\/host: /], basis: [/1 earlier value/, /no signal/] },
   })
   t.match(told(edit('pool', 1, 2)), { rating: 'low', verdict: /does not replace a review/ })
   t.end()
@@ -184,13 +187,13 @@ await t.test('an AI agent is told not to pass the tier on as the risk', (t) => {
 
 await t.test('the report of another build is not taken for low without a whole basis', (t) => {
   const read = (more: Values): RiskReport => readReport({ tier: 'low', scorePpm: 0, ...more })!
-  for (const basis of [null, {}, 'all', { paths: 0, judged: 0 }, { paths: 2, judged: '2' }]) {
+  for (const basis of [null, {}, 'all', { paths: 0, evaluated: 0 }, { paths: 2, evaluated: '2' }]) {
     t.match(read({ rating: 'low', basis }), { rating: 'unknown', basis: null })
   }
-  t.equal(verdictText(read({})), 'this report does not say what it could judge')
-  const unjudged = [{ why: 'constructor', paths: 1, examples: [{ path: '/a\u001b' }] }]
-  const later = read({ basis: { paths: 1, judged: 1, unjudged } })
+  t.equal(verdictText(read({})), 'this report does not say what it could evaluate')
+  const unevaluated = [{ why: 'constructor', paths: 1, examples: [{ path: '/a\u001b' }] }]
+  const later = read({ basis: { paths: 1, evaluated: 1, unevaluated } })
   t.equal(later.rating, 'unknown')
-  t.same(unjudgedTexts(later.basis), ['/a\\u{1b}: constructor'])
+  t.same(unevaluatedTexts(later.basis), ['/a\\u{1b}: constructor'])
   t.end()
 })

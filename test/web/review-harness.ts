@@ -113,8 +113,8 @@ export class ReviewHarness extends AuditHarness {
     return changeId
   }
 
-  /** The analysis finds nothing, and can judge only one of the two paths. */
-  unjudged(): string {
+  /** The analysis finds nothing, and can evaluate only one of the two paths. */
+  unevaluated(): string {
     const set = { '/prod/payments/timeout_ms': 2000, '/prod/payments/image': 'payments:2.1' }
     const { changeId } = this.propose({ by: 'alice', title: 'Use the new image', set })
     this.analyse(changeId)

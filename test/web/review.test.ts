@@ -76,13 +76,13 @@ await t.test('all that there is to know about a change', async (t) => {
   t.strictSame(complaints, [])
 })
 
-await t.test('what the analysis could not judge is nowhere called low', async (t) => {
+await t.test('what the analysis could not evaluate is nowhere called low', async (t) => {
   const { page, harness, visit } = await reviewing(t)
-  await visit(harness.unjudged(), 'Use the new image')
+  await visit(harness.unevaluated(), 'Use the new image')
   t.match(await page.locator('.byline').innerText(), 'unknown risk')
   t.match(
     await page.locator('.risk').innerText(),
-    /could not judge 1 of its 2 paths[^]*Not judged\s+\/prod\/payments\/image: a version[^]*no schema/,
+    /could not evaluate 1 of its 2 paths[^]*Not evaluated\s+\/prod\/payments\/image: a version[^]*no schema/,
   )
   t.match(await page.locator('.said').innerText(), 'analyser could not rate the risk')
   await button(page, 'Approve').click()

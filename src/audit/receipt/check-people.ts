@@ -267,7 +267,7 @@ function checkTier({ risk, facts, rules, genesis, past }: RiskInput): TierCheck 
   if (tier === 'high') return { kind: 'ok', tier, found: '; risk tier high' }
   const unsigned = checkAnalyser(risk, body.person, past)
   if (unsigned !== null) return wrong(unsigned)
-  // A receipt has only the tier, and `low` does not say whether the analysis could judge the change.
+  // A receipt has only the tier, and `low` does not say whether the analysis could evaluate the change.
   const found =
     tier === 'low' ? '; the risk report required no further approvals' : `; risk tier ${tier}`
   return { kind: 'ok', tier, found }

@@ -6,7 +6,7 @@ import {
   severityText,
   shownReport,
   signedRating,
-  unjudgedTexts,
+  unevaluatedTexts,
   verdictText,
 } from '../../client/review/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
@@ -76,7 +76,7 @@ function reportLines(report: RiskReport, style: Style): string[] {
     ...findings.flatMap((finding) => findingLines(finding, style)),
     ...(omitted === 0 ? [] : [`  and ${omitted} more`]),
     ...(verdict === undefined ? [] : [`  ${verdict}`]),
-    ...unjudgedTexts(basis).map((text) => `    ${shortHashes(text)}`),
+    ...unevaluatedTexts(basis).map((text) => `    ${shortHashes(text)}`),
     ...basisFacts(basis).map(([name, text]) => `  ${name}: ${text}`),
     ...reasons.map(({ meaning, logOddsMilli }) => {
       const way = logOddsMilli > 0 ? 'raises' : 'lowers'

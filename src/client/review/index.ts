@@ -28,7 +28,13 @@ export { compareWithCurrent, openChange, type RequestedChange } from './open-cha
 export { consequenceOf, type Consequence } from './consequence.js'
 export { rulesText, signatoryText, type ShownSignatory, type Signatory } from './signature.js'
 export { rollbackWrites, type RollbackWrites } from './rollback-writes.js'
-export { basisFacts, severityText, signedRating, unjudgedTexts, verdictText } from './risk-texts.js'
+export {
+  basisFacts,
+  severityText,
+  signedRating,
+  unevaluatedTexts,
+  verdictText,
+} from './risk-texts.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'

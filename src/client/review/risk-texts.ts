@@ -10,7 +10,7 @@ import {
   type Rating,
   type RiskReport,
   type Severity,
-  type Unjudged,
+  type Unevaluated,
 } from '../../risk/index.js'
 import type { RiskReportView } from '../../state-machine/index.js'
 import { openReport } from '../raw.js'
@@ -36,12 +36,12 @@ export function verdictText({
 }: Pick<RiskReport, 'basis' | 'findings'>): string | undefined {
   if (basis === null) {
     const isGrave = findings.some(({ severity }) => severity !== 'low')
-    return isGrave ? undefined : 'this report does not say what it could judge'
+    return isGrave ? undefined : 'this report does not say what it could evaluate'
   }
-  const { paths, judged } = basis
-  if (judged < paths) {
-    const share = judged === 0 ? 'this change' : `${paths - judged} of its ${paths} paths`
-    return `the automatic analysis could not ${findings.length === 0 ? '' : 'fully '}judge ${share}`
+  const { paths, evaluated } = basis
+  if (evaluated < paths) {
+    const share = evaluated === 0 ? 'this change' : `${paths - evaluated} of its ${paths} paths`
+    return `the automatic analysis could not ${findings.length === 0 ? '' : 'fully '}evaluate ${share}`
   }
   return findings.length === 0
     ? 'the automatic analysis found nothing, which does not replace a review'
@@ -58,15 +58,15 @@ const obstacles: Readonly<Record<Obstacle, string>> = {
   reordered: 'a list changes its order, and nothing says whether that matters',
 }
 
-/** Returns a line for each reason that paths could not be judged. */
-export function unjudgedTexts(basis: Basis | null): readonly string[] {
-  return (basis?.unjudged ?? []).map((group) => {
+/** Returns a line for each reason that paths could not be evaluated. */
+export function unevaluatedTexts(basis: Basis | null): readonly string[] {
+  return (basis?.unevaluated ?? []).map((group) => {
     const where = `${placesText(group)}${group.inPlan ? ' in the rollback plan' : ''}`
     return `${where}: ${textFor(obstacles, group.why)}`
   })
 }
 
-function placesText({ paths, examples }: Unjudged): string {
+function placesText({ paths, examples }: Unevaluated): string {
   const places = examples.map(({ path, field }) =>
     field === undefined ? path : `${path} (${field})`,
   )

@@ -125,7 +125,7 @@ export function proposingTools(
       name: 'preview_change',
       title: 'Preview a change',
       description:
-        'What a change would alter, whether it would be accepted, who would have to approve it, and how risky it looks (`risk.rating`; unknown means that it could not be judged). Writes nothing. Do this before propose_change.',
+        'What a change would alter, whether it would be accepted, who would have to approve it, and how risky it looks (`risk.rating`; unknown means that it could not be evaluated). Writes nothing. Do this before propose_change.',
       takes: changeParameters,
       needs: ['title', 'reason'],
       run: (given, caller) =>

@@ -18,7 +18,7 @@ import {
   planDiff,
   sentencesOf,
   shownReport,
-  unjudgedTexts,
+  unevaluatedTexts,
   verdictText,
   unverifiedText,
   verifiedComment,
@@ -198,7 +198,7 @@ export function previewedRisk(json: Json): Json {
   return {
     rating,
     ...definedFields({ verdict: verdictText(report) }),
-    notJudged: unjudgedTexts(basis),
+    notEvaluated: unevaluatedTexts(basis),
     basis: basisFacts(basis).map(([name, text]) => `${name}: ${text}`),
     tier,
     ...(rating !== tier && {

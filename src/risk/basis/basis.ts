@@ -14,8 +14,8 @@ export const obstacles = [
 ] as const
 export type Obstacle = (typeof obstacles)[number]
 
-/** The paths that could not be judged for one reason. */
-export interface Unjudged {
+/** The paths that could not be evaluated for one reason. */
+export interface Unevaluated {
   /** An {@link Obstacle}. A later build may name others. */
   readonly why: string
   /** Set if the values are those of the change's rollback plan. */
@@ -37,10 +37,10 @@ export interface Coverage {
 export interface Basis {
   /** The number of paths that the change writes. */
   readonly paths: number
-  /** The number of paths at which everything that changes could be judged. */
-  readonly judged: number
+  /** The number of paths at which everything that changes could be evaluated. */
+  readonly evaluated: number
   /** Each of the other paths is counted here once. */
-  readonly unjudged: readonly Unjudged[]
+  readonly unevaluated: readonly Unevaluated[]
   /** The number of documents under `/sys/`, which are compared with the rules in force. */
   readonly documents: number
   /** The number of other paths that have no earlier value. */
@@ -63,23 +63,23 @@ export type Rating = Severity | 'unknown'
 
 /**
  * Returns the word to show for a risk. The tier `low` only says that nothing was found, so it is shown only if every
- * path could be judged. A report without a basis does not say that.
+ * path could be evaluated. A report without a basis does not say that.
  */
 export function ratingOf(tier: Severity, basis: Basis | null | undefined): Rating {
   if (tier !== 'low') return tier
-  const isWhole = basis != null && basis.judged === basis.paths && basis.unjudged.length === 0
+  const isWhole = basis != null && basis.evaluated === basis.paths && basis.unevaluated.length === 0
   return isWhole ? 'low' : 'unknown'
 }
 
 /** Returns null if the JSON is not a basis, as in the report of an older build. */
 export function readBasis(json: unknown): Basis | null {
-  const { paths, judged, learned, ...rest } = membersOf(json)
-  if (countOf(paths) === 0 || countOf(judged) !== judged) return null
+  const { paths, evaluated, learned, ...rest } = membersOf(json)
+  if (countOf(paths) === 0 || countOf(evaluated) !== evaluated) return null
   const { outcomes, needed } = membersOf(learned)
   return {
     paths: countOf(paths),
-    judged,
-    unjudged: listOf(rest['unjudged']).map(unjudgedOf),
+    evaluated,
+    unevaluated: listOf(rest['unevaluated']).map(unevaluatedOf),
     documents: countOf(rest['documents']),
     firstValues: countOf(rest['firstValues']),
     earlierValues: countOf(rest['earlierValues']),
@@ -93,7 +93,7 @@ export function readBasis(json: unknown): Basis | null {
   }
 }
 
-function unjudgedOf(json: unknown): Unjudged {
+function unevaluatedOf(json: unknown): Unevaluated {
   const { why, inPlan, paths, examples } = membersOf(json)
   return {
     why: textOf(why),

@@ -4,8 +4,8 @@ import { groupedBy } from '../../base/grouped-by.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { readServices } from '../impact/services.js'
 import type { Subject } from '../subject.js'
-import type { Basis, Coverage, Unjudged } from './basis.js'
-import { findUnjudged, type UnjudgedPath } from './find-unjudged.js'
+import type { Basis, Coverage, Unevaluated } from './basis.js'
+import { findUnevaluated, type UnevaluatedPath } from './find-unevaluated.js'
 import { SchemaProbe } from './schema-probe.js'
 
 const namesMax = 5
@@ -17,15 +17,15 @@ export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'lear
   const paths = [...edits.map(({ path }) => path), ...sealed]
   const plain = edits.filter(({ path }) => !isSystemPath(path))
   const known = { earlier: earlierValuesOf(subject), schemas: new SchemaProbe(configuration) }
-  const own = findUnjudged(subject, known)
+  const own = findUnevaluated(subject, known)
   const listed = new Set(own.map(({ path }) => path))
-  const planned = plan ? findUnjudged(plan, known).filter(({ path }) => !listed.has(path)) : []
+  const planned = plan ? findUnevaluated(plan, known).filter(({ path }) => !listed.has(path)) : []
   const counts = plain.map(({ path }) => known.earlier.get(path)?.length ?? 0)
   const services = readServices(configuration)
   return {
     paths: paths.length,
-    judged: paths.length - own.length - planned.length,
-    unjudged: [
+    evaluated: paths.length - own.length - planned.length,
+    unevaluated: [
       ...grouped(own),
       ...grouped(planned).map((one) => ({ ...one, inPlan: true as const })),
     ],
@@ -82,7 +82,7 @@ function coverageOf(namesByPath: readonly (readonly string[])[]): Coverage {
   }
 }
 
-function grouped(found: readonly UnjudgedPath[]): readonly Unjudged[] {
+function grouped(found: readonly UnevaluatedPath[]): readonly Unevaluated[] {
   return [...groupedBy(found, ({ why }) => why)].map(([why, group]) => ({
     why,
     paths: group.length,

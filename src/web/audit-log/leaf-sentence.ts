@@ -34,7 +34,7 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
   superseded: ({ revision }) => `revision ${text(revision)} is replaced by a newer one`,
   decided: ({ decision, person }) =>
     `${text(person)} ${words[text(decision)] ?? `says “${text(decision)}”`}`,
-  // A leaf has only the tier, and `low` does not say whether the analysis could judge the change.
+  // A leaf has only the tier, and `low` does not say whether the analysis could evaluate the change.
   risk: ({ tier, person }) =>
     `${text(person)} ${tier === 'low' ? 'signs a risk report' : `reports ${text(tier)} risk`}`,
   checked: ({ name, outcome, person }) =>

@@ -1,6 +1,6 @@
 /** The summary of a risk report. `Differences` shows the findings about a path beside their lines. */
 import type { ComponentChildren } from 'preact'
-import { basisFacts, escapeLine, unjudgedTexts, verdictText } from '../../client/review/index.js'
+import { basisFacts, escapeLine, unevaluatedTexts, verdictText } from '../../client/review/index.js'
 import type { Finding, RiskReport } from '../../risk/index.js'
 import { Badge } from '../parts/badge.js'
 import { Panel } from '../parts/layout.js'
@@ -23,7 +23,7 @@ export function RiskSummary({
 }) {
   const { rating, basis, findings, omitted, reasons, wayBack } = report
   const verdict = verdictText(report)
-  const unjudged = unjudgedTexts(basis)
+  const unevaluated = unevaluatedTexts(basis)
   const facts = basisFacts(basis)
   const isBeside = ({ path }: Finding): boolean => path !== undefined && paths.includes(path)
   const beside = findings.filter(isBeside)
@@ -60,9 +60,9 @@ export function RiskSummary({
         <Facts
           label="What the report went by"
           rows={[
-            unjudged.length === 0
+            unevaluated.length === 0
               ? null
-              : ['Not judged', unjudged.map((text) => <p key={text}>{text}</p>)],
+              : ['Not evaluated', unevaluated.map((text) => <p key={text}>{text}</p>)],
             ...facts.map(([name, text]) => [capitalised(name), text] as const),
           ]}
         />

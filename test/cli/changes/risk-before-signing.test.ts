@@ -54,27 +54,30 @@ await t.test('propose, and every command that proposes', async (t) => {
   }
 })
 
-await t.test('what could not be judged is not called low, before or in the question', async (t) => {
-  const analysing: typeof lone = {
-    ...lone,
-    async preview(message) {
-      const { value, revision } = await lone.preview(message)
-      const edits = [{ path: '/prod/b', before: 1, after: undefined }]
-      const subject = { changeId: '1', title: 'y', author: 'alice', now: 0, dependsOn: [], edits }
-      const whole = { ...subject, configuration: viewOf({ '/prod/b': 1 }), open: [], history: [] }
-      const risk = assess(whole, analysesWith([]), 'test') as unknown as Json
-      return { value: { ...value, risk }, revision }
-    },
-  }
-  const ran = await cs('propose --as alice --title y --set /prod/b=1', analysing)
-  t.match(
-    ran.stderr,
-    /\nRisk: unknown\n[^]*could not fully judge this change\n {4}\/prod\/b: something is/,
-  )
-  t.match(ran.stderr, '\n  safeguards: no signal watches it; no check is required\n')
-  t.notMatch(ran.stderr, /\blow\b/)
-  t.same(ran.asked, ['Propose "y"? The risk is unknown. [y/N] '])
-})
+await t.test(
+  'what could not be evaluated is not called low, before or in the question',
+  async (t) => {
+    const analysing: typeof lone = {
+      ...lone,
+      async preview(message) {
+        const { value, revision } = await lone.preview(message)
+        const edits = [{ path: '/prod/b', before: 1, after: undefined }]
+        const subject = { changeId: '1', title: 'y', author: 'alice', now: 0, dependsOn: [], edits }
+        const whole = { ...subject, configuration: viewOf({ '/prod/b': 1 }), open: [], history: [] }
+        const risk = assess(whole, analysesWith([]), 'test') as unknown as Json
+        return { value: { ...value, risk }, revision }
+      },
+    }
+    const ran = await cs('propose --as alice --title y --set /prod/b=1', analysing)
+    t.match(
+      ran.stderr,
+      /\nRisk: unknown\n[^]*could not fully evaluate this change\n {4}\/prod\/b: something is/,
+    )
+    t.match(ran.stderr, '\n  safeguards: no signal watches it; no check is required\n')
+    t.notMatch(ran.stderr, /\blow\b/)
+    t.same(ran.asked, ['Propose "y"? The risk is unknown. [y/N] '])
+  },
+)
 
 await t.test('what the nodes would refuse is refused before anybody is asked', async (t) => {
   const ran = await cs('propose --as bob --title x --set /staging/x=1')

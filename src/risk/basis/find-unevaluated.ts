@@ -13,7 +13,7 @@ import { readSwitch } from '../values/read-value.js'
 import { obstacles, type Obstacle } from './basis.js'
 import type { SchemaProbe } from './schema-probe.js'
 
-export interface UnjudgedPath {
+export interface UnevaluatedPath {
   readonly path: string
   readonly field?: string
   readonly why: Obstacle
@@ -26,10 +26,10 @@ interface Known {
 }
 
 /** Names each path once, with the first of its {@link obstacles}. Documents under `/sys/` have rules for every field. */
-export function findUnjudged(subject: Subject, known: Known): readonly UnjudgedPath[] {
+export function findUnevaluated(subject: Subject, known: Known): readonly UnevaluatedPath[] {
   const { leaves, lists, records, texts } = differencesOf(subject)
   const leavesAt = groupedBy(leaves, ({ path }) => path)
-  const found = new Map<string, UnjudgedPath>()
+  const found = new Map<string, UnevaluatedPath>()
   const note = ({ path, inside }: Pick<Place, 'path' | 'inside'>, why: Obstacle): void => {
     const noted = found.get(path)
     if (isSystemPath(path) || (noted && rank(noted.why) <= rank(why))) return
