@@ -6,6 +6,7 @@ import { isObject } from '../../base/unknown-json.js'
 import { canonicalText, type Json, type JsonObject } from '../../signing/index.js'
 import type { SchemaDocument } from '../documents/types.js'
 import { isList } from '../forms/shape.js'
+import { uncheckedIn } from '../schemas/unchecked.js'
 import {
   compareField,
   compareFields,
@@ -45,9 +46,24 @@ export function describeSchema(
     before,
     after,
   )
-  if (before === undefined) return [clause('is new'), ...clauses.map(unmarked)]
+  const unchecked = uncheckedClauses(before, after)
+  if (before === undefined) return [clause('is new'), ...clauses.map(unmarked), ...unchecked]
   const isDoubtful = root.isOpaque && !isSame(before.schema, after.schema)
-  return isDoubtful ? clauses.map((said) => ({ ...said, weakens: 'schema' })) : clauses
+  const doubted = (said: Clause): Clause => ({ ...said, weakens: 'schema' })
+  return [...(isDoubtful ? clauses.map(doubted) : clauses), ...unchecked]
+}
+
+/** Names what the change adds that looks like a rule and is none, such as a format that nodes do not know. */
+function uncheckedClauses(
+  before: SchemaDocument | undefined,
+  after: SchemaDocument,
+): readonly Clause[] {
+  const known = new Map(uncheckedIn(before?.schema ?? true).map((one) => [one.keyword, one.count]))
+  const added = uncheckedIn(after.schema)
+    .filter(({ keyword, count }) => count > (known.get(keyword) ?? 0))
+    .map(({ keyword }) => keyword)
+  if (added.length === 0) return []
+  return [withValues(clause('nodes do not check these parts of it'), undefined, added)]
 }
 
 /** Where a schema stands in its document. */
@@ -380,6 +396,8 @@ const keywords = new Map<string, Keyword>(
     },
     $schema: structural,
     $id: structural,
+    // Draft 4 writes `$id` this way.
+    id: (edit) => (edit.place.hasReferences ? structural : ignored)(edit),
     $anchor: structural,
     $dynamicAnchor: structural,
     $recursiveAnchor: structural,

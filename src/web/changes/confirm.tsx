@@ -58,7 +58,11 @@ export function Confirm({ action, shown, latest, signer, comment, close, onRevie
   const [isSending, setSending] = useState(false)
   const [isLeaving, setLeaving] = useState(false)
   const [read, setRead] = useState<OpenedChange | null>(null)
-  useEffect(() => dialog.current?.showModal(), [])
+  useEffect(() => {
+    dialog.current?.showModal()
+    // Focusing the comment field scrolls a long dialog past what is signed.
+    dialog.current?.scrollTo(0, 0)
+  }, [])
   const now =
     read !== null && read.change.updatedIndex >= latest.change.updatedIndex ? read : latest
   // Ignore updates while sending, because the user's own signature causes one.

@@ -132,6 +132,13 @@ await t.test('every keyword of a schema has words of its own', async (t) => {
   )
 })
 
+await t.test('a format that nodes do not check is pointed out', async (t) => {
+  t.same(schemaEdit({}, { format: 'colour' }).at(-1), {
+    text: 'Schema limits: nodes do not check these parts of it:',
+    after: ['format: colour'],
+  })
+})
+
 await t.test('a note that a reference leads into is a rule', async (t) => {
   const schema = (maximum: number) => ({ $ref: '#/default', default: { maximum } })
   t.notOk(schemaEdit(schema(1), schema(9)).some(({ weakens }) => weakens === undefined))
