@@ -36,7 +36,7 @@ export function openText(whole: string, budget: YamlBudget): Opened | undefined 
   const isYaml = /^(---|- |["']?[\w./-]+["']?:(\s|$))/.test(lines[0] ?? '')
   if (isYaml && text.length > budget.characters) {
     budget.refusals++
-    return as('lines', lines)
+    return undefined
   }
   if (isYaml) budget.characters -= text.length
   const hasBraces = lines.some((line) => line.endsWith('{'))
