@@ -52,6 +52,7 @@ export function findUnevaluated(subject: Subject, known: Known): readonly Uneval
       if (why !== undefined) note(leaf, why)
     }
   }
+  for (const text of texts) if (text.isTooLong) note(text, 'unopened')
   for (const list of lists) if (list.isReordered) note(list, 'reordered')
   // An empty list or object has no leaves, but `selector: {}` means something.
   for (const one of [...lists, ...records.filter(({ ofPaths }) => ofPaths === undefined)]) {
