@@ -1,18 +1,20 @@
 /** Runs the rules about numbers, switches, versions, schedules, dates, networks and patterns (docs/risk.md). */
 import type { Json } from '../../signing/index.js'
 import { differencesOf } from '../changes/compare.js'
-import type {
-  ChangedLeaf,
-  ChangedList,
-  ChangedRecord,
-  Place,
-  Sides,
+import {
+  isRecord,
+  memberOf,
+  type ChangedLeaf,
+  type ChangedList,
+  type ChangedRecord,
+  type Place,
+  type Sides,
 } from '../changes/differences.js'
 import { findingAt, type Wording } from '../changes/wording.js'
 import type { Finding, Subject } from '../subject.js'
 import { wordsOf } from '../values/names.js'
 import { checkAmount } from './amounts.js'
-import { changedSetting, type ChangedSetting } from './changed-setting.js'
+import { changedSetting, phraseOf, type ChangedSetting } from './changed-setting.js'
 import { checkDate } from './dates.js'
 import { leavesInText } from './in-text.js'
 import { checkRange, checkStep } from './known-ranges.js'
@@ -64,7 +66,7 @@ export function findQuantityFaults(
   const ours = leaves.filter(isOurs)
   // The finding about a group stands for those about its members.
   const reported = new Set<Json | undefined>()
-  const groups = [...lists, ...records].filter(isOurs)
+  const groups = [...lists, ...records.filter(mayBeGroup)].filter(isOurs)
   for (const group of [...groups, ...groupsOfPaths(ours, surroundings, groups)]) {
     const found = checkWeights(group, group) ?? checkMembers(group)
     if (found?.severity === 'medium') reported.add(group.after)
@@ -141,6 +143,16 @@ function patternKeys(record: ChangedRecord): readonly ChangedLeaf[] {
   return record.added
     .filter((key) => /[*+]/.test(key))
     .map((key) => ({ ...record, before: undefined, after: key.replace(/^\w+ ~\*? /, '') }))
+}
+
+/** Most records change a plain number, and then their unchanged members need not be read. */
+function mayBeGroup({ name, before, after, added, removed, changed }: ChangedRecord): boolean {
+  const isMember = (key: string): boolean => {
+    const value = memberOf(after, key) ?? memberOf(before, key)
+    const isWord = typeof value === 'string' && /^[a-z_]{2,20}$/i.test(value)
+    return isWord || isRecord(value) || weightName.test(phraseOf(key))
+  }
+  return weightName.test(name.join(' ')) || [...changed, ...added, ...removed].some(isMember)
 }
 
 type Group = Pick<Place, 'path' | 'inside' | 'name'> & Sides<Json>

@@ -5,6 +5,8 @@ import { anyOf } from './changed-setting.js'
 import { readQuantity } from './read-quantity.js'
 
 const lengthMax = 2000
+/** A line in which more values change is data. */
+const changedMax = 6
 const prose = anyOf(
   'description | notes? | comments? | title | message | text | subject | summary | label | help | body | banner',
 )
@@ -41,6 +43,7 @@ export function leavesInText(leaf: ChangedLeaf): readonly ChangedLeaf[] {
   const [old, now] = [before.match(token) ?? [], after.match(token) ?? []]
   if (old.length !== now.length) return []
   const changed = [...now.keys()].filter((at) => now[at] !== old[at])
+  if (changed.length > changedMax) return []
   if (!changed.every((at) => isValue(old[at]) && isValue(now[at]))) return []
   return changed.flatMap((at) => {
     const key = nameOf(now, at)
