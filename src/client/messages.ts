@@ -155,7 +155,7 @@ export interface CheckInput extends Omit<AboutChange, 'comment' | 'seq'> {
   readonly reads?: readonly Path[]
   /** The check also covered the values of the change's own rollback plan. A pass needs this if there are any. */
   readonly rollbackPlanChecked?: boolean
-  /** Whoever may read the change and `reads` sees the text and the link. */
+  /** Anybody who may read the change and `reads` sees the text and the link. */
   readonly text?: string
   readonly link?: string
 }

@@ -98,7 +98,7 @@ function checkAttempt(
 }
 
 /**
- * Beyond the limit a service can still take its pass back, and follow a write that outdated its result. Each such write
+ * Beyond the limit a service can still replace its pass by a fail, and follow a write that outdated its result. Each such write
  * allows two more results, so a change that waits for days on a busy prefix is not locked out.
  */
 function isOwed({ openedIndex }: ChangeRow, before: CheckRow, body: CheckBody): boolean {

@@ -49,7 +49,7 @@ export function standing(context: ReadContext, change: ChangeRow): readonly Chec
   return checksRequiredOf(context, change).map((check) => {
     const results = latestResults(context, change, check).map((row) => {
       const whyNot = whySignerFails(context, row)
-      // A fail keeps blocking when other values move. Only its service can take it back.
+      // A fail keeps blocking when other values move. Only its service can replace it.
       const isCurrent = row.outcome === 'fail' || row.outdatedIndex === undefined
       return { ...resultView(row, whyNot === null && isCurrent), ...(whyNot && { whyNot }) }
     })
