@@ -110,19 +110,18 @@ function oneSided({ before, after }: Context, leaf: ChangedLeaf): Finding | unde
   const [old, now] = [String(leaf.before), String(leaf.after)]
   if (leaf.before === undefined || old === now || leaf.isItem) return undefined
   const isPort = leaf.name.at(-1) === 'port'
+  const isSlip =
+    !isPort && !before.byText.has(now) && isTypoOf(wordsIn(old).join(''), wordsIn(now).join(''))
+  if (!isPort && !isSlip && !leaf.words.includes('labels') && !isSelector(leaf.words))
+    return undefined
   const isFollowing = (words: readonly string[]): boolean =>
     isPort ? isFollower(words) : isSelector(words)
   const left = after.byText
     .get(old)
     ?.slice(0, othersMax)
     .find((other) => {
+      if (isSlip) return true
       const words = wordsOfTrail(other)
-      if (
-        !isPort &&
-        isTypoOf(wordsIn(old).join(''), wordsIn(now).join('')) &&
-        !before.byText.has(now)
-      )
-        return true
       const isAlike = isPort
         ? words.at(-1) === 'port'
         : other.key === leaf.key && [...words, ...leaf.words].includes('labels')
@@ -182,14 +181,15 @@ function twoRoles({ before, after }: Context, leaf: ChangedLeaf): Finding | unde
     .get(text)
     ?.slice(0, othersMax)
     .find((mention) => {
-      const words = wordsIn(mention.trail.split('/').slice(-2).join(' '))
       if (isRefused) return !isDenial(wordsOfTrail(mention)) && before.byText.has(text)
       if (leaf.before === undefined || leaf.isItem) return false
       const isBeside = memberOf(leaf.record.after, mention.key) === text && mention.key !== leaf.key
-      const [mine, theirs] = isBeside ? [leaf.name, wordsIn(mention.key)] : [own, words]
+
       const isCounterpart = isBeside || (mention.key === leaf.key && isLocating(leaf.name))
+      if (!isCounterpart) return false
+      const mine = isBeside ? leaf.name : own
+      const theirs = wordsIn(isBeside ? mention.key : mention.trail.split('/').slice(-2).join(' '))
       return (
-        isCounterpart &&
         !isNameKey(isBeside ? mention.key : '') &&
         isSecond(mine) !== isSecond(theirs) &&
         !isOtherAspect(leaf.name)
