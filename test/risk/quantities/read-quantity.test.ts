@@ -53,7 +53,10 @@ await t.test('other texts are not quantities', async (t) => {
 })
 
 await t.test('every amount that is read is finite', async () => {
-  const text = fc.string({ unit: fc.constantFrom(...'0159.e-/ smhPTMi%r'), maxLength: 8 })
+  const text = fc.string({
+    unit: fc.constantFrom(...Array.from('0159.e-/ smhPTMi%r')),
+    maxLength: 8,
+  })
   const isFinite = (written: string) =>
     Object.values(readQuantity(written)?.amounts ?? {}).every(Number.isFinite)
   fc.assert(fc.property(text, isFinite), { seed: 1, numRuns: 2000 })

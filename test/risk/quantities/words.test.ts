@@ -6,7 +6,8 @@ import { checkRows, findingsOf } from './findings.js'
 
 await t.test('a switch is reported by what it is for', async (t) => {
   const sites = (...states: string[]) => states.map((state, at) => ({ id: `s${at}`, state }))
-  const flags = (state: boolean) => Object.fromEntries([...'abcdef'].map((name) => [name, state]))
+  const flags = (state: boolean) =>
+    Object.fromEntries(Array.from('abcdef').map((name) => [name, state]))
   checkRows(t, [
     ['switch.safeguard-off', 'backups/enabled', true, false],
     ['', 'backups/enabled', false, true],
@@ -131,7 +132,7 @@ await t.test('no pair of values makes the rules throw', async () => {
     'expires',
     'constructor',
   )
-  const text = fc.string({ unit: fc.constantFrom(...'019.:/*-+ ()[\\@%ms') })
+  const text = fc.string({ unit: fc.constantFrom(...Array.from('019.:/*-+ ()[\\@%ms')) })
   const { value } = fc.letrec<{ value: Json }>((self) => ({
     value: fc.oneof(
       { maxDepth: 2 },
