@@ -90,5 +90,5 @@ function flattened(record: JsonObject | undefined): ReadonlyMap<string, string> 
 function opened(value: Json | undefined): Json | undefined {
   if (isList(value)) return (value.length <= valuesMax ? openList(value) : undefined) ?? value
   if (typeof value !== 'string' || value.length > 2000) return value
-  return openText(value, { characters: 0 })?.value ?? value
+  return openText(value, { characters: 0, refusals: 0 })?.value ?? value
 }
