@@ -1,5 +1,5 @@
 /** The result of comparing the old and the new values of a change. The rules read it, and walk no value themselves. */
-import type { Json, JsonObject } from '../../signing/index.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 
 export type Scalar = string | number | boolean | null
 
@@ -108,7 +108,7 @@ export function contentOf(value: Json | undefined): string {
   if (isList(value)) return `[${value.map(contentOf).join()}]`
   if (!isRecord(value)) return value === undefined ? '' : JSON.stringify(value)
   const members = Object.keys(value)
-    .sort()
+    .sort(compareCodeUnits)
     .map((key) => `${JSON.stringify(key)}:${contentOf(value[key])}`)
   return `{${members.join()}}`
 }

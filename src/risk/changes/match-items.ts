@@ -1,5 +1,5 @@
 /** Matches the items of two lists by identity, then by content, then by similarity. */
-import type { Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { wordsOf } from '../values/names.js'
 import { contentOf, isList, isRecord, memberOf, type ChangedList } from './differences.js'
 
@@ -61,7 +61,7 @@ function identityField(before: readonly Json[], after: readonly Json[]): string 
   const candidates = Object.keys(first)
     .filter((key) => rankOf(key) < identityWords.length || sample.length > 1)
     .filter((key) => rankOf(key) < identityWords.length || /^[a-z]/i.test(textAt(first, key)))
-    .sort()
+    .sort(compareCodeUnits)
     .sort((a, b) => rankOf(a) - rankOf(b))
   return candidates.slice(0, candidatesMax).find((key) => {
     const known = new Set(sample.map((item) => identityOf(item, key)))
@@ -113,6 +113,6 @@ function traitsOf(item: Json): ReadonlySet<string> {
   if (typeof item === 'string') return new Set(item.split(/[\s,;=|]+/, traitsMax))
   if (isList(item)) return new Set(item.slice(0, traitsMax).map(contentOf))
   if (!isRecord(item)) return new Set()
-  const keys = Object.keys(item).sort().slice(0, traitsMax)
+  const keys = Object.keys(item).sort(compareCodeUnits).slice(0, traitsMax)
   return new Set(keys.map((key) => `${key}=${contentOf(item[key])}`))
 }

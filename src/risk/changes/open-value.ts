@@ -86,7 +86,7 @@ function readYaml(text: string): Json | undefined {
     // The check for unique keys takes quadratic time.
     const documents = parseAllDocuments(text, { uniqueKeys: false, logLevel: 'silent' })
     if (documents.some(({ errors }) => errors.length > 0)) return undefined
-    const values = documents.map((each): unknown => each.toJS({ maxAliasCount: 20 }))
+    const values = documents.map((each) => each.toJS({ maxAliasCount: 20 }) as unknown)
     const value = plain(values.length === 1 ? values[0] : values)
     return typeof value === 'object' && value !== null ? value : undefined
   } catch {

@@ -1,5 +1,5 @@
 /** Reports entries that were all different and are no longer. */
-import type { Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { contentOf, isList, isScalar, memberOf, type Differences } from '../changes/differences.js'
 import { counted, findingAt, shownNames } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
@@ -56,7 +56,7 @@ function clashing({ place, kind, before, after }: Collection): Finding | undefin
   const [old, now] = [peersOf(before), peersOf(after)]
   if (old.length === 0 || now.length < 2) return undefined
   for (const field of Object.keys(old[0] ?? {})
-    .sort()
+    .sort(compareCodeUnits)
     .slice(0, fieldsMax)) {
     const name = wordsIn(field).slice(-1)
     const [was, is] = [old, now].map((records) =>

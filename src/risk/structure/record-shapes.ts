@@ -1,5 +1,5 @@
 /** Reports an entry that does not have the shape that all of its neighbours share. */
-import type { Json, JsonObject } from '../../signing/index.js'
+import { compareCodeUnits, type Json, type JsonObject } from '../../signing/index.js'
 import { isList, isRecord, isScalar, memberOf, type Differences } from '../changes/differences.js'
 import { findingAt, shownNames } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
@@ -77,7 +77,7 @@ const fieldsMax = 32
 function judgeOfRecords(peers: readonly JsonObject[]): Judge {
   const known = new Set(peers.flatMap((peer) => Object.keys(peer)))
   const common = Object.keys(peers[0] ?? {})
-    .sort()
+    .sort(compareCodeUnits)
     .slice(0, fieldsMax)
     .filter(
       (key) => !isProse({ name: wordsIn(key) }) && peers.every((peer) => Object.hasOwn(peer, key)),

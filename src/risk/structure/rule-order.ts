@@ -1,6 +1,6 @@
 /** Reports a rule that takes over from the rules after it, in a list where the first match wins. */
 import ipaddr from 'ipaddr.js'
-import type { Json } from '../../signing/index.js'
+import { compareCodeUnits, type Json } from '../../signing/index.js'
 import {
   contentOf,
   isList,
@@ -64,7 +64,7 @@ function ruleOf(item: Json): Rule {
       }
     }
   }
-  for (const key of Object.keys(item).sort()) {
+  for (const key of Object.keys(item).sort(compareCodeUnits)) {
     const [words, value] = [wordsIn(key), item[key] ?? null]
     if (typeof value === 'number' && isRank(words)) rank = value
     else if (key === 'continue' && value === true) conditions.set(key, [contentOf(item)])
