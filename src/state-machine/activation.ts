@@ -41,7 +41,7 @@ import { grantOf } from './rollback/plan.js'
 import { pauseOverwritten, rolloutOf } from './stages/rollout.js'
 import type { State } from './state/state.js'
 
-type WriteScope = Pick<ChangeRow, 'kind' | 'paths'>
+type WriteScope = Pick<ChangeRow, 'changeId' | 'kind' | 'paths'>
 
 /**
  * Activates every candidate that is ready, and then the changes that waited for it. The order is (index at which
@@ -187,7 +187,8 @@ export function emitLaterWrites(
   { activation, written, ops }: LaterWrites,
 ): void {
   context.events.push({ kind: 'activated', activation, written })
-  propagateWrites(context, { kind, paths: ops.map(({ path }) => path) }, ops)
+  const { changeId } = activation
+  propagateWrites(context, { changeId, kind, paths: ops.map(({ path }) => path) }, ops)
 }
 
 function revisionsOf({
@@ -210,7 +211,7 @@ function propagateWrites(context: ApplyContext, written: WriteScope, ops: readon
   applyGovernanceOps(context, ops)
   requireKnownLevel(context.state.governance.featureLevel)
   recheckOpenChanges(context, written)
-  outdateChecks(context, written.paths)
+  outdateChecks(context, written.changeId, written.paths)
 }
 
 /** Stores the rules for receipts, because the policies may change later. */

@@ -104,6 +104,14 @@ function recordChecks(harness: StateMachineHarness, early: string): void {
   check(harness, planned, 'pass', { by: 'spare', body: { rollbackPlan: 'checked' } })
   harness.carry({ by: 'alice', set: revoking(harness, 'runner') }, quorum)
 
+  const first = approved(harness, { '/prod/web/first': 1 })
+  const second = approved(harness, { '/prod/web/second': 1 }, { dependsOn: [first] })
+  const own = { by: 'spare', reads: ['/prod/web/second'], basedOn: harness.index }
+  check(harness, second, 'pass', own)
+  check(harness, first, 'pass', { by: 'spare' })
+  check(harness, second, 'pass', own)
+  check(harness, second, 'pass', { ...own, basedOn: harness.index })
+
   const waiting = approved(harness, { '/prod/web/c': 1 })
   check(harness, waiting, 'fail', { by: 'spare', reads })
   activeEmergency(harness, { '/prod/web/d': 1 })

@@ -1,11 +1,15 @@
 /**
  * A result names the paths whose values the check read, and the index at which it read them. A later write there
  * outdates it, so two changes that each pass alone cannot take effect together unchecked.
+ *
+ * So does the activation of a change that it depends on. The check may have seen a revision of that change which wrote
+ * other paths than the one that takes effect.
  */
 import {
   isSystemPath,
   limits,
   type CheckBody,
+  type Hex16,
   type Path,
   type Revision,
 } from '../../approval/index.js'
@@ -21,6 +25,7 @@ import type { State } from '../state/state.js'
 export function outdatedOnArrival(
   state: State,
   { basedOn, reads }: Pick<CheckBody, 'basedOn' | 'reads'>,
+  dependsOn: readonly Hex16[] = [],
 ): Revision | undefined {
   if (reads === undefined) return undefined
   let looked = 0
@@ -28,24 +33,29 @@ export function outdatedOnArrival(
     const activation = state.activations.get(id)
     if (activation === undefined) continue
     if (++looked > limits.checkActivationsBehindMax) return activation.index
+    if (dependsOn.includes(activation.changeId)) return activation.index
     const touched = withAncestors(activation.written.map(({ path }) => path))
     if (reads.some((path) => touched.has(path))) return activation.index
   }
   return undefined
 }
 
-/** Marks the results that read one of these paths as outdated. */
+/** Marks the results as outdated that read one of these paths, or whose change depends on the writer. */
 export function outdateChecks(
-  { state, index, events }: ApplyContext,
+  { state, reader, index, events }: ApplyContext,
+  writer: Hex16,
   written: readonly Path[],
 ): void {
   const { reading } = state.changeIndex
   if (reading.size === 0) return
   const touched = withAncestors(written)
-  const isTouched = (reads: readonly Path[] = []): boolean => reads.some((one) => touched.has(one))
   for (const changeId of [...reading].sort(compareCodeUnits)) {
     const change = state.changes.get(changeId)
-    if (change === undefined || !isTouched(change.checkReads)) continue
+    if (change === undefined) continue
+    const isAwaited = reader.body(change).dependsOn?.includes(writer) === true
+    const isTouched = (reads: readonly Path[] = []): boolean =>
+      reads.some((one) => isAwaited || touched.has(one))
+    if (!isTouched(change.checkReads)) continue
     for (const id of state.checks.firstIds(checkRowsOf(change))) {
       const row = state.checks.get(id)
       if (row === undefined || row.outdatedIndex !== undefined || !isTouched(row.reads)) continue

@@ -28,10 +28,11 @@ export function reportCheck(
     checkAttempt(change, state.checks.get(id), body)
   if (refused !== null) return refuse(refused)
   const { changeId, revision, name, person, keyId, outcome, attempt, basedOn, reads = [] } = body
+  const { dependsOn } = context.reader.body(change)
   const row: CheckRow = {
     ...{ person, keyId, outcome, attempt, basedOn, reads },
     ...{ index, at: state.logTime, messageDigest, envelope, detached },
-    ...definedFields({ outdatedIndex: outdatedOnArrival(state, body) }),
+    ...definedFields({ outdatedIndex: outdatedOnArrival(state, body, dependsOn) }),
     result: { kind: 'accepted', changeId, revision, index },
   }
   state.checks.put(id, row)

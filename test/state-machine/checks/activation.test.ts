@@ -71,6 +71,25 @@ await t.test('scheduled, staged and dependent changes and deployments wait', (t)
   t.end()
 })
 
+await t.test('a pass on top of another change does not survive a revision of that one', (t) => {
+  const harness = checkedHarness()
+  const reads = ['/prod/shop']
+  const { changeId: first } = harness.propose({ by: 'alice', set: { '/prod/shop/zone': 1 } })
+  const dependent = (path: string) => approved(harness, { [path]: 1 }, { dependsOn: [first] })
+  const [early, late] = [dependent('/prod/shop/a'), dependent('/prod/shop/b')]
+  const basedOn = harness.index
+  check(harness, early, 'pass', { reads })
+  harness.revise(first, { by: 'alice', set: { '/prod/other': 1 } })
+  for (const by of quorum) harness.approve(by, first)
+  t.equal(outcome(check(harness, first, 'pass')), 'ACTIVE')
+  check(harness, late, 'pass', { reads, basedOn })
+  for (const changeId of [early, late]) {
+    t.same([harness.state(changeId), statesOf(harness, changeId)], ['APPROVED', 'outdated'])
+  }
+  t.equal(outcome(check(harness, early, 'pass', { reads })), 'ACTIVE')
+  t.end()
+})
+
 await t.test('a manual activation is refused without a pass, and no pass replaces it', (t) => {
   const harness = checkedHarness()
   const changeId = approved(harness, { '/prod/a': 1 }, { activate: 'manual' })
