@@ -6,7 +6,9 @@ import { shortId } from '../../base/short-id.js'
 import { findChangeId } from '../../client/changes/index.js'
 import { valueOf, type CountersignClient } from '../../client/index.js'
 import { Runner, type Plan, type RunnerEvent } from '../../daemons/file-agent/index.js'
+import { peekKeyFile } from '../local-files.js'
 import { failureJson } from '../output.js'
+import { defaultKeyFile } from '../people/own-key.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { failureText } from './failure-line.js'
@@ -28,9 +30,11 @@ export async function runChecks(session: Session, plan: Plan, options: Options):
   const { signer } = await session.signer()
   const author = await session.author()
   const client = await session.client({ proven: true, requireIdentity: true })
+  const keyFile = session.options.key ?? defaultKeyFile(session, author.person)
+  const keyText = await peekKeyFile(session.resolve(keyFile))
   const { stop, done } = session.abortOnInterrupt()
   const runner = new Runner({
-    ...{ client, author, signer },
+    ...{ client, author, signer, keyText },
     plan: { ...plan, check },
     variables: environment.variables,
     signal: stop.signal,
@@ -92,7 +96,7 @@ function printEvent(session: Session, check: string, event: RunnerEvent, options
   const { changeId, revision } = event.change
   const { passed, text, output: lines, isConfidential } = event.outcome
   const outcome = passed ? 'pass' : 'fail'
-  // Output that may quote a sealed value stays out of logs too. Who asks at a terminal holds the identity file anyway.
+  // Output that may quote a secret stays out of logs too. Who asks at a terminal can read the runner's files anyway.
   const isAsked = options.recheck !== undefined && environment.stdout.isTerminal && !output.json
   const shown = isConfidential && !isAsked ? [] : lines
   output.result(

@@ -102,6 +102,24 @@ await t.test('a change is tried on top of the open changes that it depends on', 
   t.equal((await checkOf(second))?.state, 'passed')
 })
 
+await t.test('no value gets the key or another local file into a result', async (t) => {
+  const key = at('c/people/linter.key.pem')
+  await writeFile(at('local.txt'), 'opensesame')
+  const withheld = `sh failed with exit code 1. Its output is withheld, because it may quote a file of the runner's machine.`
+  const id = await propose('--set', '/prod/shop/a=include')
+  for (const [script, text] of [
+    [`sed -n 2p '${key}' | cut -c 30-45 | fold -w 3`, withheld],
+    [`sed -n 2p '${key}' | base64 -d | od -An -tx1`, withheld],
+    [`echo "unknown directive $(cat '${at('local.txt')}') in ${at('local.txt')}:1"`, withheld],
+    ['echo ./shop.conf:1: no /no/file', 'sh failed with exit code 1: ./shop.conf:1: no /no/file'],
+  ] as const) {
+    await plan({ run: JSON.stringify(['sh', '-c', `${script}; exit 1`]) })
+    const { stdout } = await agent(client, '--recheck', id)
+    t.equal((await resultOf(id))?.text, text, script)
+    t.equal(stdout, `fail ${id.slice(0, 8)} revision 1: ${text}\n`)
+  }
+})
+
 await t.test('files that cannot be rendered fail, without a run', async (t) => {
   const id = await propose('--delete', '/prod/shop/a')
   await once()

@@ -9,7 +9,8 @@ import { diffOps, valueOf, type OpenedRevision } from '../../../client/index.js'
 import type { Json } from '../../../signing/index.js'
 import { openValues } from '../follow.js'
 import type { CheckPlan, Plan } from '../read-plan.js'
-import { cleanLines } from './output-text.js'
+import { namesOutsideFile, quotesKey } from './local-files.js'
+import { cleanLines, plainText } from './output-text.js'
 import { runCommand } from './run-command.js'
 
 type Values = ReadonlyMap<string, Json>
@@ -27,7 +28,7 @@ export interface CheckOutcome {
   readonly text: string
   /** The output of a command that failed. */
   readonly output: readonly string[]
-  /** True if `output` may quote sealed values. `text` then has none of it. */
+  /** True if `output` may quote sealed values or a local file. `text` then has none of it. */
   readonly isConfidential: boolean
 }
 
@@ -35,6 +36,8 @@ interface CheckContext {
   readonly plan: CheckPlan
   /** The runner's own environment, of which the command gets only a few variables. */
   readonly variables: Readonly<NodeJS.ProcessEnv>
+  /** The content of the runner's key file, or '' if an ssh-agent holds the key. */
+  readonly keyText: string
   readonly signal: AbortSignal
 }
 
@@ -76,7 +79,7 @@ function written(values: Values, opened: OpenedRevision, ops: ProposeBody['ops']
 }
 
 async function checkValues(
-  { plan, variables, signal }: CheckContext,
+  { plan, variables, keyText, signal }: CheckContext,
   { change }: CheckSubject,
   values: Values,
 ): Promise<CheckOutcome> {
@@ -85,18 +88,32 @@ async function checkValues(
     const text = `The files cannot be rendered: ${rendered}`
     return { passed: false, text, output: [], isConfidential: false }
   }
-  const { ending, how, output } = await inFolder(plan, rendered.texts, async (folder) => {
+  const { program, parameters } = plan.check
+  const ran = await inFolder(plan, rendered.texts, async (folder) => {
     const given = variablesFor(variables, folder, change.body)
     const run = await runCommand(plan.check, { folder, variables: given, signal })
-    return { ...run, output: run.output.replaceAll(folder + path.sep, '') }
+    const plain = plainText(run.output)
+    return {
+      ...run,
+      output: run.output.replaceAll(folder + path.sep, ''),
+      hasKey: quotesKey(plain, [keyText, plan.identities ?? '']),
+      // Only the output of a fail is signed.
+      hasFile:
+        run.ending === 'failed' &&
+        (await namesOutsideFile(plain, folder, [program, ...parameters])),
+    }
   })
-  const said = `${path.basename(plan.check.program)} ${how}`
-  const isConfidential = rendered.hasSecrets
+  const { ending, how, output, hasKey, hasFile } = ran
+  const said = `${path.basename(program)} ${how}`
+  const isConfidential = rendered.hasSecrets || hasKey || hasFile
   if (ending === 'passed') return { passed: true, text: `${said}.`, output: [], isConfidential }
   const lines = cleanLines(output, values)
   // Masking cannot make such output safe: a program may quote a secret in pieces, or encoded.
+  const why = rendered.hasSecrets
+    ? 'the files hold sealed values'
+    : "it may quote a file of the runner's machine"
   const quote = isConfidential
-    ? '. Its output is withheld, because the files hold sealed values.'
+    ? `. Its output is withheld, because ${why}.`
     : lines.length === 0
       ? '.'
       : `: ${lines.map((line) => line.trim()).join(' | ')}`

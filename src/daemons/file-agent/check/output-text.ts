@@ -3,13 +3,19 @@ import { stripVTControlCharacters } from 'node:util'
 import { maskedValue } from '../../../client/import/index.js'
 import type { Json } from '../../../signing/index.js'
 
-/** Returns the lines without escape sequences, control characters and recognisable secrets. */
-export function cleanLines(output: string, values: ReadonlyMap<string, Json>): readonly string[] {
-  let text = stripVTControlCharacters(output)
+export function plainText(output: string): string {
+  return stripVTControlCharacters(output)
     .replace(/\r\n?/g, '\n')
     .replace(/[^\S\n]/g, ' ')
     .replace(/[^\P{Cc}\n]|[\p{Cf}\p{Cs}]/gu, '')
-    .replace(/-----BEGIN [A-Z ]*PRIVATE KEY[^]*?(?:-----END [A-Z ]*-----|$)/g, mask)
+}
+
+/** Returns the lines without escape sequences, control characters and recognisable secrets. */
+export function cleanLines(output: string, values: ReadonlyMap<string, Json>): readonly string[] {
+  let text = plainText(output).replace(
+    /-----BEGIN [A-Z ]*PRIVATE KEY[^]*?(?:-----END [A-Z ]*-----|$)/g,
+    mask,
+  )
   const quoted = [...values].flatMap(([path, value]) => secretsQuoted(text, path, value))
   for (const secret of quoted.sort((a, b) => b.length - a.length)) {
     text = text.replaceAll(secret, mask)

@@ -33,6 +33,8 @@ export interface RunnerOptions {
   readonly plan: CheckPlan
   readonly author: Author
   readonly signer: AsyncSigner
+  /** The content of the signer's key file. Output that quotes it is never signed. */
+  readonly keyText?: string
   readonly variables: Readonly<NodeJS.ProcessEnv>
   /** Aborting kills the commands that run. Their results are not signed. */
   readonly signal: AbortSignal
@@ -219,13 +221,13 @@ export class Runner {
     changeId: string,
     how: { readonly seenAt: number; readonly replaces: boolean; readonly signal: AbortSignal },
   ): Promise<void> {
-    const { client, plan, author, signer, variables, report } = this.#options
+    const { client, plan, author, signer, keyText = '', variables, report } = this.#options
     const { replaces, signal } = how
     const { change: before, opened } = await this.#open(changeId)
     if (!replaces && !this.#isWaiting(before)) return
     const { basedOn, values } = this.#snapshotAfter(how.seenAt)
     const subject = { values: await values, change: opened, earlier: await this.#awaited(opened) }
-    const checked = await checkFiles({ plan, variables, signal }, subject)
+    const checked = await checkFiles({ plan, variables, keyText, signal }, subject)
     const outcome = { ...checked, text: shortened(checked.text, textBytesMax) }
     const { contentDigest } = opened
     const reads = coveringPaths(plan, limits.checkReadsMax)
