@@ -97,7 +97,7 @@ export { checkAuthor, authorSetOf } from './rules/author.js'
 
 // Changes of documents, in sentences for people.
 export { describeDocuments, type DocumentEdit } from './descriptions/describe.js'
-export { describeLostPowers } from './descriptions/lost-powers.js'
+export { describeLostPowers, describeNarrowedRollbacks } from './descriptions/lost-powers.js'
 export { keyKindText } from './descriptions/identities.js'
 export type { DescriptionContext, Sentence, Weakening } from './descriptions/sentence.js'
 

@@ -90,6 +90,16 @@ await t.test('a veto or a rollback can be lost without an edit of its policy', a
     'high Rule prod: too few of security are left to veto',
     noRollback,
   ])
+  const beside = (glob: string, group: string) => {
+    const by = [{ count: 1, group }]
+    const rules = [{ id: 'other', paths: [glob], rollback: { plan: 'inverse', by } }]
+    const all = found({ '/sys/policies/other': { format: 1, rules } })
+    return all.filter((one) => one.startsWith('high'))
+  }
+  t.same(beside('/prod/a/**', 'operators'), [
+    'high Rule prod: 3 from security can no longer roll back alone where the rule other applies too',
+  ])
+  t.same([beside('/prod/a/**', 'security'), beside('/else/**', 'operators')], [[], []])
 })
 
 await t.test('a service cannot quietly claim the signal of another', async (t) => {

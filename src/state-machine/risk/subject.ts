@@ -5,6 +5,7 @@
 import {
   decodeDocuments,
   describeLostPowers,
+  describeNarrowedRollbacks,
   findApprovalGaps,
   grantTermsOf,
   kindOfPath,
@@ -168,6 +169,7 @@ function approvalsAfter(
     now: state.logTime,
   })
   const { coolOff, defaults } = constants.genesis
-  const lostPowers = kind === 'identity' ? describeLostPowers(governance, after) : []
+  const describe = kind === 'identity' ? describeLostPowers : describeNarrowedRollbacks
+  const lostPowers = describe(governance, after)
   return { approvals: { gaps, coolOff, defaults, lostPowers } }
 }
