@@ -34,7 +34,7 @@ const packageRules: Readonly<Record<string, string>> = {
   signing: 'level',
   approval: 'yaml',
   audit: 'level',
-  risk: 'yaml',
+  risk: 'pino',
   incidents: 'ajv',
   'state-machine': 'ajv',
   wire: '@grpc/grpc-js',

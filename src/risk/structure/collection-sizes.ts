@@ -45,7 +45,7 @@ const lossAdvice =
 function emptied(collection: Collection): Finding | undefined {
   const { place, kind, before, after, isRemoved } = collection
   if (after.length > 0) return undefined
-  // A removed block of settings is judged by its name, in removed-settings.ts.
+  // A removed block of settings is evaluated by its name, in removed-settings.ts.
   const isGone = isRemoved || kind === 'paths'
   if (isGone && (before.length < 4 || place.isItem || !isTable(collection))) return undefined
   // A member that is removed with its name falls back to a default. An empty one does not.

@@ -66,6 +66,6 @@ function otherIdentity(leaf: ChangedLeaf): Finding | undefined {
     severity: 'medium',
     what: `${shown(leaf, before)} -> ${shown(leaf, after)} changes how existing data is found or read`,
     advice:
-      'Check what happens to the data under the old value. It may be left behind, or made anew.',
+      'Check what happens to the data under the old value. It may be left behind, or be created again.',
   })
 }

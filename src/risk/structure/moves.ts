@@ -17,7 +17,7 @@ function* traitsOf(key: string, value: Json | undefined): Iterable<string> {
   else if (value !== undefined) yield traitOf(key, value)
 }
 
-/** The first values of a large collection are enough to judge by. */
+/** The first values of a large collection are a large enough sample. */
 const sampleMax = 200
 
 /** Returns true if the change writes most of these named values somewhere else. */

@@ -214,7 +214,7 @@ function otherRole({ leaf, before, after }: Target): string | undefined {
 }
 
 const temporary =
-  /^(file:\/\/)?\/(tmp|var\/tmp|dev\/shm|dev\/null)(\/|$)|^(tmpfs|emptyDir|ephemeral|:memory:|in-?memory)$/i
+  /^\/(tmp|var\/tmp|dev\/shm|dev\/null)(\/|$)|^(tmpfs|emptyDir|ephemeral|:memory:|in-?memory)$/i
 const isScratch = vocabulary('tmp temp temporary cache scratch pid socket sock lock work build')
 
 function temporaryStorage({ leaf, before, after }: Target): string | undefined {

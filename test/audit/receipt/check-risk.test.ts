@@ -37,7 +37,10 @@ const risky = await certified('high', ['bob', 'carol', 'dave'])
 const { trust } = harness
 
 await t.test('it carries the report that set the number of approvals', async (t) => {
-  t.match(rulesOf(low, trust), /^valid: 2 of 2 required approvals.*; the risk report required no further approvals$/)
+  t.match(
+    rulesOf(low, trust),
+    /^valid: 2 of 2 required approvals.*; the risk report required no further approvals$/,
+  )
   t.match(rulesOf(risky, trust), /^valid: 3 of 3 required approvals.*; risk tier high$/)
   const silent = await certified('silent', ['bob', 'carol', 'dave'])
   t.equal(silent.risk, null)
