@@ -8,6 +8,8 @@ import {
   readAssignments,
   readBlocks,
   readDirectives,
+  readHeaders,
+  readZone,
   recordOf,
 } from './read-settings.js'
 
@@ -42,6 +44,7 @@ export function openText(whole: string, budget: YamlBudget): Opened | undefined 
   const hasBraces = lines.some((line) => line.endsWith('{'))
   return (
     (isYaml ? as('yaml', readYaml(whole)) : undefined) ??
+    as('settings', isYaml ? readHeaders(lines) : readZone(lines)) ??
     (hasBraces ? undefined : as('settings', readAssignments(lines))) ??
     as('blocks', readBlocks(text)) ??
     (text.includes('\n') ? undefined : openLine(text)) ??

@@ -36,7 +36,7 @@ type Check = (setting: ChangedSetting) => Wording | undefined
 export function findQuantityFaults(
   subject: Pick<Subject, 'edits' | 'configuration' | 'now'>,
 ): readonly Finding[] {
-  const { leaves, lists, records } = differencesOf(subject)
+  const { leaves, lists, records, texts } = differencesOf(subject)
   const surroundings = surroundingsOf(subject)
   const budget = newPatternBudget()
   const networks = newNetworkBudget()
@@ -83,6 +83,10 @@ export function findQuantityFaults(
   }
   if (replaced.length + added.length > valuesMax)
     findings.push(tooMany(replaced.length > valuesMax))
+  // A mode can be a list of words, as in `Cache-Control`.
+  for (const text of texts.filter(isOurs))
+    if (text.format.before === 'list' || text.format.after === 'list')
+      report(text, worstOf(text, [checkMode]))
   for (const list of lists.filter(isOurs)) report(list, worstOf(lengthOf(list), [related]))
   for (const record of records.filter(isOurs)) {
     report(record, checkRenamedUnit(record) ?? checkUnpinned(record) ?? checkManySwitches(record))

@@ -21,10 +21,14 @@ const ranges: readonly (readonly [name: RegExp, least: number, most: number, wha
   ],
   [/(^| )port$/, 0, 65_535, 'a port'],
   [/(^| )vlan( id| tag)?$/, 0, 4094, 'a VLAN id'],
-  [/(^| )(hop limit|ip ttl)$/, 1, 255, 'a hop limit'],
+  [/(^| )(hop limit|ip ttl|hops)$/, 1, 255, 'a hop limit'],
   [/(^| )dscp$/, 0, 63, 'a DSCP value'],
   [/(^| )(prefix|mask) (len|length)$/, 0, 128, 'a prefix length'],
   [/^hour$|(^| )((start|end|run|at|utc) hour|hour (utc|of day))$/, 0, 24, 'an hour of the day'],
+  [/^minute$|(^| )((start|end|run|at) minute|minute of hour)$/, 0, 59, 'a minute of the hour'],
+  [/^month$|(^| )((start|end) month|month of year)$/, 1, 12, 'a month'],
+  [/(^| )(nice|niceness)$/, -20, 19, 'the priority of a process'],
+  [/(^| )(percentile|(slo|sla|availability|uptime)( target| objective)?)$/, 0, 100, 'a percentage'],
   [/(^| )day of month$/, 1, 31, 'a day of the month'],
   [/(^| )(day of week|weekday)$/, 0, 7, 'a day of the week'],
   [/(^| )(lat|latitude)$/, -90, 90, 'a latitude'],
@@ -39,8 +43,9 @@ const mayExceed = anyOf(
 )
 
 export function checkRange(setting: ChangedSetting): Wording | undefined {
-  const { name, from, to } = setting
-  if (to === undefined) return undefined
+  const { from, to } = setting
+  if (to === undefined) return checkForm(setting)
+  const name = rangeNameOf(setting)
   const isShare = to.amounts.share !== undefined || /(^| )utili[sz]ation$/.test(name)
   const [, least, most, what] =
     isShare && !mayExceed.test(name)
@@ -50,13 +55,57 @@ export function checkRange(setting: ChangedSetting): Wording | undefined {
   const isOutside = ({ number }: Quantity): boolean => number < least || number > most
   // An old value outside the range shows that the name means something else, and 0 and -1 often mean "automatic".
   if (!isOutside(to) || (from !== undefined && from.number > 0 && isOutside(from))) return undefined
-  if (to.number === 0 || (from === undefined && (to.number === -1 || name === 'hour')))
+  if (
+    to.number === 0 ||
+    (from === undefined && (to.number === -1 || /^(hour|minute|month)$/.test(name)))
+  )
     return undefined
   return change(setting, {
     ruleId: 'quantity.impossible',
     severity: 'medium',
     what: `cannot be ${what}`,
     advice: `Write a number from ${least} to ${most}.`,
+  })
+}
+
+/** The names around a number, or its old value, can say what its own name leaves open. */
+function rangeNameOf({ name, names, from }: ChangedSetting): string {
+  const around = names.slice(-4, -1).join(' ')
+  if (/^(id|tag|vid)$/.test(name) && /\bvlans?\b/.test(around)) return 'vlan'
+  if (/^(objective|target)$/.test(name) && /\b(slos?|availability)\b/.test(around)) return 'slo'
+  const wasFraction = from?.unit === '' && from.number > 0 && from.number < 1
+  const isFraction = /\b(sampl\w+|confidence|quantile|chance|likelihood|dropout)\b/.test(name)
+  return wasFraction && isFraction && from.amounts.share === undefined ? 'probability' : name
+}
+
+/** Each form has a test of whether its two numbers are possible. */
+const forms: readonly (readonly [RegExp, (a: number, b: number) => boolean, what: string])[] = [
+  [
+    /^(\d\d?):(\d\d)(?: ?(?:Z|UTC))?$/,
+    (hour, minute) => hour <= 24 && minute < 60,
+    'a time of day',
+  ],
+  [/^(\d{1,10})(?:-|\.\.)(\d{1,10})$/, (first, last) => first <= last, 'a range'],
+]
+
+function checkForm(setting: ChangedSetting): Wording | undefined {
+  if (!/\b(time|at|start|end|from|until|window|range|ports?)\b/.test(setting.name)) return undefined
+  const [, , what] =
+    forms.find(([form, isPossible]) => {
+      const [was, is] = [setting.before ?? '', setting.after].map((text) => {
+        const [, a, b] = form.exec(text) ?? []
+        return a === undefined ? undefined : isPossible(Number(a), Number(b))
+      })
+      return was === true && is === false
+    }) ?? []
+  if (what === undefined || (what === 'a range' && !/range|port/.test(setting.name)))
+    return undefined
+  const advice = 'Check the numbers and their order.'
+  return change(setting, {
+    ruleId: 'quantity.impossible',
+    severity: 'medium',
+    what: `cannot be ${what}`,
+    advice,
   })
 }
 

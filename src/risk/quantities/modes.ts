@@ -97,6 +97,12 @@ const modes: readonly Mode[] = [
     effect: 'everything that no rule names is refused',
   },
   {
+    name: /(^| )(effect|action|verdict|access|policy)$/,
+    from: 'allow|accept|permit',
+    to: 'deny|drop|reject|block',
+    effect: 'whoever relies on this rule is locked out',
+  },
+  {
     name: anyOf('default | fallback | otherwise | on (error|failure) | fail\\w*'),
     from: 'deny|drop|reject|block|(fail )?closed?',
     to: 'allow|accept|permit|pass|(fail )?open',

@@ -1,6 +1,6 @@
 /** Reports a number that no longer fits a related one nearby, such as a heap above the memory limit. */
 import { shownNames, type Wording } from '../changes/wording.js'
-import { change, type ChangedSetting } from './changed-setting.js'
+import { anyOf, change, type ChangedSetting } from './changed-setting.js'
 import { inSameUnit, readQuantity, type Quantity } from './read-quantity.js'
 import type { Neighbour, Surroundings } from './surroundings.js'
 
@@ -171,7 +171,44 @@ export function checkRelations(
       advice: 'Change both together.',
     })
   }
-  return checkPools(setting, surroundings)
+  return checkPools(setting, surroundings) ?? checkBounds(setting, surroundings)
+}
+
+const lowerBound = anyOf(
+  'min | minimum | floor | lower | default | initial | core | ^from$ | ^(start|first)(?= port|$)',
+)
+const upperBound = anyOf('max | maximum | ceiling | cap | upper | ^to$ | ^(end|last)(?= port|$)')
+/** These words do not say what is bounded: `minIdle` and `maxPoolSize` bound the same pool. */
+const filler = /\b(bound|limit|size|count|pool|idle|active|total|open|value)\b/g
+
+const boundedBy = (name: string, bound: RegExp): string | undefined =>
+  bound.test(name) ? name.replace(bound, '').replace(filler, '').replaceAll(' ', '') : undefined
+
+/** Compares the two bounds of one thing in one record, whatever it is called. */
+function checkBounds(setting: ChangedSetting, surroundings: Surroundings): Wording | undefined {
+  const { leaf, from, to } = setting
+  const name = leaf.name.join(' ')
+  const isLess = lowerBound.test(name)
+  const bounded = boundedBy(name, isLess ? lowerBound : upperBound)
+  if (bounded === undefined || to === undefined || leaf.isItem) return undefined
+  const [beside = []] = surroundings.around(leaf)
+  const other = beside.find(({ keys, name, before, after }) => {
+    if (keys.length > 1 || boundedBy(name, isLess ? upperBound : lowerBound) !== bounded)
+      return false
+    const isBroken = (own: Quantity | undefined, text = ''): boolean => {
+      const its = readQuantity(text, name.split(' '))
+      const [a = 0, b = 0] = (own && its && inSameUnit(own, its)) ?? []
+      return a > 0 && b > 0 && (isLess ? a > b : b > a)
+    }
+    return isBroken(to, after) && !isBroken(from, before)
+  })
+  if (other === undefined) return undefined
+  return change(setting, {
+    ruleId: 'quantity.relation',
+    severity: 'medium',
+    what: `is ${isLess ? 'above' : 'below'} ${shownNames(other.keys)}, which is ${other.after}`,
+    advice: 'Change both together.',
+  })
 }
 
 /** Returns the value with such a name in the nearest record that has one. Several would be a guess. */

@@ -83,6 +83,12 @@ const dangers: Switches = [
     ),
     'it removes a barrier',
   ],
+  [
+    anyOf(
+      'fall ?through | everyone | everybody | all (users|tenants|customers|accounts|regions|hosts)',
+    ),
+    'it applies to all at once',
+  ],
 ]
 
 const negation = anyOf('disabled? | skip | no | without | bypass | ignore | suppress')

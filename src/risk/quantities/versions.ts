@@ -14,7 +14,7 @@ interface Reference {
 }
 
 const versionName =
-  /(^| )(versions?|tag|images?|ref|revision|release|chart|runtime|firmware|build)$/
+  /(^| )(versions?|tag|images?|ref|revision|release|chart|runtime|firmware|build)$|^from$/
 const packages = anyOf('dependencies | packages | requirements | versions | plugins | images')
 const counter = /(^| )(serial|epoch|generation|sequence|migration)( number)?$/
 

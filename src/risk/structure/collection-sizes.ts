@@ -19,7 +19,13 @@ export function findResizedCollections(differences: Differences): readonly Findi
   return collectionsOf(differences).flatMap((collection) => {
     const isLoss = collection.after.length < collection.before.length
     if (!isLoss)
-      return multiplied(collection) ?? replaced(collection) ?? switchedOff(collection) ?? []
+      return (
+        multiplied(collection) ??
+        unboundedLabel(collection) ??
+        replaced(collection) ??
+        switchedOff(collection) ??
+        []
+      )
     if (isMoved(differences, collection.removed)) return []
     return emptied(collection) ?? lastOneLeft(collection) ?? shrunk(collection) ?? []
   })
@@ -39,6 +45,9 @@ function isTable({ kind, before }: Collection): boolean {
   return before.every((entry) => typeof entry === typeof before[0] && !isRecord(entry)) && !isSwitch
 }
 
+/** An empty list of these admits nobody, or everybody. */
+const isAdmitted = vocabulary('allow allowed allowlist whitelist trusted admin approver')
+
 const lossAdvice =
   'If a program made this value, check that it ran to its end and had all of its input.'
 
@@ -50,7 +59,8 @@ function emptied(collection: Collection): Finding | undefined {
   if (isGone && (before.length < 4 || place.isItem || !isTable(collection))) return undefined
   // A member that is removed with its name falls back to a default. An empty one does not.
   const hasDefault = isRemoved && place.parent !== undefined
-  const isNamedAsNeeded = isEssential(lastWord(place)) || isGuard(place.name)
+  const isNamedAsNeeded =
+    isEssential(lastWord(place)) || isGuard(place.name) || (!isRemoved && isAdmitted(place.name))
   const isNeeded = isNamedAsNeeded || (!hasDefault && before.length > (isTable(collection) ? 1 : 2))
   return findingAt(place, {
     ruleId: 'collection.emptied',
@@ -105,6 +115,25 @@ function multiplied({ place, kind, before, after }: Collection): Finding | undef
     severity: isOfOneKind ? 'medium' : 'low',
     what: `grows from ${before.length} to ${after.length} entries`,
     advice: 'Check that every reader can hold that many.',
+  })
+}
+
+const perRequest =
+  /^((user|request|session|trace|order|customer|device) id|uuid|email|(client|remote) (ip|addr)|url)$/
+
+/** Each value of a metric's label is a series of its own. */
+function unboundedLabel({ place, kind, written }: Collection): Finding | undefined {
+  if (kind !== 'list' || !/\b(labels?|dimensions|tags|tag keys)\b/.test(place.name.join(' ')))
+    return undefined
+  const label = written.find(
+    ({ after }) => typeof after === 'string' && perRequest.test(wordsIn(after).join(' ')),
+  )
+  if (label === undefined) return undefined
+  return findingAt(label.place, {
+    ruleId: 'collection.multiplied',
+    severity: 'medium',
+    what: 'is a label with a new value for each user or request',
+    advice: 'On a metric, each value makes a series of its own. Put it into logs or traces.',
   })
 }
 

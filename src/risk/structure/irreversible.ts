@@ -60,6 +60,8 @@ function otherIdentity(leaf: ChangedLeaf): Finding | undefined {
   const { before, after } = leaf
   if (before === undefined || after === undefined || before === '' || typeof after === 'boolean')
     return undefined
+  // Only the selector of a workload is fixed. That of a policy may change.
+  if (/\b(pod|namespace) selector\b/.test(leaf.words.join(' '))) return undefined
   if (!identities.test(nearWords(leaf).join(' ')) || isDispensable(leaf.name)) return undefined
   return findingAt(leaf, {
     ruleId: 'lasting.identity',

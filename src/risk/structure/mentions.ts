@@ -15,6 +15,8 @@ export interface Mention {
   /** The entry that leads here, if this is its dependency, its fallback or its alias. */
   readonly origin: string | undefined
   readonly path: string
+  /** True within an item of a list. */
+  readonly isListed?: boolean | undefined
 }
 
 export interface Mentions {
@@ -45,7 +47,7 @@ export function mentionsOf({ records }: Differences, side: 'before' | 'after'): 
     if (isList(value)) {
       const record = openList(value)
       if (record !== undefined) visit(record, at)
-      else for (const item of value) visit(item, at)
+      else for (const item of value) visit(item, { ...at, isListed: true })
     } else if (isRecord(value)) {
       const own = value['name'] ?? value['id']
       if (typeof own === 'string' && !/ref$/i.test(at.key)) defined.set(own, at.key)
@@ -59,7 +61,7 @@ export function mentionsOf({ records }: Differences, side: 'before' | 'after'): 
         const trail = `${at.trail}/${key}`.slice(-textLengthMax)
         visit(
           inner,
-          { key, trail, owner, origin: originOf(value, key, owner), path },
+          { key, trail, owner, origin: originOf(value, key, owner), path, isListed: at.isListed },
           isFolder && isRecord(inner) && Object.getPrototypeOf(inner) === null,
         )
       }
@@ -97,8 +99,8 @@ const isLinking = vocabulary(`
   deadletter dlq follow replicaof replicate`)
 
 function originOf(record: JsonObject, key: string, owner: string): string | undefined {
-  const from = record['from'] ?? record['source']
-  if (/^(to|target|destination)$/.test(key) && typeof from === 'string') return from
+  const from = record['from'] ?? record['source'] ?? record['src'] ?? record['old']
+  if (/^(to|target|destination|dest|dst|new)$/.test(key) && typeof from === 'string') return from
   const isAlias = record['type'] === 'CNAME' && /^(value|target|content|data|records)$/.test(key)
   if (isAlias || isLinking(wordsIn(key))) return isNameKey(key) ? undefined : owner
   // In a table of redirects or aliases, each name leads to its value.

@@ -1,6 +1,11 @@
 /** Reports values that no longer fit the other values around them: dangling names, loops, two roles for one thing. */
 import { groupedBy } from '../../base/grouped-by.js'
-import { memberOf, type ChangedLeaf, type Differences } from '../changes/differences.js'
+import {
+  memberOf,
+  type ChangedLeaf,
+  type ChangedText,
+  type Differences,
+} from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { isTypoOf } from '../values/names.js'
@@ -19,25 +24,26 @@ interface Context {
 const othersMax = 16
 
 export function findBrokenReferences(differences: Differences): readonly Finding[] {
-  const swaps = swapped(differences.leaves)
+  const direct = [...swapped(differences.leaves), ...differences.texts.flatMap(unsetVariable)]
   // Most changes replace only amounts and switches, which refer to nothing.
   const mayRefer = ({ before, after, name }: ChangedLeaf): boolean =>
     before === undefined ||
     after === undefined ||
     typeof after === 'string' ||
     name.includes('port')
-  if (!differences.leaves.some(mayRefer)) return swaps
+  if (!differences.leaves.some(mayRefer)) return direct
   const before = mentionsOf(differences, 'before')
   const after = before.isComplete ? mentionsOf(differences, 'after') : before
-  if (!after.isComplete) return swaps
+  if (!after.isComplete) return direct
   const links = groupedBy(after.all, ({ origin }) => origin)
   const context: Context = { before, after, byKey: groupedBy(before.all, ({ key }) => key), links }
   const leaves = differences.leaves.filter(
     (leaf) => leaf.after !== undefined && typeof leaf.after !== 'boolean' && !isProse(leaf),
   )
   return [
-    ...swaps,
+    ...direct,
     ...stillMentioned(context),
+    ...outsideTheirLists(context),
     ...leaves.flatMap(
       (leaf) =>
         loop(context, leaf) ??
@@ -55,7 +61,7 @@ const isName = (text: string): boolean =>
 
 /** `http://api` and `${API}` mention the names `api` and `API`. */
 const nameIn = (text: string): string =>
-  /^\w+:\/\/([\w-]+)\/?$|\$[{(](\w+)[})]/.exec(text)?.slice(1).join('') ?? text
+  /^\w+:\/\/([\w-]+)(?:$|[:/])|\$[{(](\w+)[})]/.exec(text)?.slice(1).join('') ?? text
 
 const danglingAdvice = 'Change the name and all its uses together.'
 
@@ -73,6 +79,62 @@ function stillMentioned({ before, after }: Context): readonly Finding[] {
     const what = `${shown({ words: [] }, mention.key)} still names ${shown({ words: wordsIn(mention.key) }, name)}, which the change removes or renames`
     return findingAt(
       { path: mention.path, inside: '' },
+      { ruleId: 'reference.dangling', severity: 'medium', what, advice: danglingAdvice },
+    )
+  })
+}
+
+const assignedIn = (text = ''): ReadonlySet<string> =>
+  new Set(text.match(/(?<=^(?:export )?)[A-Za-z_]\w{1,80}(?==)/gm))
+
+/** A script stops setting a variable that it still reads. The readers of settings leave a script as plain lines. */
+function unsetVariable(text: ChangedText): readonly Finding[] {
+  if (text.format.after !== 'lines' || text.after?.includes('$') !== true) return []
+  const [old, now] = [assignedIn(text.before), assignedIn(text.after)]
+  const used = text.after.match(/(?<=\$\{?)\w+\b(?!:?[-=?])/g)
+  const name = used?.find((each) => old.has(each) && !now.has(each))
+  if (name === undefined) return []
+  const what = `still reads ${shown({ words: [] }, name)}, which it no longer sets`
+  return [
+    findingAt(text, {
+      ruleId: 'reference.dangling',
+      severity: 'medium',
+      what,
+      advice: danglingAdvice,
+    }),
+  ]
+}
+
+const isChoosing = vocabulary(
+  'default active current primary leader preferred selected initial fallback signing',
+)
+const isServedName = vocabulary('servername hostname domain host')
+
+/** A setting chose one entry of a list nearby, such as the active one of the keys, and is no longer in that list. */
+function outsideTheirLists({ before, after }: Context): readonly Finding[] {
+  const [old, now] = [before, after].map(({ all }) => groupedBy(all, ({ trail }) => trail))
+  return after.all.flatMap((mention) => {
+    const { text, key, trail, path, isListed } = mention
+    const [was, another] = old?.get(trail) ?? []
+    if (was === undefined || another !== undefined || isListed === true) return []
+    const words = wordsIn(key)
+    if (!/[a-z]|\./i.test(was.text) || !(isChoosing(words) || isServedName(words))) return []
+    const folder = trail.slice(0, trail.lastIndexOf('/') + 1)
+    const entry = before.byText
+      .get(was.text)
+      ?.slice(0, othersMax)
+      .find((other) => other.isListed === true && other.trail.startsWith(folder))
+    const entries = entry && now?.get(entry.trail)
+    if (entry === undefined || entries === undefined || isDenial(wordsOfTrail(entry))) return []
+    const names = [text, text.replace(/^[^.]+\./, '*.')]
+    const isThere = names.some((name) =>
+      after.byText.get(name)?.some((other) => other.trail === entry.trail),
+    )
+    // The rules about defined names report the entries that have a name.
+    if (isThere || isNameKey(entry.key)) return []
+    const what = `${shown({ words: [] }, key)}: ${shown({ words }, text)} is not in ${shortTrail(entry)}, unlike before`
+    return findingAt(
+      { path, inside: '' },
       { ruleId: 'reference.dangling', severity: 'medium', what, advice: danglingAdvice },
     )
   })
@@ -147,7 +209,8 @@ function loop({ after, links }: Context, leaf: ChangedLeaf): Finding | undefined
     ({ key, path, origin }) => (key === leaf.key && path === leaf.path ? (origin ?? []) : []),
   )
   if (origins.length === 0) return undefined
-  const reached = new Set([target])
+  // The final dot of a domain name does not make it another name.
+  const reached = new Set([target, target.replace(/\.$/, '')])
   for (const name of reached) {
     if (reached.size > othersMax * 4) break
     for (const { text } of links.get(name)?.slice(0, othersMax) ?? []) reached.add(text)
@@ -163,7 +226,7 @@ function loop({ after, links }: Context, leaf: ChangedLeaf): Finding | undefined
 }
 
 const isSecond = vocabulary(
-  'standby secondary fallback backup failover replica mirror dr deadletter dlq destination dest dst target to output sink upstream archive',
+  'standby secondary fallback backup failover replica mirror dr deadletter dlq destination dest dst target to output sink upstream archive origin forwarder backend proxypass',
 )
 
 /** The standby becomes the primary, the destination becomes the source, or something in use becomes blocked. */
@@ -182,10 +245,11 @@ function twoRoles({ before, after }: Context, leaf: ChangedLeaf): Finding | unde
     ?.slice(0, othersMax)
     .find((mention) => {
       if (isRefused) return !isDenial(wordsOfTrail(mention)) && before.byText.has(text)
-      if (leaf.before === undefined || leaf.isItem) return false
+      if (leaf.before === undefined) return false
       const isBeside = memberOf(leaf.record.after, mention.key) === text && mention.key !== leaf.key
 
-      const isCounterpart = isBeside || (mention.key === leaf.key && isLocating(leaf.name))
+      const isCounterpart =
+        isBeside || (mention.key === leaf.key && !leaf.isItem && isLocating(leaf.name))
       if (!isCounterpart) return false
       const mine = isBeside ? leaf.name : own
       const theirs = wordsIn(isBeside ? mention.key : mention.trail.split('/').slice(-2).join(' '))

@@ -1,22 +1,27 @@
 /** Reports a rule that takes over from the rules after it, in a list where the first match wins. */
 import ipaddr from 'ipaddr.js'
+import { groupedBy } from '../../base/grouped-by.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import {
   contentOf,
   isList,
   isRecord,
+  isScalar,
   type ChangedList,
   type ChangedText,
   type Differences,
 } from '../changes/differences.js'
+import { linesOf } from '../changes/read-settings.js'
 import { counted, findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { isWildcard, vocabulary, wordsIn } from './meanings.js'
 
 export function findShadowedRules({ lists, texts }: Differences): readonly Finding[] {
+  const inLists = lists.flatMap((list) => inList(list) ?? movedInList(list) ?? [])
+  const reported = new Set(inLists.map(({ path }) => path))
   return [
-    ...lists.flatMap((list) => inList(list) ?? []),
-    ...texts.flatMap((text) => inText(text) ?? []),
+    ...inLists,
+    ...texts.flatMap((text) => (reported.has(text.path) ? [] : (inText(text) ?? []))),
   ]
 }
 
@@ -172,20 +177,69 @@ function shadowing(place: ChangedList | ChangedText, count: number, byCatchAll: 
   })
 }
 
+/** Tells a catch-all by its form alone, for rules whose fields or words are unknown. */
+function hasWildcard(entry: Json): boolean {
+  if (typeof entry === 'string') {
+    // The longest prefix wins among the locations of a web server, whatever their order.
+    if (/^location \/ /.test(entry)) return false
+    return entry.split(/\s+/, 12).some((word) => isWildcard(word) && !/^(all|any)$/i.test(word))
+  }
+  if (isList(entry)) return isWildcard(entry[0])
+  return (
+    isRecord(entry) &&
+    Object.entries(entry).some(
+      ([key, value]) =>
+        isWildcard(value) ||
+        (/^(true|default|else|always)$/.test(isScalar(value) ? String(value) : '') &&
+          isCondition(wordsIn(key).slice(-1))),
+    )
+  )
+}
+
+/** Counts the narrow entries that came before a catch-all, and come after it in the new order. */
+function overtaken(entries: readonly { from: number; isWide: boolean }[]): number {
+  let last = -1
+  return entries.filter(({ from, isWide }) => {
+    if (isWide) last = Math.max(last, from)
+    return !isWide && from < last
+  }).length
+}
+
+/** The order of these lists has no meaning. */
+const isSet = vocabulary('allow allowed origin host domain resource verb action permission scope')
+
+function movedInList(list: ChangedList): Finding | undefined {
+  const { after = [], matches } = list
+  if (!list.isReordered || isSet(list.name)) return undefined
+  const entries = matches.map(({ from, to }) => ({ from, isWide: hasWildcard(after[to] ?? null) }))
+  const count = entries.filter(({ isWide }) => isWide).length === 1 ? overtaken(entries) : 0
+  return count > 0 ? shadowing(list, count, true) : undefined
+}
+
+const isVerdictLine = (line: string): boolean => verdict.test(line) && !/[:=]\s|^:/.test(line)
+const decidesAll = (line = ''): boolean => isVerdictLine(line) && isCatchAll(ruleOfLine(line))
+
 /** Reading a text as a record loses the order of its lines, so `deny all` before `allow` is looked for here. */
 function inText(text: ChangedText): Finding | undefined {
-  if (text.before === undefined || text.format.after === 'lines') return undefined
-  const [old = 0, now = 0] = [text.before, text.after ?? ''].map((whole) => {
-    const lines = whole
-      .split(/[\n;]/)
-      .map((line) => line.trim())
-      .filter((line) => line !== '' && !line.startsWith('#'))
-    const rules = lines.map((line) =>
-      verdict.test(line) && !/[:=]\s/.test(line) ? ruleOfLine(line) : undefined,
-    )
-    return rules.filter(
-      (rule, at) => rule !== undefined && !isCatchAll(rule) && isCatchAll(rules[at - 1]),
+  if (text.before === undefined) return undefined
+  const [old = [], now = []] = [text.before, text.after ?? ''].map((whole) =>
+    linesOf(whole.replaceAll(';', '\n')),
+  )
+  const behind = (lines: readonly string[]): number =>
+    lines.filter(
+      (line, at) => decidesAll(lines[at - 1]) && isVerdictLine(line) && !decidesAll(line),
     ).length
+  const gained = behind(now) - behind(old)
+  if (gained > 0) return shadowing(text, gained, true)
+  if (text.format.after === 'json' || text.format.after === 'yaml') return undefined
+  // Only a line that occurs once can be followed to its new place.
+  const places = groupedBy([...old.keys()], (at) => old[at])
+  const moved = now.flatMap((line) => {
+    const [from, again] = places.get(line) ?? []
+    if (from === undefined || again !== undefined) return []
+    const isWide = decidesAll(line) || (!isVerdictLine(line) && hasWildcard(line))
+    return isWide || line.split(/\s+/, 3).length > 2 ? { from, isWide } : []
   })
-  return now > old ? shadowing(text, now - old, true) : undefined
+  const count = moved.filter(({ isWide }) => isWide).length === 1 ? overtaken(moved) : 0
+  return count > 0 ? shadowing(text, count, true) : undefined
 }

@@ -1,4 +1,5 @@
 /** Reports a change that makes something apply to far more than before, or to the opposite. */
+import { compareCodeUnits } from '../../signing/index.js'
 import {
   contentOf,
   isRecord,
@@ -8,6 +9,7 @@ import {
   type ChangedList,
   type ChangedRecord,
   type Differences,
+  type Place,
 } from '../changes/differences.js'
 import { findingAt, shown, shownNames } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
@@ -29,7 +31,9 @@ import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findBroaderSelections(differences: Differences): readonly Finding[] {
   return [
-    ...differences.leaves.flatMap((leaf) => matchesEverything(leaf) ?? broaderPrefix(leaf) ?? []),
+    ...differences.leaves.flatMap(
+      (leaf) => matchesEverything(leaf) ?? broaderPrefix(leaf) ?? flipped(leaf) ?? [],
+    ),
     ...differences.records.flatMap((record) => [
       ...droppedConditions(differences, record),
       ...oppositeLists(record),
@@ -45,14 +49,27 @@ const isAccess = vocabulary(
 )
 const isScope = vocabulary(`
   target host namespace tenant account customer cluster region environment service app node table bucket key
-  pattern glob prefix path include resource topic name id site queue index branch`)
+  pattern glob prefix path include resource topic name id site queue index branch export announce advertise`)
+
+/** A wildcard can also be one of several alternatives, an empty one, or the operand of a matcher. */
+const openEnded =
+  /\w\|(\.[*+])?\)?$|^\(?(\.[*+])?\|\w|\w\|(\.[*+])?\|\w|^\w+ ?=?~ ?"?\.[*+]"?$|^~"?\.[*+]"?$/
+
+function isOpen({ name }: ChangedLeaf, value: unknown): boolean {
+  if (typeof value !== 'string' || value.length > 2000) return false
+  const isAlwaysTrue = /^(true|1 ?==? ?1)$/i.test(value) && isExpression(name.slice(-1))
+  return isWildcard(value) || isAlwaysTrue || (!value.includes('||') && openEnded.test(value))
+}
+
+const isExpression = vocabulary('expr expression condition when if where filter match')
 
 function matchesEverything(leaf: ChangedLeaf): Finding | undefined {
   const { before, after, isItem, within } = leaf
-  if (typeof after !== 'string' || isWildcard(before) || isProse(leaf)) return undefined
+  if (typeof after !== 'string' || isOpen(leaf, before) || before === 'false' || isProse(leaf))
+    return undefined
   const isRefusal = isDenial(leaf.words.slice(-5)) || (!isItem && hasRefusingAction(leaf))
   const isWholeDomain = isItem && isRefusal && /^(\*?\.(com|net|org)|com|\.|)$/.test(after)
-  if (!isWildcard(after) && !isWholeDomain) return undefined
+  if (!isOpen(leaf, after) && !isWholeDomain) return undefined
   const isHarmful = isRefusal || isInDestructiveJob(leaf)
   const isSelecting = isSelector(nearWords(leaf)) || isScope(lastWord(leaf))
   const isNarrowBefore = before !== undefined || (isItem && within === 'kept')
@@ -70,8 +87,8 @@ function matchesEverything(leaf: ChangedLeaf): Finding | undefined {
   })
 }
 
-function hasRefusingAction({ record }: ChangedLeaf): boolean {
-  return ['action', 'then', 'effect', 'verdict'].some((key) => {
+function hasRefusingAction({ record }: Place): boolean {
+  return ['action', 'then', 'effect', 'verdict', 'policy', 'Effect'].some((key) => {
     const action = memberOf(record.after, key)
     return typeof action === 'string' && isDenial(wordsIn(action))
   })
@@ -179,6 +196,21 @@ function oppositeLists(record: ChangedRecord): readonly Finding[] {
     ]
   }
   return []
+}
+
+/** The value that a condition of a refusing rule tests for turns from true to false, or back. */
+function flipped(leaf: ChangedLeaf): Finding | undefined {
+  if ([leaf.before, leaf.after].map(String).sort(compareCodeUnits).join() !== 'false,true')
+    return undefined
+  let condition = leaf.parent
+  while (condition !== undefined && !isSelector(condition.name)) condition = condition.parent
+  if (condition === undefined || !hasRefusingAction(condition)) return undefined
+  return findingAt(leaf, {
+    ruleId: 'selection.inverted',
+    severity: 'medium',
+    what: 'the rule refuses the opposite of what it refused',
+    advice: invertedAdvice,
+  })
 }
 
 const invertedAdvice = 'Try it on one case that must match, and on one that must not.'

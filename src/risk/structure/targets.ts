@@ -1,5 +1,5 @@
 /** Reports a value that points at the wrong kind of place: another environment or region, a replica, a scratch disk. */
-import { memberOf, type ChangedLeaf, type Differences } from '../changes/differences.js'
+import { isList, memberOf, type ChangedLeaf, type Differences } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import {
@@ -25,7 +25,7 @@ export function findWrongTargets({ leaves, records }: Differences): readonly Fin
     )
   return [
     ...volumes,
-    ...leaves.flatMap((leaf) => {
+    ...leaves.flatMap(addressesIn).flatMap((leaf) => {
       const { before, after } = leaf
       if (
         typeof after !== 'string' ||
@@ -56,6 +56,26 @@ export function findWrongTargets({ leaves, records }: Differences): readonly Fin
       return []
     }),
   ]
+}
+
+/** Returns the addresses that change within a line, or the leaf itself if it is no line. */
+function addressesIn(leaf: ChangedLeaf): readonly ChangedLeaf[] {
+  const { before, after, key, record } = leaf
+  if (before === undefined && leaf.isItem) {
+    // The only entry that is left takes the place of the old ones.
+    const [old, now] = [memberOf(record.before, key), memberOf(record.after, key)]
+    const first = isList(old) && isList(now) && now.length === 1 ? old[0] : undefined
+    return [typeof first === 'string' ? { ...leaf, before: first } : leaf]
+  }
+  if (typeof before !== 'string' || typeof after !== 'string' || !/[\s<]/.test(after.trim()))
+    return [leaf]
+  const [old = [], now = []] = [before, after].map((line) =>
+    line.slice(0, 2000).split(/[\s<>"',;=]+/),
+  )
+  if (old.length !== now.length) return []
+  return now.flatMap((word, at) =>
+    word !== old[at] && isAddress(old[at] ?? '') ? { ...leaf, before: old[at], after: word } : [],
+  )
 }
 
 interface Target {

@@ -27,6 +27,7 @@ export function findUnfilledValues(
         lostVariable(leaf) ??
         [],
     ),
+    ...differences.texts.flatMap((text) => (text.format.after === 'list' && gap(text)) || []),
     ...differences.types
       .filter(({ after }) => isBlank(after))
       .flatMap((type) => blanked(differences, type, type.before, type.after)),
@@ -130,7 +131,7 @@ function placeholder(leaf: ChangedLeaf, isInUse: (syntax: RegExp) => boolean): F
 
 /** An empty variable leaves its separators behind: `db-eu.example.net` becomes `db-.example.net`. */
 const strandedSeparator =
-  /:\/\/[.:/]|[\w][._-]\.|\.[-_]|\w--\w|\w\/\/|[\w][:@_-]$|^[.:@_-]\w|:@|[-_]\//
+  /:\/\/[.:/]|[\w][._-]\.|\.[-_]|\w--\w|\w\/\/|[\w][:@_-]$|^[.:@_-]\w|:@|@[:/]|[-_]\/|\w,,|<(\w{1,60})><\/\1>/
 
 function gap(leaf: ChangedLeaf): Finding | undefined {
   const { before, after } = leaf

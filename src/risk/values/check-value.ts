@@ -70,7 +70,10 @@ export function choiceMismatch(
   if (choices.length === 0 || !choices.every(isWord) || isProse(name)) return undefined
   const fault = (advice: string) => mismatch('choice', 'is not a known value of this key', advice)
   const meant = choices.find((word) => isTypoOf(word, text))
-  if (meant !== undefined) return fault(`Did you mean ${meant}?`)
+  if (meant !== undefined) {
+    const isGuess = source === 'history' && differsInAbbreviation(meant, text)
+    return { ...fault(`Did you mean ${meant}?`), ...(isGuess && { isGuess }) }
+  }
   if (isFreeText(name)) return undefined
   const near = choices.find(
     (word) => isCutFrom(word, text) || word.toLowerCase() === text.toLowerCase(),
@@ -89,6 +92,15 @@ export function choiceMismatch(
   const once = [...times.values()].filter((count) => count === 1).length
   const examplesMin = source === 'files' ? 3 : 6
   return accepted.length >= examplesMin && once * 3 <= accepted.length ? fault(known) : undefined
+}
+
+/** Abbreviations such as `lru` and `lfu` differ by one letter on purpose. Two swapped letters are still a typo. */
+function differsInAbbreviation(a: string, b: string): boolean {
+  const [old, now] = [wordsOf(a), wordsOf(b)]
+  const at = old.findIndex((word, at) => word !== now[at])
+  const [one = '', other = ''] = [old[at], now[at]]
+  const isSwap = other.split('').every((letter) => one.includes(letter))
+  return one.length <= 3 && one.length === other.length && !isSwap
 }
 
 function isCutFrom(a: string, b: string): boolean {

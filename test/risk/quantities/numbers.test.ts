@@ -203,6 +203,26 @@ await t.test('the pools of all instances must fit the server', async (t) => {
   ])
 })
 
+await t.test('bounds and ranges are known under other names and in other forms', async (t) => {
+  checkRows(t, [
+    ['quantity.relation', 'bid', { floor: 30, cap: 50 }, { floor: 60, cap: 50 }],
+    ['quantity.relation', 'jdbc', { minIdle: 6, maxTotal: 9 }, { minIdle: 6, maxTotal: 5 }],
+    ['quantity.relation', 'env', 'MIN_JOBS=3\nMAX_JOBS=5\n', 'MIN_JOBS=6\nMAX_JOBS=5\n'],
+    ['', 'api', { min_jobs: 3, max_hops: 5 }, { min_jobs: 6, max_hops: 5 }],
+    ['quantity.impossible', 'vlans', { guests: { id: 900 } }, { guests: { id: 9000 } }],
+    ['quantity.impossible', 'sampling', 0.6, 1.2],
+    ['quantity.impossible', 'month', 10, 14],
+    ['quantity.impossible', 'start_time', '21:15', '21:75'],
+    ['', 'start_time', '21:15', '23:45'],
+    ['quantity.impossible', 'passive_ports', '2100-2200', '2300-2200'],
+    ['switch.mode', 'rule', { port: 25, action: 'accept' }, { port: 25, action: 'drop' }],
+    ['switch.mode', 'cache_control', 'public, max-age=600', 'no-cache'],
+    ['switch.danger-on', 'all_tenants', false, true],
+    ['version.back', 'pins', 'attrs==23.1.0\nsix==1.16.0\n', 'attrs==19.1.0\nsix==1.16.0\n'],
+    ['version.floating', 'build', 'FROM golang:1.22\nUSER app\n', 'FROM golang:latest\nUSER app\n'],
+  ])
+})
+
 await t.test('a change with too many values says that not all were checked', async (t) => {
   const all = (value: number) =>
     Object.fromEntries(Array.from({ length: 5001 }, (_, at) => [`k${at}`, value]))

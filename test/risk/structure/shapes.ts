@@ -41,6 +41,29 @@ const chain = (last: string): Json => ({
 })
 const links = (off: number): Json => rows.map((each, at) => ({ ...each, drained: at < off }))
 
+/** A shape in which one part of the old value is replaced, in two ways. */
+function edited(
+  ruleId: string,
+  name: string,
+  before: Json,
+  ...[part, harmful, harmless]: readonly [string, string, string]
+): Shape {
+  const replaced = (by: string) =>
+    JSON.parse(JSON.stringify(before).replace(part, () => by)) as Json
+  return [ruleId, name, before, replaced(harmful), replaced(harmless)]
+}
+
+/** The last of three rules moves to the front. In the twin, the other two trade places. */
+function reordered(name: string, [a, b, last]: readonly [Json, Json, Json], isText = false): Shape {
+  const written = (...rules: Json[]): Json =>
+    isText ? `${(rules as string[]).join('\n')}\n` : rules
+  return ['order.shadowed', name, written(a, b, last), written(last, a, b), written(b, a, last)]
+}
+
+const zoneFile =
+  'mail 600 IN CNAME mx\nmx 600 IN A 192.0.2.25\nftp 600 IN CNAME files.example.org.\n'
+const refusal = { effect: 'deny', when: { anonymous: true }, expr: 'score > 90' }
+
 export const shapes: readonly Shape[] = [
   ['collection.emptied', 'relays', numbered(3), [], numbered(2)],
   [
@@ -320,4 +343,96 @@ export const shapes: readonly Shape[] = [
     'group.id=invoices\nclient.id=a\n',
     'group.id=bills\nclient.id=b\n',
   ],
+  reordered(
+    'access',
+    ['local shop web peer', 'local shop ops md5', 'host all all all reject'],
+    true,
+  ),
+  reordered('rewrites', ['/old/* /new 301', '/tmp/* /gone 410', '/* /home 200'], true),
+  reordered('inbox', [
+    { sort: 'bill', desk: 'a' },
+    { sort: 'bug', desk: 'b' },
+    { sort: '*', desk: 'c' },
+  ]),
+  reordered('globs', ['*.png', '*.css', '**']),
+  edited('reference.loop', 'zone', zoneFile, 'A 192.0.2.25', 'CNAME mail', 'A 192.0.2.26'),
+  edited('target.address', 'zone', zoneFile, 'org.', 'org', 'online.'),
+  edited(
+    'reference.loop',
+    'moved',
+    [{ old: '/jobs', new: '/careers' }],
+    '/careers',
+    '/jobs',
+    '/work',
+  ),
+  edited(
+    'reference.same-target',
+    'cdn',
+    { host: 'img.shop.org', origin: 's3.shop.org' },
+    's3',
+    'img',
+    'gcs',
+  ),
+  edited(
+    'reference.dangling',
+    'themes',
+    { active: 'dusk', installed: ['dawn', 'dusk', 'noon'] },
+    'dusk',
+    'night',
+    'noon',
+  ),
+  edited(
+    'reference.dangling',
+    'site',
+    { domain: 'a.shop.org', names: ['a.shop.org'] },
+    '["a.shop',
+    '["b.shop',
+    '["*.shop',
+  ),
+  edited(
+    'reference.dangling',
+    'job',
+    'OUT=/srv/out\ncd /srv\ntar cf $OUT/a.tar .\n',
+    'OUT=/srv',
+    'DEST=/srv',
+    'OUT=/mnt',
+  ),
+  edited(
+    'selection.everything',
+    'crawl',
+    'User-agent: *\nDisallow: /drafts\n',
+    '/drafts',
+    '/',
+    '/private',
+  ),
+  edited('selection.everything', 'blocked', 'spider|crawler', 'crawler', 'crawler|', 'crawler|bot'),
+  edited('selection.everything', 'gate', refusal, 'score > 90', 'true', 'score > 95'),
+  edited('selection.inverted', 'gate', refusal, 'true', 'false', 'true,"bot":true'),
+  edited(
+    'target.environment',
+    'run',
+    'ssh deploy.prod.shop.org uptime',
+    'prod',
+    'staging',
+    'prod2',
+  ),
+  edited(
+    'target.environment',
+    'answers',
+    ['192.0.2.1', '192.0.2.2'],
+    '192.0.2.1","192.0.2.2',
+    '127.0.0.1',
+    '192.0.2.1","192.0.2.3',
+  ),
+  edited('content.blank', 'mail', '<smtp><relay>mx1</relay></smtp>', 'mx1', '', 'mx'),
+  edited('content.blank', 'rates', 'from,to,fee\nEUR,USD,3\nEUR,GBP,2\n', 'GBP', '', 'CHF'),
+  edited('collection.emptied', 'admins', ['maria'], '"maria"', '', '"omar"'),
+  edited(
+    'collection.multiplied',
+    'dimensions',
+    ['route'],
+    'route',
+    'route","sessionId',
+    'route","region',
+  ),
 ]

@@ -91,6 +91,8 @@ await t.test('one earlier word is not the whole set of choices', async (t) => {
   t.equal(rated('storage', 'hostPath', 'nfs'), '')
   t.equal(rated('server', 'files1', '10.1.2.3'), '')
   t.equal(rated('balance', 'round_robin', 'round_robbin'), 'choice medium')
+  t.equal(rated('cipher', 'aes-gcm-siv', 'aes-ccm-siv'), 'choice low')
+  t.equal(rated('cipher', 'aes-gcm-siv', 'aes-gmc-siv'), 'choice medium')
   t.equal(rated('engine', 'mysqldb', 'mysql'), 'choice low')
   t.equal(rated('title', 'Recieved', 'Received'), '')
   const rewritten = [1, 2, 3, 4, 5, 6, 7].map((size) => ({ size, plan: 'basic' }))
