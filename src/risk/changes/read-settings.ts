@@ -38,8 +38,7 @@ export function readAssignments(entries: readonly string[]): JsonObject | undefi
   let strays = 0
   for (const entry of entries) {
     const section = /^\[\[?([^[\]]+)\]\]?$/.exec(entry)?.[1]
-    const [, name, value = ''] =
-      /^(?:export )?([A-Za-z_][\w./-]*)[ \t]*=(?:=(?=\d))?(.*)$/s.exec(entry) ?? []
+    const [, name, value = ''] = /^(?:export )?([A-Za-z_][\w./-]*)[ \t]*=(.*)$/s.exec(entry) ?? []
     const pairs = sections.at(-1)?.[1] ?? top
     if (section !== undefined) sections.push([section, []])
     else if (name !== undefined) pairs.push([name, unquoted(withoutComment(value))])

@@ -35,9 +35,9 @@ export function checkVersion(setting: ChangedSetting): Wording | undefined {
   return found && change(setting, found)
 }
 
-/** Splits `registry:5000/app:1.2@sha256:...`, `package@1.2` and `package==1.2`. */
+/** Splits `registry:5000/app:1.2@sha256:...`, `package@1.2` and `package==1.2`, of which a settings reader leaves `=1.2`. */
 function referenceOf(text: string): Reference {
-  const [bare = '', digest] = text.split(/(?:^|@)sha256:/)
+  const [bare = '', digest] = text.replace(/^=/, '').split(/(?:^|@)sha256:/)
   const [, of = '', tag = bare] =
     /^(@?[a-z][\w./:-]*?)(?::|@|==|(?=[>~^]))([^/:@]+)$/i.exec(bare) ?? []
   return { of, tag, hasDigest: digest !== undefined }

@@ -99,8 +99,8 @@ function differsInAbbreviation(a: string, b: string): boolean {
   const [old, now] = [wordsOf(a), wordsOf(b)]
   const at = old.findIndex((word, at) => word !== now[at])
   const [one = '', other = ''] = [old[at], now[at]]
-  const isSwap = other.split('').every((letter) => one.includes(letter))
-  return one.length <= 3 && one.length === other.length && !isSwap
+  const replaced = one.split('').filter((letter, at) => letter !== other[at])
+  return one.length <= 3 && one.length === other.length && replaced.length === 1
 }
 
 function isCutFrom(a: string, b: string): boolean {
