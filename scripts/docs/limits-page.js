@@ -52,7 +52,7 @@ const sections = [
       checkReadsMax: ['paths in its `reads`', invalid],
       checkAttemptsMax: [
         'results of one service for one check and revision',
-        '`QUOTA_EXCEEDED`, except for a fail after a pass, and after an outdated result',
+        '`QUOTA_EXCEEDED`, except for a fail after a pass, and after a result that is outdated or whose key is revoked',
       ],
       checkActivationsBehindMax: [
         'activations between the `basedOn` of a result with `reads` and its arrival',

@@ -73,7 +73,8 @@ function shownResult(
 }
 
 function whyOutdated({ outdatedIndex, whyNot }: CheckResultView): string | undefined {
-  if (outdatedIndex !== undefined) return 'Values that it read have changed since.'
+  if (outdatedIndex !== undefined)
+    return 'Values that it read have changed, or a change that this one depends on took effect.'
   return whyNot === undefined ? undefined : plainWords(whyNot.message)
 }
 

@@ -9,7 +9,7 @@ import { checkContent, findOpenChange } from '../decide.js'
 import { refuse, type Refused } from '../refused.js'
 import { checkRowId, type Accepted, type ChangeRow, type CheckRow } from '../state/records.js'
 import { noteResults, outdatedOnArrival } from './outdating.js'
-import { checksRequiredOf } from './standing.js'
+import { checksRequiredOf, whySignerFails } from './standing.js'
 
 export function reportCheck(
   context: ApplyContext,
@@ -25,7 +25,7 @@ export function reportCheck(
     checkContent(change, body) ??
     checkSigner(context, change, body) ??
     checkScope(context, change, body) ??
-    checkAttempt(change, state.checks.get(id), body)
+    checkAttempt(context, change, state.checks.get(id), body)
   if (refused !== null) return refuse(refused)
   const { changeId, revision, name, person, keyId, outcome, attempt, basedOn, reads = [] } = body
   const { dependsOn } = context.reader.body(change)
@@ -82,6 +82,7 @@ function checkScope(context: ApplyContext, change: ChangeRow, body: CheckBody): 
 
 /** Attempts are numbered without gaps, so a pass that was held back or copied cannot follow a later fail. */
 function checkAttempt(
+  context: ApplyContext,
   change: ChangeRow,
   before: CheckRow | undefined,
   body: CheckBody,
@@ -94,6 +95,8 @@ function checkAttempt(
   }
   const most = limits.checkAttemptsMax
   if (attempt <= most || (before !== undefined && isOwed(change, before, body))) return null
+  // A stolen key that has used up the attempts must not lock its service out after its revocation.
+  if (before !== undefined && whySignerFails(context, before) !== null) return null
   const message = `${person} has signed the check ${name} ${most} times for this revision, which is the limit. Revise the change.`
   return refusal('QUOTA_EXCEEDED', message, { quota: 'checks', most })
 }

@@ -75,7 +75,10 @@ export function latestResults(
   )
 }
 
-function whySignerFails({ state }: ReadContext, { person, keyId }: CheckRow): Refusal | null {
+export function whySignerFails(
+  { state }: ReadContext,
+  { person, keyId }: CheckRow,
+): Refusal | null {
   const status = state.governance.person(person)?.status ?? 'removed'
   if (status !== 'active') return refusal('PERSON_INACTIVE', `${person} is ${status}.`, { person })
   const key = state.governance.key(keyId)

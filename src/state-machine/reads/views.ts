@@ -215,7 +215,7 @@ export interface CheckResultView {
   /** The text and link as received. Empty for a reader who may not read all of `reads`. */
   readonly detached: readonly Uint8Array[]
   readonly counts: boolean
-  /** The first write to `reads` after `basedOn`. From then on a pass does not count, and a fail still does. */
+  /** The index at which it was outdated. From then on a pass does not count, and a fail still does. */
   readonly outdatedIndex?: Revision
   /** Set if the result does not count because of its service or key. */
   readonly whyNot?: Refusal

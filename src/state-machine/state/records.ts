@@ -232,7 +232,7 @@ export interface CheckRow {
   readonly attempt: number
   readonly basedOn: Revision
   readonly reads: readonly Path[]
-  /** The first write to `reads` after `basedOn`. */
+  /** The first write to `reads`, or activation of a change that this one depends on, after `basedOn`. */
   readonly outdatedIndex?: Revision
   readonly index: Revision
   readonly at: Ms

@@ -203,7 +203,8 @@ await t.test('a result stops counting with its key or its service', (t) => {
 await t.test('a service goes on with a new key, once that has acknowledged the log', (t) => {
   const harness = checkedHarness()
   const changeId = approved(harness)
-  check(harness, changeId, 'fail')
+  // The old key also uses up the attempts, as a thief could.
+  for (let n = 0; n < limits.checkAttemptsMax; n++) check(harness, changeId, 'fail')
   const signer = signerOf('second key of runner')
   const key = { ...harness.newKey('runner', signer), uses: ['check'] }
   const set = { ...revoking(harness, 'runner'), [`/sys/keys/${signer.keyId}`]: json(key) }
