@@ -73,9 +73,11 @@ export function assess(
   const plans = planSubjects(subject)
   const planned = plans.map((each) => rate(each, analysesOfPlan))
   const found = [...own.found, ...planFindings(planned.map((each) => each.found))].sort(bySeverity)
-  const findings = found
-    .slice(0, findingsMax)
-    .map((one) => ({ ...one, message: fitted(one.message), advice: fitted(one.advice) }))
+  const findings = listed(found).map((one) => ({
+    ...one,
+    message: fitted(one.message),
+    advice: fitted(one.advice),
+  }))
   const { scorePpm, reasons } = planned.reduce((a, b) => (b.scorePpm > a.scorePpm ? b : a), own)
   const { forecast } = own
   const stays = found.flatMap(({ ruleId, path }) =>
@@ -98,6 +100,13 @@ export function assess(
     models: forecast === undefined ? [] : [{ name: 'changes', digest: forecast.modelDigest }],
     analyser,
   }
+}
+
+/** Every rule keeps its most severe finding, so that a hundred findings of one rule cannot push out those of another. */
+function listed(sorted: readonly Finding[]): readonly Finding[] {
+  const kept = new Set(new Map(sorted.toReversed().map((one) => [one.ruleId, one])).values())
+  for (const one of sorted) if (kept.size < findingsMax) kept.add(one)
+  return sorted.filter((one) => kept.has(one)).slice(0, findingsMax)
 }
 
 interface Score {

@@ -73,8 +73,9 @@ export interface Plan {
   readonly approvals?: Approvals
 }
 
-/** A part of the input that was left out to bound its size. */
-export type InputLimit = 'history' | 'folder' | 'environment' | 'large-values' | 'documents'
+/** A part of the input that was left out to bound its size, or because not every reader of the report may see it. */
+export type InputLimit =
+  'history' | 'folder' | 'environment' | 'large-values' | 'documents' | 'restricted'
 
 export interface Subject extends OpenChange {
   /** The paths at which the change writes a sealed value, if any. They are not in `edits`. */

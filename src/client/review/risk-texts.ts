@@ -79,6 +79,7 @@ const limits: Readonly<Record<InputLimit, string>> = {
   environment: 'part of a large environment',
   'large-values': 'the content of large related values',
   documents: 'some schemas or services',
+  restricted: 'related values that fewer people may read',
 }
 
 /** Returns what the report went by, what else guards the change, and what the analysis left out. */

@@ -15,14 +15,8 @@ import {
   type Sides,
 } from './differences.js'
 import { identityOf, matchItems } from './match-items.js'
-import {
-  newYamlBudget,
-  openList,
-  openQuery,
-  openText,
-  type Opened,
-  type YamlBudget,
-} from './open-value.js'
+import { openList, openQuery, openText, type Opened } from './open-value.js'
+import { newYamlBudget, type YamlBudget } from './read-documents.js'
 import { siblingsOf } from './sibling-paths.js'
 
 export interface Compared {
@@ -179,6 +173,7 @@ function compareTexts(
     text === undefined ? undefined : openText(text, walk.budget),
   )
   if (old === undefined && now === undefined) return undefined
+  if (isSecretLine(place, before, old) || isSecretLine(place, after, now)) return undefined
   const format = { before: old?.format, after: now?.format }
   const isTooLong = walk.budget.refusals > refusals
   walk.found.texts.push({ ...place, before, after, format, isTooLong })
@@ -190,6 +185,13 @@ function compareTexts(
     (isList(from) && isList(to) && (old === undefined || now === undefined))
   if (from === null || to === null || !isComparable) return undefined
   return compare({ ...walk, textDepth: walk.textDepth + 1 }, place, from, to)
+}
+
+/** A password such as `a=b;c=d` would be read as a record, and findings name the members of a record. */
+function isSecretLine({ name }: Place, text = '', opened?: Opened): boolean {
+  if (opened === undefined || opened.format === 'json' || isList(opened.value)) return false
+  const isSecret = /^(pass(word|wd|phrase)?|pwd|secret|token)$/.test(name.at(-1) ?? '')
+  return isSecret && !text.trim().includes('\n')
 }
 
 /** A text that is too short to show its format is read like the other side. Returns null if that fails. */

@@ -105,10 +105,21 @@ export function memberOf(record: JsonObject | undefined, key: string): Json | un
 
 /** Returns a text that is equal for equal values, whatever the order of their members. */
 export function contentOf(value: Json | undefined): string {
-  if (isList(value)) return `[${value.map(contentOf).join()}]`
-  if (!isRecord(value)) return value === undefined ? '' : JSON.stringify(value)
-  const members = Object.keys(value)
+  if (!isList(value) && !isRecord(value)) return value === undefined ? '' : JSON.stringify(value)
+  const known = largeContents.get(value)
+  if (known !== undefined) return known
+  const content = isList(value) ? `[${value.map(contentOf).join()}]` : contentOfRecord(value)
+  if (content.length > largeLengthMin) largeContents.set(value, content)
+  return content
+}
+
+/** Each list around a large value asks for its content again. */
+const largeContents = new WeakMap<object, string>()
+const largeLengthMin = 16_000
+
+function contentOfRecord(record: JsonObject): string {
+  const members = Object.keys(record)
     .sort(compareCodeUnits)
-    .map((key) => `${JSON.stringify(key)}:${contentOf(value[key])}`)
+    .map((key) => `${JSON.stringify(key)}:${contentOf(record[key])}`)
   return `{${members.join()}}`
 }

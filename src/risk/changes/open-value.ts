@@ -1,7 +1,7 @@
 /** Finds the structure in a value that is written another way: a document in a text, or a record as a list. */
-import { parseAllDocuments } from 'yaml'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { isList, isRecord, memberOf, type Format } from './differences.js'
+import { readJson, readYaml, type YamlBudget } from './read-documents.js'
 import {
   linesOf,
   readArguments,
@@ -18,15 +18,6 @@ export interface Opened {
   readonly value: Json
 }
 
-/** The YAML parser is far slower than the other readers, so one comparison gives it only this many characters. */
-export interface YamlBudget {
-  characters: number
-  /** The number of texts that did not fit. */
-  refusals: number
-}
-
-export const newYamlBudget = (): YamlBudget => ({ characters: 128 * 1024, refusals: 0 })
-
 /** Returns undefined for a text that is a single value. */
 export function openText(whole: string, budget: YamlBudget): Opened | undefined {
   const text = whole.trim()
@@ -36,14 +27,11 @@ export function openText(whole: string, budget: YamlBudget): Opened | undefined 
   if (!whole.includes('\n')) return openLine(text)
   const lines = linesOf(text)
   const isYaml = /^(---|- |["']?[\w./-]+["']?:(\s|$))/.test(lines[0] ?? '')
-  if (isYaml && text.length > budget.characters) {
-    budget.refusals++
-    return undefined
-  }
-  if (isYaml) budget.characters -= text.length
+  const { refusals } = budget
+  const yaml = isYaml ? as('yaml', readYaml(whole, budget)) : undefined
+  if (yaml !== undefined || budget.refusals > refusals) return yaml
   const hasBraces = lines.some((line) => line.endsWith('{'))
   return (
-    (isYaml ? as('yaml', readYaml(whole)) : undefined) ??
     as('settings', isYaml ? readHeaders(lines) : readZone(lines)) ??
     (hasBraces ? undefined : as('settings', readAssignments(lines))) ??
     as('blocks', readBlocks(text)) ??
@@ -74,42 +62,6 @@ function openLine(text: string): Opened | undefined {
 }
 
 const isAssignment = (text: string): boolean => /^[A-Za-z_][\w.-]*=(?!=)/.test(text)
-
-function readJson(text: string): Json | undefined {
-  if (!/^[[{]/.test(text)) return undefined
-  try {
-    return plain(JSON.parse(text))
-  } catch {
-    return undefined
-  }
-}
-
-function readYaml(text: string): Json | undefined {
-  try {
-    // The check for unique keys takes quadratic time.
-    const documents = parseAllDocuments(text, { uniqueKeys: false, logLevel: 'silent' })
-    if (documents.some(({ errors }) => errors.length > 0)) return undefined
-    const values = documents.map((each) => each.toJS({ maxAliasCount: 20 }) as unknown)
-    const value = plain(values.length === 1 ? values[0] : values)
-    return typeof value === 'object' && value !== null ? value : undefined
-  } catch {
-    return undefined
-  }
-}
-
-const depthMax = 32
-
-/** Copies a parsed document as JSON. Throws if it is nested too deeply, as one with a circular alias is. */
-function plain(value: unknown, depth = 0): Json {
-  if (depth > depthMax) throw new RangeError('The document is nested too deeply.')
-  if (typeof value === 'string' || typeof value === 'boolean') return value
-  if (typeof value === 'number') return Number.isFinite(value) ? value : String(value)
-  if (Array.isArray(value)) return value.map((item) => plain(item, depth + 1))
-  if (typeof value !== 'object' || value === null) return null
-  return Object.fromEntries(
-    Object.entries(value).map(([key, inner]) => [key, plain(inner, depth + 1)]),
-  )
-}
 
 /** Returns the record that a list spells out: `{name, value}` items, `NAME=value` items, or options. */
 export function openList(list: readonly Json[]): JsonObject | undefined {

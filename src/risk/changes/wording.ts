@@ -37,8 +37,11 @@ export function shown(place: Pick<Place, 'words'>, value: Json | undefined): str
   if (value === null || typeof value === 'boolean') return String(value)
   const text = String(value)
   if (text.trim() === '') return '(empty)'
-  const isSecret = secretName.test(place.words.slice(-4).join(' ')) || secretName.test(text)
-  return isSecret ? '(hidden)' : masked(text, valueLengthMax)
+  return isHidden(place, text) ? '(hidden)' : masked(text, valueLengthMax)
+}
+
+export function isHidden({ words }: Pick<Place, 'words'>, text: string): boolean {
+  return secretName.test(words.slice(-4).join(' ')) || secretName.test(text)
 }
 
 /** Formats the first few names of a list. */

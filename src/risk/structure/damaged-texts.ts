@@ -119,7 +119,7 @@ const invisible: readonly Sign[] = [
   ],
   [/\ufffd|\u00c3[\u0080-\u00bf]|\u00e2\u20ac/, 'has characters that were decoded wrongly'],
   [
-    /(^|[\s=:])[\u2013\u2014][a-z-]|^\S*\w[\u2010-\u2014]\w\S*$|[=:] ?[\u2018\u201c]|^[\u2018\u201c]/,
+    /(^|[\s=:])[\u2013\u2014][a-z-]|^(?=\S*$)\S*\w[\u2010-\u2014]\w|[=:] ?[\u2018\u201c]|^[\u2018\u201c]/,
     'has a typographic dash or quotation mark',
   ],
 ]
@@ -143,7 +143,8 @@ function otherEncoding(text: RewrittenText): string | undefined {
   if (before.includes('\n') && !after.includes('\n') && after.includes('\\n'))
     return 'has \\n written out where it had line breaks'
   if (
-    /^[^\s;]+,[^\s;]+$/.test(before) &&
+    before.includes(',') &&
+    !/[\s;]/.test(before) &&
     !after.includes(',') &&
     after.replace(/[;| ]/g, ',') === before
   )

@@ -2,7 +2,8 @@
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { isList, isRecord, type Differences } from '../changes/differences.js'
-import { newYamlBudget, openList, openText } from '../changes/open-value.js'
+import { openList, openText } from '../changes/open-value.js'
+import { newYamlBudget } from '../changes/read-documents.js'
 import { vocabulary, wordsIn } from './meanings.js'
 
 export interface Mention {

@@ -6,7 +6,7 @@ import {
   type ChangedText,
   type Differences,
 } from '../changes/differences.js'
-import { findingAt, shown } from '../changes/wording.js'
+import { findingAt, isHidden, shown, shownPlace } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { isTypoOf } from '../values/names.js'
 import { isDenial, isProse, isSelector, nearWords, vocabulary, wordsIn } from './meanings.js'
@@ -76,7 +76,7 @@ function stillMentioned({ before, after }: Context): readonly Finding[] {
     )
       return []
     if (isProse({ name: wordsIn(mention.key) }) || /repo|image/i.test(mention.key)) return []
-    const what = `${shown({ words: [] }, mention.key)} still names ${shown({ words: wordsIn(mention.key) }, name)}, which the change removes or renames`
+    const what = `${shownPlace(mention.key)} still names ${shown({ words: wordsIn(mention.key) }, name)}, which the change removes or renames`
     return findingAt(
       { path: mention.path, inside: '' },
       { ruleId: 'reference.dangling', severity: 'medium', what, advice: danglingAdvice },
@@ -162,7 +162,7 @@ function unknownName({ before, after, byKey }: Context, leaf: ChangedLeaf): Find
   return findingAt(leaf, {
     ruleId: 'reference.dangling',
     severity: 'medium',
-    what: `${shown(leaf, name)} is not defined in ${shown({ words: [] }, home)}, as the earlier values were`,
+    what: `${shown(leaf, name)} is not defined in ${shownPlace(home)}, as the earlier values were`,
     advice: 'Check the spelling, or define it in the same change.',
   })
 }
@@ -200,8 +200,7 @@ function oneSided({ before, after }: Context, leaf: ChangedLeaf): Finding | unde
 
 const isFollower = vocabulary('target probe health healthcheck check upstream backend')
 
-const shortTrail = ({ trail }: Mention): string =>
-  shown({ words: [] }, trail.split('/').slice(-2).join('.'))
+const shortTrail = ({ trail }: Mention): string => shownPlace(trail.split('/').slice(-2).join('.'))
 
 function loop({ after, links }: Context, leaf: ChangedLeaf): Finding | undefined {
   const target = String(leaf.after)
@@ -259,7 +258,8 @@ function twoRoles({ before, after }: Context, leaf: ChangedLeaf): Finding | unde
         !isOtherAspect(leaf.name)
       )
     })
-  if (other === undefined) return undefined
+  // Saying that a value equals a secret would give the secret away.
+  if (other === undefined || isHidden({ words: wordsIn(other.key) }, text)) return undefined
   return findingAt(leaf, {
     ruleId: 'reference.same-target',
     severity: 'medium',
@@ -296,7 +296,7 @@ function swapped(leaves: readonly ChangedLeaf[]): readonly Finding[] {
     return findingAt(leaf, {
       ruleId: 'reference.swapped',
       severity: isPlanned ? 'low' : 'medium',
-      what: `trades values with ${shown({ words: [] }, other.inside === '' ? other.path : other.inside)}`,
+      what: `trades values with ${shownPlace(other.inside === '' ? other.path : other.inside)}`,
       advice: 'Check that the two are not mixed up.',
     })
   })

@@ -2,7 +2,15 @@
  * Collects the part of the configuration that the analysis of one change reads. Its size is bounded, however large the
  * configuration is.
  */
-import type { Path, Revision } from '../../approval/index.js'
+import {
+  globMatchesSegments,
+  isSystemPath,
+  namesOf,
+  parsedGlobs,
+  type ParsedGlob,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import {
@@ -46,7 +54,7 @@ export function* surroundingsOf(
   history: readonly PastChange[],
 ): Steps<Surroundings> {
   const paths = [...new Set(edits.map(({ path }) => path))]
-  const values = new Values(state, edits)
+  const values = new Values(state, edits, yield* restrictedBeyond(state, paths))
   const { writeIndex } = state
   const { limits } = values
   const cut = (limit: InputLimit) => (): void => void limits.add(limit)
@@ -55,7 +63,9 @@ export function* surroundingsOf(
   const services = [...documentsIn(servicesPrefix)]
   yield* values.take(services, weightMax, cut('documents'))
   yield* values.take(documentsIn(schemasPrefix), weightMax, cut('documents'))
-  yield* values.take(first(relatedMax, yield* amountsOfServices(values, services, edits)))
+  const amounts = [...first(relatedMax, yield* amountsOfServices(values, services, edits))]
+  values.admitNumbersAt(amounts)
+  yield* values.take(amounts)
   yield* values.take(first(relatedMax, companionsOf(new Set(paths), history)))
 
   // Documents under /sys/ are checked by their own schemas, not against their neighbours.
@@ -75,6 +85,22 @@ export function* surroundingsOf(
     yield* values.take(some, weightMax / environments.size, cut('environment'))
   }
   return { values: values.byPath, limits }
+}
+
+/**
+ * Returns the globs of the restrictions that cover none of these paths. A reader of the change need not be named in
+ * them, and gets its report, whose findings could quote such a value or confirm a guess at it.
+ */
+function* restrictedBeyond(state: State, paths: readonly Path[]): Steps<readonly ParsedGlob[]> {
+  const written = paths.filter((path) => !isSystemPath(path)).map((path) => namesOf(path))
+  const beyond: ParsedGlob[] = []
+  for (const readers of [...state.governance.readers.values()]) {
+    const globs = parsedGlobs(readers.paths)
+    const covers = written.some((names) => globs.some((glob) => globMatchesSegments(glob, names)))
+    if (!covers) beyond.push(...globs)
+    yield 0
+  }
+  return beyond
 }
 
 /** Returns the paths of the numbers that the load model needs. It runs only if a service or such a number changes. */
@@ -167,16 +193,24 @@ class Values {
   readonly #state: State
   readonly #cache: Cache<Path, CachedValue>
   readonly #seen = new Set<Path>()
+  readonly #restricted: readonly ParsedGlob[]
+  #amounts: ReadonlySet<Path> = new Set()
 
   /** The written paths keep the values that their edits name, whatever is applied between two steps. */
-  constructor(state: State, edits: readonly Edit[]) {
+  constructor(state: State, edits: readonly Edit[], restricted: readonly ParsedGlob[]) {
     this.#state = state
+    this.#restricted = restricted
     this.#cache = caches.get(state) ?? new Cache(cacheBytes)
     caches.set(state, this.#cache)
     for (const { path, before } of edits) {
       this.#seen.add(path)
       if (before !== undefined) this.byPath.set(path, before)
     }
+  }
+
+  /** The load model needs the numbers that a service's description names, even at restricted paths. */
+  admitNumbersAt(paths: readonly Path[]): void {
+    this.#amounts = new Set(paths)
   }
 
   /** Adds the values at these paths until they weigh more than `room`. */
@@ -190,12 +224,22 @@ class Values {
       if (!this.#seen.has(path)) {
         this.#seen.add(path)
         const { value, isDropped, bytes } = this.#read(path)
-        if (isDropped) this.limits.add('large-values')
-        if (value !== undefined) this.byPath.set(path, value)
+        if (value !== undefined && this.#isWithheld(path, value)) this.limits.add('restricted')
+        else if (value !== undefined) {
+          if (isDropped) this.limits.add('large-values')
+          this.byPath.set(path, value)
+        }
         left -= bytes
       }
       yield 0
     }
+  }
+
+  #isWithheld(path: Path, value: Json): boolean {
+    if (this.#restricted.length === 0 || isSystemPath(path)) return false
+    if (this.#amounts.has(path) && typeof value === 'number') return false
+    const names = namesOf(path)
+    return this.#restricted.some((glob) => globMatchesSegments(glob, names))
   }
 
   #read(path: Path): CachedValue {
