@@ -41,7 +41,7 @@ export function describeSchema(
   const clauses = compareFields<SchemaDocument>(
     {
       paths: covered('checks', 'schema', globs),
-      schema: (old, now) => compareSchemas(old as Json | undefined, now as Json, root),
+      schema: (old, now) => compareSchemas(old, now, root),
     },
     before,
     after,
@@ -132,8 +132,8 @@ function compareSchemas(
   if (isSame(before, after)) return []
   if (after === false) return [about(place, 'is not allowed', false)]
   const sides = {
-    before: isObject(before) ? (before as JsonObject) : undefined,
-    after: isObject(after) ? (after as JsonObject) : undefined,
+    before: isObject(before) ? before : undefined,
+    after: isObject(after) ? after : undefined,
   }
   const wording = Object.fromEntries(
     fieldsIn({}, sides).map((name) => [

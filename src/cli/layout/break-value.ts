@@ -19,7 +19,7 @@ export function breakValue(line: string, columns: number): readonly string[] {
   for (const [part] of line.matchAll(/\u001b\[[0-9;]*m|[^]/gu)) {
     const isCode = part.length > 2
     if (!isCode && breaks.has(at)) lines.push(continuation + part)
-    else lines[lines.length - 1] += part
+    else lines.push(`${lines.pop() ?? ''}${part}`)
     if (!isCode) at += part.length
   }
   return lines
