@@ -205,6 +205,13 @@ const steps: readonly Step[] = [
     advice: 'Check which requests get this status.',
   },
   {
+    ruleId: 'quantity.status',
+    name: /(^| )(status|code)$/,
+    hurts: (from, to) => [302, 307].includes(from) && [301, 308].includes(to),
+    what: 'makes the redirect permanent, so browsers keep it after a rollback',
+    advice: 'Check the target first, or limit how long the answer is cached.',
+  },
+  {
     ruleId: 'quantity.layout',
     name: /(^| )((shards?|partitions?|buckets?|slots?|vnodes) count|(num|number of|total|hash) (shards|partitions|buckets|slots)|shards|modulus|modulo)$/,
     hurts: (from, to) => from > 0 && to !== from,

@@ -127,6 +127,18 @@ const modes: readonly Mode[] = [
     effect: 'it stops doing its normal work',
   },
   {
+    name: anyOf('modes? | access'),
+    from: 'rw|read write( \\w+)?',
+    to: 'ro|read only( \\w+)?',
+    effect: 'writes fail',
+  },
+  {
+    name: /(^| )(state|status)$/,
+    from: 'up|present',
+    to: 'down|absent',
+    effect: 'what it describes is shut down or removed',
+  },
+  {
     name: anyOf('evict\\w+ | maxmemory'),
     from: '.*(lru|lfu|ttl|random)',
     to: 'no ?eviction|none',

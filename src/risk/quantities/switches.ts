@@ -67,7 +67,7 @@ const dangers: Switches = [
   ],
   [
     anyOf(
-      'maintenance( mode)?( enabled)?$ | read ?only | kill ?switch | paused? | suspend(ed)? | offline | lockdown | (block|deny|reject|drop) all | black ?hole | (mute|silence)d?( all)? | emergency stop | halt\\w*',
+      'maintenance( mode)?( enabled)?$ | read ?only | kill ?switch | paused? | suspend(ed)? | offline | ^shutdown$ | lockdown | (block|deny|reject|drop) all | black ?hole | (mute|silence)d?( all)? | emergency stop | halt\\w*',
     ),
     'normal operation stops',
   ],

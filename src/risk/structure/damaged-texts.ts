@@ -1,5 +1,5 @@
 /** Reports texts that were cut off, merged badly, overwritten by an error, or spoilt by copying. */
-import type { Differences } from '../changes/differences.js'
+import type { ChangedLeaf, Differences } from '../changes/differences.js'
 import { findingAt } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { isProse } from './meanings.js'
@@ -17,7 +17,7 @@ export function findDamagedTexts(differences: Differences): readonly Finding[] {
     if (name !== undefined && isBroken && !isTemplate)
       unreadable.set(text, `was valid ${name}, and no longer is`)
   }
-  return rewrittenTexts(differences).flatMap((text) => {
+  const damaged = rewrittenTexts(differences).flatMap((text) => {
     const damage = foreignContent(text) ?? unreadable.get(text) ?? cutOff(text)
     if (damage !== undefined) {
       const advice = 'Write it again from its source, and let its reader check it first.'
@@ -32,6 +32,19 @@ export function findDamagedTexts(differences: Differences): readonly Finding[] {
     if (what === undefined) return []
     const advice = 'Type the value again instead of pasting it.'
     return findingAt(text, { ruleId: 'content.characters', severity: 'medium', what, advice })
+  })
+  return [...damaged, ...differences.leaves.flatMap((leaf) => quotedSwitch(leaf) ?? [])]
+}
+
+/** `values.kind` reports the same for the value of a path. */
+function quotedSwitch(leaf: ChangedLeaf): Finding | undefined {
+  if (leaf.inside === '' || typeof leaf.before !== 'boolean' || leaf.after !== 'false')
+    return undefined
+  return findingAt(leaf, {
+    ruleId: 'content.characters',
+    severity: 'medium',
+    what: 'becomes the text "false", which many programs take as true',
+    advice: 'Write it without quotes.',
   })
 }
 

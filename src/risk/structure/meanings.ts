@@ -60,7 +60,7 @@ export const isGuard = vocabulary(`
   antiaffinity spread backoff jitter retry cooldown grace graceful drain prestop rollback canary approval
   confirm confirmation protection protect protected prevent guard guardrail safeguard safety lock dryrun
   validate validation verify checksum alert alarm alerting escalation deadletter dlq redrive idempotency
-  finalizer ttl expiry eviction rotate rotation versioning killswitch threshold reserve reserved`)
+  finalizer ttl expiry eviction rotate rotation versioning killswitch threshold reserve reserved restart`)
 
 /** Lists whose entries are refused, dropped or removed. */
 export const isDenial = vocabulary(`

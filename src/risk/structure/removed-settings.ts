@@ -13,7 +13,7 @@ import { findingAt, shown, shownNames } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
 import { isTypoOf } from '../values/names.js'
 import { memberPlace } from './collections.js'
-import { isDispensable, isEssential, isGuard, isProse, wordsIn } from './meanings.js'
+import { isDispensable, isEssential, isGuard, isProse, vocabulary, wordsIn } from './meanings.js'
 import { isMoved } from './moves.js'
 
 export function findRemovedSettings(differences: Differences): readonly Finding[] {
@@ -139,9 +139,11 @@ function isCleanUp({ removed }: ChangedRecord): boolean {
   return ordinary.length > 2
 }
 
-/** The host goes while the port stays, so the connection is still meant to be made. A database is always needed. */
+const isAlwaysNeeded = vocabulary('database db nameserver resolver')
+
+/** The host goes while the port stays, so the connection is still meant to be made. */
 function isStillInUse({ after = {} }: ChangedRecord, name: readonly string[]): boolean {
-  if (name.includes('database') || name.includes('db')) return true
+  if (isAlwaysNeeded(name)) return true
   const names = remainingNames.get(after) ?? Object.keys(after).slice(0, 64).map(wordsIn)
   remainingNames.set(after, names)
   return names.some((other) =>

@@ -1,4 +1,4 @@
-import type { Differences, Place } from '../changes/differences.js'
+import type { ChangedLeaf, Differences, Place } from '../changes/differences.js'
 
 export interface RewrittenText extends Place {
   readonly before: string | undefined
@@ -24,3 +24,18 @@ export function rewrittenTexts(differences: Differences): readonly RewrittenText
   known.set(differences, texts)
   return texts
 }
+
+/** Returns a leaf for each word that is replaced in a line, or undefined if the value is no line. */
+export function changedWords(leaf: ChangedLeaf): readonly ChangedLeaf[] | undefined {
+  const { before, after } = leaf
+  if (typeof before !== 'string' || typeof after !== 'string' || !/[\s<]/.test(after.trim()))
+    return undefined
+  const [old = [], now = []] = [before, after].map((line) =>
+    line.slice(0, 2000).split(/[\s<>"',;=]+/),
+  )
+  if (old.length !== now.length) return []
+  const changed = [...now.keys()].filter((at) => now[at] !== old[at])
+  return changed.slice(0, wordsMax).map((at) => ({ ...leaf, before: old[at], after: now[at] }))
+}
+
+const wordsMax = 6

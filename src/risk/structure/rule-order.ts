@@ -39,7 +39,7 @@ const isCondition = vocabulary(`
 const isOutcome = vocabulary(`
   action then effect verdict decision policy to backend upstream target service receiver cluster pool route
   handler serve variant variation value result redirect respond response status allow deny destination queue
-  forward jump nexthop origin cache ttl limit rate sample`)
+  forward jump nexthop via gateway origin cache ttl limit rate sample`)
 const isRank = vocabulary('priority order seq sequence precedence rank number')
 const isLabel = vocabulary('name id term description comment note title')
 const isRuleList = vocabulary(

@@ -27,7 +27,7 @@ import {
   wordsIn,
 } from './meanings.js'
 import { isMoved } from './moves.js'
-import { rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
+import { changedWords, rewrittenTexts, type RewrittenText } from './rewritten-texts.js'
 
 export function findBroaderSelections(differences: Differences): readonly Finding[] {
   return [
@@ -39,7 +39,9 @@ export function findBroaderSelections(differences: Differences): readonly Findin
       ...oppositeLists(record),
     ]),
     ...differences.lists.flatMap((list) => coarserKey(list) ?? []),
-    ...rewrittenTexts(differences).flatMap((text) => broaderQuery(text) ?? inverted(text) ?? []),
+    ...rewrittenTexts(differences).flatMap(
+      (text) => broaderQuery(text) ?? broaderOperand(text) ?? inverted(text) ?? [],
+    ),
   ]
 }
 
@@ -95,7 +97,7 @@ function hasRefusingAction({ record }: Place): boolean {
 }
 
 /** `/var/app/tmp` becomes `/var/app` in a job that deletes. */
-function broaderPrefix(leaf: ChangedLeaf): Finding | undefined {
+function broaderPrefix(leaf: ChangedLeaf, isDeleting = false): Finding | undefined {
   const { before, after } = leaf
   if (typeof before !== 'string' || typeof after !== 'string' || /\s/.test(before)) return undefined
   const stem = after.replace(/\.?\*{1,2}$/, '')
@@ -105,7 +107,7 @@ function broaderPrefix(leaf: ChangedLeaf): Finding | undefined {
     /\w/.test(rest) &&
     (stem !== after || /^\W|^_/.test(rest) || /\W$/.test(stem))
   const isEnding = after.startsWith('*') && before.endsWith(after.slice(1))
-  if (!(isAbove || isEnding) || !(isInDestructiveJob(leaf) || isDenial(leaf.words)))
+  if (!(isAbove || isEnding) || !(isDeleting || isInDestructiveJob(leaf) || isDenial(leaf.words)))
     return undefined
   return findingAt(leaf, {
     ruleId: 'selection.broader',
@@ -113,6 +115,13 @@ function broaderPrefix(leaf: ChangedLeaf): Finding | undefined {
     what: `${shown(leaf, before)} -> ${shown(leaf, after)} covers more, in something that deletes or refuses`,
     advice: 'List what it matches before you approve.',
   })
+}
+
+/** A command that deletes is given the parent of its folder. */
+function broaderOperand(text: RewrittenText): Finding | undefined {
+  if (isProse(text) || !/\b(rm|rmdir|delete|purge|prune)\b/.test(text.after)) return undefined
+  const folders = changedWords(text)?.filter(({ after }) => String(after).includes('/')) ?? []
+  return folders.flatMap((folder) => broaderPrefix(folder, true) ?? [])[0]
 }
 
 const isNarrowing = vocabulary(

@@ -2,6 +2,7 @@
 import { isList, memberOf, type ChangedLeaf, type Differences } from '../changes/differences.js'
 import { findingAt, shown } from '../changes/wording.js'
 import type { Finding } from '../subject.js'
+import { isTypoOf } from '../values/names.js'
 import {
   isDenial,
   isEssential,
@@ -11,6 +12,7 @@ import {
   vocabulary,
   wordsIn,
 } from './meanings.js'
+import { changedWords } from './rewritten-texts.js'
 
 export function findWrongTargets({ leaves, records }: Differences): readonly Finding[] {
   const volumes = records
@@ -60,22 +62,14 @@ export function findWrongTargets({ leaves, records }: Differences): readonly Fin
 
 /** Returns the addresses that change within a line, or the leaf itself if it is no line. */
 function addressesIn(leaf: ChangedLeaf): readonly ChangedLeaf[] {
-  const { before, after, key, record } = leaf
+  const { before, key, record } = leaf
   if (before === undefined && leaf.isItem) {
     // The only entry that is left takes the place of the old ones.
     const [old, now] = [memberOf(record.before, key), memberOf(record.after, key)]
     const first = isList(old) && isList(now) && now.length === 1 ? old[0] : undefined
     return [typeof first === 'string' ? { ...leaf, before: first } : leaf]
   }
-  if (typeof before !== 'string' || typeof after !== 'string' || !/[\s<]/.test(after.trim()))
-    return [leaf]
-  const [old = [], now = []] = [before, after].map((line) =>
-    line.slice(0, 2000).split(/[\s<>"',;=]+/),
-  )
-  if (old.length !== now.length) return []
-  return now.flatMap((word, at) =>
-    word !== old[at] && isAddress(old[at] ?? '') ? { ...leaf, before: old[at], after: word } : [],
-  )
+  return changedWords(leaf)?.filter((word) => isAddress(String(word.before))) ?? [leaf]
 }
 
 interface Target {
@@ -257,6 +251,8 @@ function nowhere({ leaf, before, after }: Target): string | undefined {
     : undefined
 }
 
+const probePath = /\/(health|healthz|healthcheck|ready|readyz|livez|status|metrics)$/
+
 function alteredAddress({ leaf, before, after }: Target): string | undefined {
   const isCaseSensitive =
     before?.includes('/') === true ||
@@ -265,6 +261,15 @@ function alteredAddress({ leaf, before, after }: Target): string | undefined {
     return 'differs only in case, which makes it another name'
   if (before === `${after}.` && isAddress(after))
     return 'loses its final dot, so the zone is appended to it'
+  if (
+    before !== undefined &&
+    probePath.test(before) &&
+    !probePath.test(after) &&
+    isTypoOf(before, after)
+  )
+    return 'looks like the usual path of a health check with a typo'
+  if (/:\/\/[^/?,]+,/.test(before ?? '') && /^[\w+:]+\/\/[^/?,]+($|[/?])/.test(after))
+    return 'keeps only one of its hosts'
   const wrongPort = /^https:\/\/[\w.-]+:80(\/|$)|^http:\/\/[\w.-]+:443(\/|$)/
   if (wrongPort.test(after) && !wrongPort.test(before ?? ''))
     return 'has the port of the other scheme'
