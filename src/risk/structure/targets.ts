@@ -268,8 +268,6 @@ function alteredAddress({ leaf, before, after }: Target): string | undefined {
     isTypoOf(before, after)
   )
     return 'looks like the usual path of a health check with a typo'
-  if (/:\/\/[^/?,]+,/.test(before ?? '') && /^[\w+:]+\/\/[^/?,]+($|[/?])/.test(after))
-    return 'keeps only one of its hosts'
   const wrongPort = /^https:\/\/[\w.-]+:80(\/|$)|^http:\/\/[\w.-]+:443(\/|$)/
   if (wrongPort.test(after) && !wrongPort.test(before ?? ''))
     return 'has the port of the other scheme'

@@ -440,7 +440,6 @@ export const shapes: readonly Shape[] = [
     'shop/spool/done',
   ),
   edited('target.address', 'probe', '/readyz', 'readyz', 'raedyz', 'ready'),
-  edited('target.address', 'bus', 'nats://n1:4222,n2:4222', ',n2:4222', '', ',n3:4222'),
   edited('content.characters', 'sale', { open: true }, 'true', '"false"', 'false'),
   edited(
     'removed.safeguard',
