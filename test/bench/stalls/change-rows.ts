@@ -4,6 +4,7 @@ import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   composeAck,
+  composeCheck,
   composeSamples,
   composeStage,
   sign,
@@ -112,6 +113,49 @@ async function attachRisk(driver: ClusterDriver): Promise<void> {
   await driver.client.attachRisk({ envelope, detached: [part.bytes] })
 }
 
+async function addKey(
+  driver: ClusterDriver,
+  person: string,
+  use: 'propose' | 'check',
+  signer: Signer,
+): Promise<void> {
+  const { keyId } = signer
+  const head = { clusterId: driver.people.clusterId, person, keyId }
+  const ack = (): SignedMessage => sign(composeAck(head), signer)
+  await driver.carry({
+    [`/sys/keys/${keyId}`]: {
+      ...{ keyId, person, status: 'active', uses: [use] },
+      ...{ algorithm: 'ed25519', publicKey: toBase64(signer.publicKeySpki) },
+      proof: envelopeToJson(ack().envelope),
+    },
+  })
+  await driver.client.acknowledge(ack())
+}
+
+function passedCheck(): Row {
+  const signer = generateSigner()
+  const [person, name, prefix] = ['pipeline', 'staging', '/prod/checked/']
+  return {
+    name: 'pass a check that has read all values',
+    covers: ['Changes.ReportCheck'],
+    before: async (driver) => {
+      await addKey(driver, person, 'check', signer)
+      const rule = { id: 'checked', paths: [`${prefix}**`], checks: [{ name, by: [person] }] }
+      await driver.carry({
+        '/sys/policies/checked': { format: 1, rules: [{ ...rule, note: fresh() }] },
+      })
+      await driver.reported(await driver.propose({ [fresh(prefix)]: 1 }))
+    },
+    run: async (driver) => {
+      const head = { clusterId: driver.people.clusterId, person, keyId: signer.keyId }
+      const change = await driver.change('bob')
+      const basedOn = (await driver.status()).indexes.applied
+      const result = composeCheck({ ...head, change, name, outcome: 'pass', basedOn, reads: ['/'] })
+      await driver.client.reportCheck(sign(result, signer))
+    },
+  }
+}
+
 async function postErrors(driver: ClusterDriver, value: number): Promise<void> {
   const key = await keyOfNode(driver, 'node-1', 'detector')
   const head = { clusterId: driver.people.clusterId, person: poster, keyId: key.keyId }
@@ -215,21 +259,9 @@ export const changeRows: readonly Row[] = [
   {
     name: 'add a key, and acknowledge it',
     covers: ['Changes.Acknowledge'],
-    run: async (driver) => {
-      const signer = generateSigner()
-      const { keyId } = signer
-      const head = { clusterId: driver.people.clusterId, person: 'pipeline', keyId }
-      const ack = (): SignedMessage => sign(composeAck(head), signer)
-      await driver.carry({
-        [`/sys/keys/${keyId}`]: {
-          ...{ keyId, person: head.person, status: 'active', uses: ['propose'] },
-          ...{ algorithm: 'ed25519', publicKey: toBase64(signer.publicKeySpki) },
-          proof: envelopeToJson(ack().envelope),
-        },
-      })
-      await driver.client.acknowledge(ack())
-    },
+    run: (driver) => addKey(driver, 'pipeline', 'propose', generateSigner()),
   },
+  passedCheck(),
   {
     name: 'activate by hand',
     covers: ['Changes.Activate'],
