@@ -16,10 +16,10 @@ function reportOf(before: Json, after: Json, analyses: Analyses = analysesWith([
   return assess({ ...change, edits, configuration, now: 0, open: [], history: [] }, analyses, '')
 }
 
-void t.test('YAML aliases that multiply leave the text unopened', (t) => {
+void t.test('YAML aliases that multiply leave the text unopened, and raise the tier', (t) => {
   const levels = Array.from({ length: 25 }, (_, at) => `a${at + 1}: &a${at + 1} [*a${at}, *a${at}]`)
   const { rating, basis } = reportOf('a: 1\nb: 2\n', `a0: &a0 []\n${levels.join('\n')}\n`)
-  t.equal(rating, 'unknown')
+  t.equal(rating, 'medium')
   t.match(basis?.unevaluated, [{ why: 'unopened' }])
   t.end()
 })

@@ -38,12 +38,16 @@ export function findStructuralFaults(subject: Compared): readonly Finding[] {
 /** The rules read this many single values of a change, and every collection. */
 const leavesMax = 5000
 
-/** The limit is a finding, so that nobody can hide a value behind thousands of others. */
-function unread({ leaves }: Differences): readonly Finding[] {
-  if (leaves.length <= leavesMax) return []
-  const message = `It changes ${leaves.length} single values. Some rules read only the first ${leavesMax}.`
+/** Each limit is a finding, so that a proposer cannot lower the tier by padding a change. */
+function unread({ leaves, texts }: Differences): readonly Finding[] {
   const advice = 'Split it, or let a required check validate it.'
-  return [{ ruleId: 'extent.many-values', severity: 'medium', message, advice }]
+  const finding = { ruleId: 'extent.many-values', severity: 'medium', advice } as const
+  const unopened = texts
+    .filter(({ isTooLong, before, after }) => isTooLong && before && after)
+    .map(({ path }) => ({ ...finding, path, message: 'It changes more YAML than is compared.' }))
+  if (leaves.length <= leavesMax) return unopened
+  const message = `It changes ${leaves.length} single values. Some rules read only the first ${leavesMax}.`
+  return [...unopened, { ...finding, message }]
 }
 
 /** Documents under /sys/ have rules of their own. */

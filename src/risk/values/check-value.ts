@@ -157,7 +157,8 @@ function magnitudeMismatch(ratios: readonly number[]): Mismatch | undefined {
   const spread = at(0.75) / at(0.25)
   const factor = median < 1 ? 1 / median : median
   if (factor < Math.max(wrongUnitFactor, spread ** 3)) return undefined
-  const why = `is ${Math.round(factor)} times ${median < 1 ? 'more' : 'less'} than usual`
+  const times = factor < 1e12 ? Math.round(factor) : 'very many'
+  const why = `is ${times} times ${median < 1 ? 'more' : 'less'} than usual`
   return mismatch('range', why, 'Check the unit and the number of digits.')
 }
 
