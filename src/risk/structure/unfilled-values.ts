@@ -46,15 +46,12 @@ function blank(differences: Differences, leaf: ChangedLeaf): Finding | undefined
 }
 
 const isOptional = vocabulary('suffix extra optional additional custom proxy')
-const isLink = vocabulary('url link href')
-const isDecoration = vocabulary('homepage branding footer')
 
 function blanked(differences: Differences, place: Place, before: Json, after: Json): Finding {
   const isSpare =
     isProse(place) ||
     isDispensable(place.words.slice(-4)) ||
     isOptional(place.name) ||
-    (isLink(place.name) && isDecoration(place.words)) ||
     before === false ||
     (typeof before === 'string' && reminder.test(before))
   // A block that loses its indentation leaves its name behind, without a value.

@@ -62,10 +62,6 @@ function reordered(name: string, [a, b, last]: readonly [Json, Json, Json], isTe
 
 const zoneFile =
   'mail 600 IN CNAME mx\nmx 600 IN A 192.0.2.25\nftp 600 IN CNAME files.example.org.\n'
-const footer = (url: string, link: string): Json => ({
-  url,
-  footer: { lowerLeft: { aboutUs: { link } } },
-})
 const refusal = { effect: 'deny', when: { anonymous: true }, expr: 'score > 90' }
 
 export const shapes: readonly Shape[] = [
@@ -430,7 +426,6 @@ export const shapes: readonly Shape[] = [
   ),
   edited('content.blank', 'mail', '<smtp><relay>mx1</relay></smtp>', 'mx1', '', 'mx'),
   edited('content.blank', 'rates', 'from,to,fee\nEUR,USD,3\nEUR,GBP,2\n', 'GBP', '', 'CHF'),
-  ['content.blank', 'site', footer('/api', '/about'), footer('', '/about'), footer('/api', '')],
   edited(
     'selection.broader',
     'run',
