@@ -164,5 +164,7 @@ export function readArguments(words: readonly string[]): JsonObject | undefined 
     else if (next === undefined || /^-\D/.test(next)) pairs.push([name, true])
     else pairs.push([name, unquoted(words[++at] ?? '')])
   }
+  // Without an option, the other words would be opened as arguments again without end.
+  if (pairs.length === 0) return undefined
   return recordOf(others.length === 0 ? pairs : [...pairs, ['arguments', others]])
 }

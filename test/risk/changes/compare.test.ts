@@ -51,6 +51,12 @@ void t.test('a value is compared inside the text or list that spells it out', (t
   t.end()
 })
 
+void t.test('words that only begin like options stay a list', (t) => {
+  const { lists } = compared(['--depth 1', '--mode=a'], ['--depth 2', '--mode=a'])
+  t.match(lists, [{ before: ['--depth 1'], after: ['--depth 2'] }])
+  t.end()
+})
+
 void t.test('another layout of a document is no difference', (t) => {
   t.same(leavesOf('{"a": 1, "b": [2]}', '# as YAML\nb:\n  - 2\na: 1\n'), [])
   t.end()
