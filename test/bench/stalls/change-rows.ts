@@ -134,7 +134,7 @@ async function addKey(
 
 function passedCheck(): Row {
   const signer = generateSigner()
-  const [person, name, prefix] = ['pipeline', 'staging', '/prod/checked/']
+  const [person, name, prefix] = ['analyser', 'staging', '/prod/checked/']
   return {
     name: 'pass a check that has read all values',
     covers: ['Changes.ReportCheck'],
