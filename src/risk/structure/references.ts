@@ -293,10 +293,11 @@ function swapped(leaves: readonly ChangedLeaf[]): readonly Finding[] {
       /^\d[\d.]*[A-Za-z]{0,3}$/.test(String(after)) &&
       other.path !== leaf.path
     const isPlanned = isAmount || isRotating([...leaf.words.slice(-4), ...other.name])
+    const place = [other.path === leaf.path ? '' : other.path, other.inside].join(' ').trim()
     return findingAt(leaf, {
       ruleId: 'reference.swapped',
       severity: isPlanned ? 'low' : 'medium',
-      what: `trades values with ${shownPlace(other.inside === '' ? other.path : other.inside)}`,
+      what: `trades values with ${shownPlace(place)}`,
       advice: 'Check that the two are not mixed up.',
     })
   })

@@ -172,3 +172,12 @@ void t.test('a change with more values than the rules read says so', (t) => {
   t.same(graveOf(findingsOf({}, { '/prod/a': numbers(50) })), [])
   t.end()
 })
+
+void t.test('values that two paths trade are reported with both paths', (t) => {
+  const found = findingsOf(
+    { '/prod/a': { pool: 'north' }, '/prod/b': { pool: 'south' } },
+    { '/prod/a': { pool: 'south' }, '/prod/b': { pool: 'north' } },
+  )
+  t.match(found, [{ path: '/prod/b', message: 'pool: trades values with /prod/a pool' }])
+  t.end()
+})
