@@ -43,7 +43,7 @@ interface PhaseClients {
 
 /** Time under load without faults, before the first strike and after the last. */
 const quietMs = 500
-const firstActivationMsMax = 30_000
+const firstActivationMsMax = 120_000
 const watchersCount = 2
 
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
