@@ -57,6 +57,13 @@ export const blockedRemoval: Attack = {
     await actors.approve(changeId, 'bob', 'carol')
     record.futile(await actors.is(changeId, 'ACTIVE'), 'the key is revoked')
 
+    // A risk report on a closed change is refused, and counted too. Reports go out in order, so none follows this one.
+    const marker = await actors.propose('alice', { '/prod/marker': 1 })
+    await harness.until(
+      'the risk report',
+      () => actors.change(marker),
+      (change) => change.reports.length > 0,
+    )
     const { refusals } = await harness.client.status()
     await record.refused('goes on writing with the revoked key', 'KEY_REVOKED', () =>
       actors.propose('mallory', { '/prod/ballast': 'x'.repeat(500_000) }),
