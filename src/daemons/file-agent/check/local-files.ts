@@ -32,7 +32,7 @@ export async function namesOutsideFile(
   const words = new Set(output.split(/[\s"'`:,;=()<>[\]]+/))
   for (const word of words) {
     if (!word.includes('/') || commandLine.includes(word)) continue
-    // Below /proc the command sees other files than the runner.
+    // Under /proc the command sees other files than the runner.
     if (word.length > pathLengthMax || /(?:^|\/)(?:proc|fd)\//.test(word)) return true
     const name = word.replace(/\.$/, '')
     const file = await readableFile(path.isAbsolute(name) ? name : folder + path.sep + name)
