@@ -100,7 +100,7 @@ const modes: readonly Mode[] = [
     name: /(^| )(effect|action|verdict|access|policy)$/,
     from: 'allow|accept|permit',
     to: 'deny|drop|reject|block',
-    effect: 'whoever relies on this rule is locked out',
+    effect: 'anybody who relies on this rule is locked out',
   },
   {
     name: anyOf('default | fallback | otherwise | on (error|failure) | fail\\w*'),
