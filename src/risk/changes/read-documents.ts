@@ -62,7 +62,9 @@ function linked(
     isNode(node) && node.range ? text.slice(node.range[0], node.range[1]) : ''
   const nameOf = (key: unknown): string => {
     const name = valueOf(key)
-    return typeof name === 'object' ? sourceOf(key) : String(name as string | number | boolean)
+    const isPlain =
+      typeof name === 'string' || typeof name === 'number' || typeof name === 'boolean'
+    return isPlain ? String(name) : sourceOf(key)
   }
   const valueOf = (node: unknown): unknown => {
     if (isAlias(node)) {
