@@ -7,8 +7,6 @@ import { FakeNode } from '../support/fake-admin-node.js'
 import { faultsOf, picture, pageHarness } from './browser.js'
 import { serve } from './serve-harness.js'
 
-t.setTimeout(600_000)
-
 const harness = watchedHarness()
 const changeId = badChange(harness)
 const began = harness.machine.logTime + 10 * second

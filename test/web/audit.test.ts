@@ -7,8 +7,6 @@ import { FakeNode } from '../support/fake-admin-node.js'
 import { faultsOf, picture, pageHarness, type PageHarness } from './browser.js'
 import { genesisOf, serve, type Tampering } from './serve-harness.js'
 
-t.setTimeout(300_000)
-
 function harnessWith(...values: readonly number[]): ReceiptHarness {
   const harness = new ReceiptHarness()
   harness.tick(minute)

@@ -79,6 +79,8 @@ export async function visit(
 ): Promise<Pick<PageHarness, 'page' | 'complaints'>> {
   const page = await browser.newPage()
   t.teardown(() => page.close())
+  // This limit only ends a wait that hangs. Playwright's 30 s are too few on a busy machine.
+  page.setDefaultTimeout(120_000)
   const complaints: string[] = []
   page.on('console', (message) => {
     // "No receipt yet" is a normal answer, although the browser logs it as an error.

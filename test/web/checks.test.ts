@@ -4,8 +4,6 @@ import { checkedCluster } from '../cli/checked-cluster.js'
 import { FakeNode } from '../support/fake-admin-node.js'
 import { faultsOf, pageHarness, picture } from './browser.js'
 
-t.setTimeout(300_000)
-
 const { client, signed, propose, change } = await checkedCluster(t)
 
 await t.test(

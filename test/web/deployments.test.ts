@@ -8,8 +8,6 @@ import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
 import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 const hashOf = (text: string): string => sha256Hex(new TextEncoder().encode(text))
 
 await t.test(

@@ -8,8 +8,6 @@ import { busyHarness } from './many-changes.js'
 import { looksRight, shows } from './lists.js'
 import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 const titlesIn = (page: Page, name: string): Promise<string[]> =>
   page.getByRole('table', { name, exact: true }).locator('tbody th a').allInnerTexts()
 

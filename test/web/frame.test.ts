@@ -3,8 +3,6 @@ import t from 'tap'
 import { FakeNode, type FakeChange } from '../support/fake-admin-node.js'
 import { faultsOf, picture, pageHarness } from './browser.js'
 
-t.setTimeout(180_000)
-
 const changes = Array.from({ length: 120 }, (_, n): FakeChange => {
   return { changeId: (n + 1).toString(16).padStart(32, '0'), state: 'OPEN', title: `Change ${n}` }
 })

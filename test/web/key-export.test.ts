@@ -10,8 +10,6 @@ import { json, StateMachineHarness } from '../support/state-machine/harness.js'
 import { downloaded, faultsOf, picture, pageHarness } from './browser.js'
 import { openKey, pageHarnessOf } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 const passphrase = 'größer als zwölf Zeichen'
 
 /** All that a script of the page can find of the key later. */

@@ -6,8 +6,6 @@ import { group, json, minute } from '../support/state-machine/harness.js'
 import { faultsOf } from './browser.js'
 import { pageHarnessOf } from './signing-harness.js'
 
-t.setTimeout(180_000)
-
 const proxy = (upstream: string, workers: number): string =>
   [`upstream ${upstream}`, ...Array.from('abcdefghij'), `workers ${workers}`].join('\n')
 

@@ -9,8 +9,6 @@ import { readReport } from '../../src/risk/index.js'
 import { downloaded, faultsOf, picture, visit } from './browser.js'
 import { openKey } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 const timeout = '/prod/payments/timeout_ms'
 
 /** The shop as its metrics show it: checkouts fail while it waits too briefly for payments. */
@@ -92,7 +90,6 @@ async function arrive(t: Test, person: 'alice' | 'bob') {
   const followers = stage.cluster.file.nodes.filter(({ id }) => id !== leader)
   const { status } = followers[person === 'alice' ? 0 : 1]!
   const { page } = await visit(t, `http://${status}/`, { width: 1280, dark: true })
-  page.setDefaultTimeout(60_000)
   await openKey(page, path.join(stage.directory, 'people', `${person}.key.pem`))
   await page.getByText(`This browser signs as ${person}`).waitFor()
   await page.getByRole('link', { name: 'Overview' }).click()

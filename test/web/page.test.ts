@@ -13,8 +13,6 @@ import {
   type PageOptions,
 } from './browser.js'
 
-t.setTimeout(180_000)
-
 const id = (letter: string): string => letter.repeat(32)
 const seat = { policy: 'payments', rule: 'limits', line: 0, group: 'approvers' }
 

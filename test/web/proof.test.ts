@@ -7,8 +7,6 @@ import { ReceiptHarness } from '../support/state-machine/receipt-harness.js'
 import { FakeNode } from '../support/fake-admin-node.js'
 import { picture, pageHarness } from './browser.js'
 
-t.setTimeout(180_000)
-
 const harness = new ReceiptHarness()
 harness.tick(minute)
 const changeId = harness.activated({ '/prod/limit': 25 }, { title: 'Raise the limit' })

@@ -8,8 +8,6 @@ import t, { type Test } from 'tap'
 import { freePort } from '../../cluster/demos/incident/metrics.js'
 import { plain, signing } from './signing-harness.js'
 
-t.setTimeout(180_000)
-
 const nginx = ['/usr/sbin/nginx', '/opt/homebrew/bin/nginx'].find(existsSync) ?? ''
 const skip = nginx === '' && 'needs nginx (apt-get install nginx-light)'
 const documented = /```nginx\n([^`]+)```/.exec(readFileSync('docs/web.md', 'utf8'))![1]!

@@ -9,8 +9,6 @@ import { faultsOf, picture } from './browser.js'
 import { ReviewHarness } from './review-harness.js'
 import { openKey, plain, pageHarnessOf } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 /** With the key of carol. */
 async function reviewing(t: Test) {
   const pageHarness = await pageHarnessOf(t, new ReviewHarness(), '/key')

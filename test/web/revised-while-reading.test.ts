@@ -5,8 +5,6 @@ import type { MachineEvent } from '../../src/state-machine/index.js'
 import { faultsOf, picture } from './browser.js'
 import { openKey, plain, signing, type Signing } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 const told = 'alice changed this while you were reading: 25 -> 525600'
 
 interface Reading extends Signing {

@@ -8,8 +8,6 @@ import { second } from '../support/state-machine/harness.js'
 import { faultsOf, picture } from './browser.js'
 import { oncall, openKey, plain, pageHarnessOf, sealed, signing } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 await t.test('an approval from the browser takes effect', async (t) => {
   const { page, harness, changeId, complaints } = await signing(t, () => '/key')
   await openKey(page, plain)

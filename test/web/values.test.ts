@@ -9,8 +9,6 @@ import { json, minute, StateMachineHarness } from '../support/state-machine/harn
 import { faultsOf, picture } from './browser.js'
 import { oncall, openKey, plain, pageHarnessOf } from './signing-harness.js'
 
-t.setTimeout(300_000)
-
 const write = (harness: StateMachineHarness, set: Record<string, Json>, title = 'Set it') =>
   harness.carry({ by: 'alice', title, set }, ['bob', 'carol'])
 

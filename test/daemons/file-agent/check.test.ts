@@ -9,8 +9,6 @@ import { Runner, readPlan, type RunnerEvent } from '../../../src/daemons/file-ag
 import { readKeyFile } from '../../../src/signing/key-file.js'
 import { checkedCluster } from '../../cli/checked-cluster.js'
 
-t.setTimeout(300_000)
-
 const cluster = await checkedCluster(t)
 const { at, client, cs, csWith, signed, propose, approve, put, change, checkOf } = cluster
 

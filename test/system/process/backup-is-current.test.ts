@@ -7,8 +7,6 @@ import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { openConfig } from '../../../src/client/config/index.js'
 import { openSnapshotStore, systemDisk } from '../../../src/storage/index.js'
 
-t.setTimeout(600_000)
-
 const patient = ['--timeout', '60s']
 
 async function verified(backup: string): Promise<unknown> {

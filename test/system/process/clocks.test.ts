@@ -5,8 +5,6 @@ import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 
-t.setTimeout(180_000)
-
 /** Puts the wall clock of the process that loads it forward by what stands in the file. */
 const shiftedClock = (file: string): string => `
   import { readFileSync } from 'node:fs'

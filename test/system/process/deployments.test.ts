@@ -11,8 +11,6 @@ import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { run } from '../../cli/terminal.js'
 import { readRepositoryFile } from '../../support/repository.js'
 
-t.setTimeout(240_000)
-
 const cwd = t.testdir({ 'app.tar': 'first build', 'other.tar': 'second build' })
 const stage = await ProcessCluster.open()
 const jobs: PipelineJob[] = []

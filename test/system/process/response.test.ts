@@ -10,8 +10,6 @@ import t from 'tap'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import type { Json } from '../../../src/signing/index.js'
 
-t.setTimeout(90_000)
-
 const timeout = '/prod/payments/timeout_ms'
 const colour = '/prod/shop/colour'
 
