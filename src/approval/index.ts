@@ -114,7 +114,15 @@ export {
 } from './sealing.js'
 
 // Staged rollouts.
-export { havingOf, isReached, isReachedAt } from './stages.js'
+export {
+  deliveredAt,
+  havingOf,
+  isReached,
+  isReachedAt,
+  positionOf,
+  unitReportsTrigger,
+  type Delivery,
+} from './stages.js'
 
 // Paths, globs, ids and durations.
 export {

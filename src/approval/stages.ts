@@ -4,7 +4,43 @@ import { fieldText } from '../base/refusals/approval-texts.js'
 import { sha256 } from '../signing/index.js'
 import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
-import type { Hex16, Label, ProposeBody, Reader, Stage } from './types.js'
+import type { Hex16, Label, ProposeBody, Reader, Revision, Selection, Stage } from './types.js'
+
+/** The trigger of a detector's report that units have failed. It takes the place of a signal's name. */
+export const unitReportsTrigger = 'unit-reports'
+
+/** How far a change has been delivered. */
+export interface Delivery {
+  readonly changeId: Hex16
+  /** Absent for a change that reaches everybody at once. */
+  readonly stages?: readonly Stage[]
+  /** The log index at which each stage so far began. The first is that of the activation. */
+  readonly moves: readonly { readonly index: Revision }[]
+  /** Set if the rules wait for reports. A share below 100 then reaches only the units that are selected here. */
+  readonly selections?: readonly (Selection & { readonly index: Revision })[]
+}
+
+/** Returns the revision at which the reader got the change, or undefined if it has not. */
+export function deliveredAt(
+  { changeId, stages, moves, selections }: Delivery,
+  reader: Reader | undefined,
+): Revision | undefined {
+  if (stages === undefined) return moves[0]?.index
+  if (selections === undefined || reader === undefined) {
+    return moves.find((_move, stage) => isReached(stages, stage, changeId, reader))?.index
+  }
+  const moved = moves.find((_move, at) => {
+    const stage = stages[at]
+    return stage !== undefined && 'labels' in stage
+      ? hasAll(reader, stage.labels)
+      : at === stages.length - 1
+  })
+  const position = positionOf(changeId, reader.unit)
+  const selected = selections.find(
+    ({ cutPpm, units }) => position < cutPpm || units.includes(reader.unit),
+  )
+  return moved && selected ? Math.min(moved.index, selected.index) : (moved ?? selected)?.index
+}
 
 /** Reports whether the stages 0 to `upTo` include the reader. Only the last stage reaches an anonymous one. */
 export function isReached(
@@ -15,10 +51,10 @@ export function isReached(
 ): boolean {
   if (upTo >= stages.length - 1) return true
   if (reader === undefined) return false
-  const bucket = bucketOf(changeId, reader.unit)
+  const percent = positionOf(changeId, reader.unit) / ppmPerPercent
   return stages
     .slice(0, upTo + 1)
-    .some((stage) => ('share' in stage ? bucket < stage.share : hasAll(reader, stage.labels)))
+    .some((stage) => ('share' in stage ? percent < stage.share : hasAll(reader, stage.labels)))
 }
 
 /** Reports whether this stage is the first to include the reader. */
@@ -32,10 +68,16 @@ export function isReachedAt(
   return stage === 0 || !isReached(stages, stage - 1, changeId, reader)
 }
 
-/** Returns the unit's bucket, 0 to 99. It depends on the change, so that no unit is always first. */
-function bucketOf(changeId: Hex16, unit: string): number {
+const ppmPerPercent = 10_000
+
+/**
+ * Returns the unit's position in a rollout, 0 to 999,999. A share of s percent has the positions below s × 10,000. It
+ * depends on the change, so that no unit is always first.
+ */
+export function positionOf(changeId: Hex16, unit: string): number {
   const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
-  return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % 100
+  const hash = new DataView(digest.buffer, digest.byteOffset).getUint32(0)
+  return (hash % 100) * ppmPerPercent + (Math.floor(hash / 100) % ppmPerPercent)
 }
 
 function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {

@@ -19,6 +19,7 @@ export {
   type SignalAlert,
   type SignalState,
 } from './signal-alert.js'
+export type * from './units/types.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
 

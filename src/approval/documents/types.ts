@@ -87,6 +87,14 @@ export interface Rule {
   readonly checks?: readonly RuleCheck[]
 }
 
+/** Whose reports of units count for a change, and how many of them must be good (feature level 13). */
+export interface RuleReports {
+  /** The groups whose members may report. */
+  readonly from: readonly Id[]
+  /** The percentage of a reporter's units that must have applied the change. Default 90. */
+  readonly applied?: number
+}
+
 export interface RuleCheck {
   readonly name: Id
   /** The services that may sign its result. One must pass the change, and none may fail it. */
