@@ -93,6 +93,14 @@ export {
   type RequiredApproval,
 } from './rules/quorum.js'
 export { canSignChecks, requiredChecks } from './rules/checks.js'
+export {
+  asksForStages,
+  isAsCareful,
+  isPlanAllowed,
+  isRolledOut,
+  requiredPlan,
+  stagingRules,
+} from './rules/required-plan.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
 // Changes of documents, in sentences for people.
@@ -148,12 +156,14 @@ export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './rule
 
 // Deadlines, windows, and whether a decision counts.
 export {
+  appliedByDefault,
   grantTermsOf,
   nextOpening,
   windowEnd,
   termsOf,
   type GrantRule,
   type GrantTerms,
+  type ReportTerms,
   type Terms,
   type WhyNoGrant,
 } from './rules/terms.js'

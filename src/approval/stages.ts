@@ -120,11 +120,15 @@ export function checkStages({
   if (kind !== 'config') {
     return invalid('stages', fieldText.stagesOnlyForConfig({ kind }))
   }
+  return checkShares(stages, 'stages')
+}
+
+export function checkShares(stages: readonly Stage[], at: string): Refusal | null {
   const shares = stages.flatMap((stage) => ('share' in stage ? [stage.share] : []))
   const last = stages.at(-1)
   if (last === undefined || !('share' in last) || last.share !== limits.stageShareMax) {
-    return invalid('stages', 'must end with a stage of share 100: everybody gets the change')
+    return invalid(at, 'must end with a stage of share 100: everybody gets the change')
   }
-  const rises = shares.every((share, at) => at === 0 || share > (shares[at - 1] ?? 0))
-  return rises ? null : invalid('stages', fieldText.sharesMustRise)
+  const rises = shares.every((share, i) => i === 0 || share > (shares[i - 1] ?? 0))
+  return rises ? null : invalid(at, fieldText.sharesMustRise)
 }

@@ -1,5 +1,5 @@
 /** The wording of each field of a rule. policies.ts decides which two rules are compared. */
-import type { Line, Rule, RuleCheck, RuleOrigin, Window } from '../documents/types.js'
+import type { Line, Rule, RuleCheck, RuleOrigin, RuleTier, Window } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
 import { linesAt } from '../rules/quorum.js'
 import type { Duration, Id } from '../types.js'
@@ -71,7 +71,7 @@ const risk: Field<'risk'> = (before, after, rules) => {
       const said = needClause(group, old, now)
       return countBy(rules.after, group) < countBy(rules.before, group) ? said : unmarked(said)
     })
-    return nested<{ readonly need: readonly Line[] }>({
+    return nested<RuleTier>({
       need: (...values) => prefixed(prefix, lines(...values)),
     })
   }

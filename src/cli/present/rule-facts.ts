@@ -11,8 +11,8 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
     ['applies to', kinds[rule.kind ?? 'ordinary']],
     ['propose', propose && `${propose.groups.join(', ')}${agents}`],
     ['approve', need && allOf(need)],
-    ['', risk?.medium && `from medium risk: ${allOf(risk.medium.need)}`],
-    ['', risk?.high && `at high risk: ${allOf(risk.high.need)}`],
+    ['', risk?.medium?.need && `from medium risk: ${allOf(risk.medium.need)}`],
+    ['', risk?.high?.need && `at high risk: ${allOf(risk.high.need)}`],
     ['', rule.distinct === 'global' && 'each person counts once across all rules'],
     ['', rule.keys !== undefined && 'only with device-bound keys'],
     ...origins.map(
