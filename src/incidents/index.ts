@@ -20,6 +20,8 @@ export {
   type SignalState,
 } from './signal-alert.js'
 export type * from './units/types.js'
+export { adoptionOf, type AdoptionOptions } from './units/adoption.js'
+export { Reach, type DeliveredChange } from './units/reach.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
 
