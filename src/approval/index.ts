@@ -13,7 +13,8 @@ export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'
 export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
-export { decodeReadToken, decodeSamples } from './bodies/unlogged.js'
+export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
+export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
 export {
   clockPath,
   featureLevelMax,

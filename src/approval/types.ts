@@ -292,6 +292,8 @@ export interface UnitProblem {
   /** For `refused` and `reverted`, the first revision that it does not have. Otherwise its revision when this began. */
   readonly revision: Revision
   readonly why?: string
+  /** How long it has lasted, if the receiver cannot know. Silence and death count from the last sign of life. */
+  readonly forMs?: number
 }
 
 /** What one unit says of itself. */
@@ -328,6 +330,9 @@ export interface ReportBody {
   readonly relays?: number
   readonly units: readonly UnitReport[]
 }
+
+/** A report without a signature. The node or edge that receives it vouches for it. */
+export type PlainReport = Pick<ReportBody, 'everyMs' | 'units'>
 
 export interface UnitCounts {
   /** The reporting units that the change has reached. */

@@ -31,6 +31,7 @@ export {
   composeCheck,
   composeDecision,
   composePropose,
+  composeReport,
   composeSamples,
   composeStage,
   sign,

@@ -8,6 +8,7 @@
  */
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
+import type { Adoption } from '../incidents/index.js'
 import type { AsyncSigner } from '../signing/index.js'
 import type {
   ChangeSummary,
@@ -27,6 +28,7 @@ import type { Envelope, Json } from '../signing/index.js'
 import type {
   GetCheckpointResponse,
   ListSignalsResponse,
+  ReportRequest,
   SampleOutcome,
   StatusView,
 } from '../wire/index.js'
@@ -359,6 +361,19 @@ export interface CountersignClient {
     message: SignedMessage,
     options?: CallOptions,
   ): Promise<readonly SampleOutcome[]>
+  /**
+   * Tells any one node or edge what units have applied (docs/rollouts.md#reports-of-units). The report is either signed
+   * (`composeReport`), or plain and sent with the client's read token. Needs no leader.
+   */
+  report(report: ReportRequest, options?: CallOptions): Promise<void>
+  /**
+   * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
+   * Changes that were never active are left out.
+   */
+  adoption(
+    of: { readonly changeIds?: readonly Hex16[]; readonly paths?: readonly Path[] },
+    options?: ReadOptions,
+  ): Promise<Read<readonly Adoption[]>>
   /** The configured addresses. Call `status` on each to see the whole cluster. */
   readonly addresses: readonly string[]
 

@@ -22,6 +22,15 @@ export {
 export type * from './units/types.js'
 export { adoptionOf, type AdoptionOptions } from './units/adoption.js'
 export { Reach, type DeliveredChange } from './units/reach.js'
+export type { StandsIn } from './units/entries.js'
+export {
+  silenceMsOf,
+  unitKeyOf,
+  UnitRegistry,
+  type HeardReport,
+  type Taken,
+} from './units/registry.js'
+export { relayCycleMs, reportClockSkewMsMax } from './units/registry-limits.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
 

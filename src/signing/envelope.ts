@@ -132,6 +132,7 @@ export const payloadWords = [
   'stamp',
   'promise',
   'samples',
+  'report',
   'read',
   'rules',
   'genesis',

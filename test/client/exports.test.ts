@@ -6,8 +6,8 @@ import * as openfeature from '../../src/client/openfeature/index.js'
 
 const clientNames =
   `composeAck composeAction composeCheck composeDecision composeProposal composePropose
-  composeReadToken composeReadTokenAsync composeSamples composeStage connect createWriteCheck
-  currentCa
+  composeReadToken composeReadTokenAsync composeReport composeSamples composeStage connect
+  createWriteCheck currentCa
   diffOps diffWayBack earlierObjections featureLevelMax generateIdentity kindOfPaths messageLifeMs
   nextRevisionOf openCheckResult openComment openEvidence openReport openRevision openRisk openSealed
   outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf

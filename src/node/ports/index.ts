@@ -83,6 +83,7 @@ export type {
   WebhookFacts,
 } from './status.js'
 
+export type { UnitsPort } from './units.js'
 export type { CheckedClock, NodeHealth } from '../../incidents/index.js'
 
 /** Called with the events of each applied entry, in log order. */

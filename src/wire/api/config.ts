@@ -22,6 +22,7 @@ import {
   type Codec,
   type ValueOf,
 } from './message.js'
+import { reportMethods } from './reports.js'
 import { entryRollout, reader } from './rollout.js'
 import { content, liveContent } from './values.js'
 
@@ -173,4 +174,5 @@ export const configMethods = {
     }),
     answer(() => v1.HistoryResponse, { items: list(historyItem), revision: uint64 }),
   ),
+  ...reportMethods,
 }

@@ -23,7 +23,7 @@ import {
 
 const v1 = countersign.v1
 
-const label = message(() => v1.Label, { name: text, value: text })
+export const label = message(() => v1.Label, { name: text, value: text })
 
 export const reader = message(() => v1.Reader, {
   unit: text,
