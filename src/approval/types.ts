@@ -292,7 +292,7 @@ export interface UnitProblem {
   /** For `refused` and `reverted`, the first revision that it does not have. Otherwise its revision when this began. */
   readonly revision: Revision
   readonly why?: string
-  /** How long it has lasted, if the receiver cannot know. Silence and death count from the last sign of life. */
+  /** How long it has lasted, if the receiver cannot know. Silence counts from the first missing report. */
   readonly forMs?: number
 }
 

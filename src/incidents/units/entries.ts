@@ -80,10 +80,11 @@ function lastHeard({ state, relay, heardAt, problem }: Entry): Ms {
   return problem?.kind === 'silent' ? problem.since : relay.heardAt
 }
 
-function problemOf({ state, relay, problem, death, report, heardAt }: Entry): KnownUnit['problem'] {
+function problemOf(entry: Entry): KnownUnit['problem'] {
+  const { state, relay, problem, death, report, heardAt, everyMs } = entry
   if (state === 'silent' && relay === null) {
     // A crash loop that ends in silence began with its first death.
-    return { revision: report.revision, since: heardAt, ...death?.problem, kind: 'silent' }
+    return { revision: report.revision, since: heardAt + everyMs, ...death?.problem, kind: 'silent' }
   }
   return problem ?? death?.problem
 }

@@ -244,7 +244,8 @@ export class UnitRegistry {
           one.aliveSince >= dead.heardAt,
       )
     if (heir === undefined) return false
-    const died = { kind: 'died', revision: dead.report.revision, since: dead.heardAt } as const
+    const since = Math.min(dead.heardAt + dead.everyMs, heir.aliveSince)
+    const died = { kind: 'died', revision: dead.report.revision, since } as const
     const problem = heir.death?.problem ?? dead.death?.problem ?? died
     heir.death = { problem, untilTick: tick + silenceMsOf(heir.everyMs) }
     this.#options.changed?.(key)
