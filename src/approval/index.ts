@@ -102,11 +102,13 @@ export {
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
+export { promotionsOf, type Promotion } from './rules/promotion.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
 // Changes of documents, in sentences for people.
 export { describeDocuments, type DocumentEdit } from './descriptions/describe.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './descriptions/lost-powers.js'
+export { planText } from './descriptions/rollouts.js'
 export { keyKindText } from './descriptions/identities.js'
 export type { DescriptionContext, Sentence, Weakening } from './descriptions/sentence.js'
 

@@ -468,6 +468,22 @@ export const errorTable = {
     sentence:
       'A check that the rules require has failed. Read why with `countersign show`, then revise the change or have the check run again.',
   },
+  STAGES_REQUIRED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The rules require a more careful rollout. Propose or revise the change with the stages that the message names.',
+  },
+  NOT_PROMOTED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The rules require that the value has stood under another prefix first. Set it there, and wait for that time.',
+  },
   OVERLAPS_BAKE: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,

@@ -118,14 +118,16 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
   }
   const id = storeActivation(context, activation)
   if (state.isAudited) storeRules(context, rules, digest)
-  const { bakeMs } = terms
+  const { bakeMs, overlap } = terms
   // With several stages, the bake starts only when the last stage is reached.
   const isForAll = stages === undefined || stages.length === 1
   const untilOf = (ms: number) => (context.isTick ? { until: later(logTime, ms) } : {})
   const withinMs = change.kind === 'emergency' ? ratifyWithinMs(rules) : undefined
   transition(context, change, 'ACTIVE', {
     activation: id,
-    ...(bakeMs > 0 && { bake: { forMs: bakeMs, ...(isForAll && untilOf(bakeMs)) } }),
+    ...(bakeMs > 0 && {
+      bake: { forMs: bakeMs, ...(overlap && { overlap }), ...(isForAll && untilOf(bakeMs)) },
+    }),
     ...(stages && { rollout: rolloutOf(context, stages) }),
     ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
   })

@@ -14,8 +14,10 @@ import { reviewEndOf } from './emergency.js'
 import { bakedUntil, deadlineOf, earliestActivation, frozenUntil } from './guard.js'
 import { replacementsDue } from './healing/autopilot.js'
 import { blamedUntil } from './incidents/detect.js'
+import { promotedAt } from './promotion.js'
 import type { TimedPending } from './reads/views.js'
 import { nextStageAt } from './stages/next-stage.js'
+import { exemptUntil } from './stages/required.js'
 import { bakeOf } from './stages/rollout.js'
 import { isRollingOut } from './state/change-index.js'
 import type { ChangeRow } from './state/records.js'
@@ -81,6 +83,7 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
     ...[window, refresh, context.reader.body(change).schedule?.notBefore],
     waitsForReport ? riskTimeoutOf(context, change) : undefined,
     baked === 'unknown' ? undefined : baked,
+    exemptUntil(context, change),
   ]
 }
 
@@ -137,7 +140,7 @@ function raiseWaitsFor(context: ReadContext): Ms | undefined {
 export function mayActivateAt(context: ReadContext, change: ChangeRow): Ms | undefined {
   if (change.useFrom === undefined) return undefined
   const baked = bakedUntil(context, change)
-  if (baked === 'unknown') return undefined
+  if (baked === 'unknown' || !promotedAt(context, change).isKnown) return undefined
   const from = Math.max(frozenUntil(context, change) ?? 0, baked ?? 0, context.state.logTime)
   return earliestActivation(context, change, change.useFrom, from)
 }

@@ -16,6 +16,7 @@ import {
   type Sides,
   type Wording,
 } from './compare-fields.js'
+import { overlap, promote, reports, stagesAt } from './rollouts.js'
 import {
   clause,
   counted,
@@ -73,6 +74,7 @@ const risk: Field<'risk'> = (before, after, rules) => {
     })
     return nested<RuleTier>({
       need: (...values) => prefixed(prefix, lines(...values)),
+      stages: (...values) => prefixed(prefix, stagesAt(name, rules)(...values)),
     })
   }
   const wording = {
@@ -208,7 +210,7 @@ const bake: Field<'bake'> = (before, after, rules) => {
           )
         : clause(`no longer watches ${signals(...removed)}`, 'monitoring'),
   )
-  return compareFields({ for: time, watch }, before, after)
+  return compareFields({ for: time, watch, reports, overlap }, before, after)
 }
 
 /** A rollback writes without new approvals, so granting one is a weakening too, though a smaller one than losing it. */
@@ -342,6 +344,8 @@ export function ruleWording(context: DescriptionContext, others: readonly Rule[]
         after === undefined ? [] : [clause('an emergency that is not ratified is rolled back')],
     }),
     weakeningDelay,
+    promote,
+    stages: (before, after, rules) => stagesAt('low', rules)(before, after, rules),
     bake,
     rollback,
     note: quoted('its note'),

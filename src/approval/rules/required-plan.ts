@@ -75,6 +75,21 @@ export function isAsCareful(plan: Plan | undefined, required: Plan | undefined):
   return met === required.length
 }
 
+/** Reports whether the later version of a rule requires stages that are at least as careful, at every tier. */
+export function keepsStages(before: Rule, after: Rule): boolean {
+  return tiers.every((tier) =>
+    isAsCareful(requiredPlan([{ rule: after }], tier), requiredPlan([{ rule: before }], tier)),
+  )
+}
+
+/** Reports whether a rule gains a stage of labels. Nobody can tell from the policy how many readers have them. */
+export function addsLabels(before: Rule | undefined, after: Rule): boolean {
+  const known = (before && requiredPlan([{ rule: before }], 'high')) ?? []
+  return (requiredPlan([{ rule: after }], 'high') ?? []).some(
+    (stage) => 'labels' in stage && !known.some((old) => 'labels' in old && isWithin(stage, old)),
+  )
+}
+
 /** Narrower labels do not stand for a stage, because they might match no reader. */
 function standsFor(stage: Stage, required: Stage): boolean {
   const isReach = 'share' in required ? isWithin(stage, required) : hasSameLabels(stage, required)

@@ -23,6 +23,8 @@ export interface Terms {
   readonly freezeMs: Ms | null
   /** Set if a rule has `bake.reports`. */
   readonly reports?: ReportTerms
+  /** Set if every rule with a bake time lets later changes overlap it. */
+  readonly overlap?: 'allow'
 }
 
 /** Whose reports of units count for a change, and how many of them must be good. */
@@ -44,7 +46,8 @@ export function termsOf(
   const ttl = shortest(rules.map(({ rule }) => rule.ttl))
   const open = shortest(rules.map(({ rule }) => rule.open)) ?? durationMs(defaults.open)
   const use = shortest(rules.map(({ rule }) => rule.use)) ?? durationMs(defaults.use)
-  const watch = new Set(rules.flatMap(({ rule }) => rule.bake?.watch ?? []))
+  const bakes = rules.flatMap(({ rule }) => rule.bake ?? [])
+  const watch = new Set(bakes.flatMap((bake) => bake.watch ?? []))
   return {
     openMs: Math.min(ttl ?? open, shortest([body.open]) ?? Infinity),
     useMs: Math.min(ttl ?? use, shortest([body.use]) ?? Infinity),
@@ -54,6 +57,7 @@ export function termsOf(
     asksRisk: rules.some(({ rule }) => rule.risk !== undefined),
     ...grantOf(rules),
     ...reportsOf(rules),
+    ...(bakes.length > 0 && bakes.every(({ overlap }) => overlap) && { overlap: 'allow' }),
   }
 }
 

@@ -4,6 +4,7 @@ import {
   restoreProofId,
   decodeBody,
   featureLevelMax,
+  promotionsOf,
   globMatchesSegments,
   globsOverlap,
   isSystemPath,
@@ -219,7 +220,12 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       const changeId = changeNamedIn(command)
       if (changeId !== undefined) admitChange(changeId)
       const preview = reads.preview(command)
-      permissions.admit(preview.diff.map(({ path }) => path))
+      const paths = preview.diff.map(({ path }) => path)
+      // A preview also tells whether a promoted value equals the one at its source.
+      permissions.admit([
+        ...paths,
+        ...promotionsOf(preview.rules, paths).map(({ source }) => source),
+      ])
       return preview
     },
     status: () => reads.status(),

@@ -108,7 +108,8 @@ export interface ChangeRow {
   readonly closed?: { readonly at: Ms; readonly index: Revision; readonly reason?: Refusal }
   /** The key of its activation row. */
   readonly activation?: string
-  readonly bake?: { readonly forMs: number; readonly until?: Ms }
+  /** With `overlap`, later changes to its paths wait only for its stages (feature level 13). */
+  readonly bake?: { readonly forMs: number; readonly until?: Ms; readonly overlap?: 'allow' }
   /** The key of the activation row that rolled it back (feature level 5). */
   readonly takenBack?: string
   /** Set when an emergency change is activated (feature level 6). */
