@@ -98,7 +98,6 @@ export {
   asksForStages,
   isAsCareful,
   isPlanAllowed,
-  isRolledOut,
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'
@@ -154,6 +153,7 @@ export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.
 export { clusterIdOf, decodeGenesis, genesisDocuments } from './genesis.js'
+export { mayBindTogether } from './rules/inspection.js'
 export { checkAfterState } from './rules/satisfiable.js'
 export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './rules/approval-gaps.js'
 

@@ -30,7 +30,7 @@ import {
   type FieldsOf,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import { asksForStages, isRolledOut } from '../rules/required-plan.js'
+import { asksForStages } from '../rules/required-plan.js'
 import { tightensPolicy } from '../rules/weakening.js'
 import { checkShares } from '../stages.js'
 import type { Stage } from '../types.js'
@@ -214,8 +214,8 @@ function checkRollout(one: Rule, at: string): Refusal | null {
   if (!asksForStages(one) && one.promote === undefined) return null
   const field = within(at, asksForStages(one) ? 'stages' : 'promote')
   if ((one.kind ?? 'ordinary') !== 'ordinary') return invalid(field, 'is for ordinary rules only')
-  if (one.paths.some(isRolledOut)) return null
-  return invalid(field, 'never applies to /sys/ or to deployments, and the rule has no other path')
+  if (!one.paths.every(isSystemPath)) return null
+  return invalid(field, 'never applies under /sys/, and the rule has no other path')
 }
 
 function checkRule(one: Rule, at: string): Refusal | null {

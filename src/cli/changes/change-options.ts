@@ -24,7 +24,7 @@ import {
   readValues,
   remarksOn,
   valueAt,
-  windowsInUtc,
+  policyAsSigned,
   type RawValue,
 } from '../../formats/index.js'
 import { limitRemarks } from '../present/content.js'
@@ -270,7 +270,7 @@ function typed(text: string, at = ''): RawValue {
 }
 
 const documentAt = (at: string, value: Json): Json =>
-  at.startsWith('/sys/policies/') ? windowsInUtc(value) : value
+  at.startsWith('/sys/policies/') ? policyAsSigned(value) : value
 
 const isData = (file: string): boolean =>
   ['.json', '.yaml', '.yml'].includes(path.extname(file).toLowerCase())

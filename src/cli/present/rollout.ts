@@ -3,6 +3,7 @@ import { shortId } from '../../base/short-id.js'
 import {
   plainWords,
   stageText,
+  triggersOf,
   ungrantedPlanText,
   whyNoRollback,
 } from '../../client/review/index.js'
@@ -140,6 +141,7 @@ export function rollbackLines(
     return [`${byAnotherChange} ${escapeLine(plainWords(rollback.why))}`, ...before]
   }
   const length = lengthText(forMs / 1000)
+  const { reports } = triggersOf(rollback)
   const head =
     state === 'planned'
       ? isStaged
@@ -155,6 +157,7 @@ export function rollbackLines(
     ...steps.map(({ path, does }) => `  ${doing[does]} ${escapeLine(path)}`),
     ...stays.map((path) => `  ${style.yellow('does not restore')} ${escapeLine(path)}`),
     ...rollbackRequirementLines(rollback),
+    ...(reports === undefined ? [] : [`  ${reports}.`]),
     ...(asked.length === 0 ? [] : [`  requested by ${names(asked)}`]),
     ...(expectedMs === undefined || expectedMs < 1000
       ? []

@@ -38,7 +38,7 @@ export {
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
-export { stageText, ungrantedPlanText, whyNoRollback } from './rollout-texts.js'
+export { stageText, triggersOf, ungrantedPlanText, whyNoRollback } from './rollout-texts.js'
 export {
   lacksApprovals,
   rejectersOf,

@@ -1,4 +1,4 @@
-import type { ProposeBody, Stage } from '../../approval/index.js'
+import { unitReportsTrigger, type ProposeBody, type Stage } from '../../approval/index.js'
 import type { RollbackView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
@@ -13,6 +13,19 @@ export function stageText(stage: Stage): string {
 /** Anything but a plain word is quoted, so that one label cannot read as two. */
 function labelText(text: string): string {
   return /^[\w./:-]+$/.test(text) ? text : `"${escapeLine(text).replaceAll('"', '\\"')}"`
+}
+
+/** Says what besides people can start a rollback: the signals that it names, and the reports of units. */
+export function triggersOf({ triggers }: Pick<RollbackView, 'triggers'>): {
+  readonly signals: readonly string[]
+  readonly reports?: string
+} {
+  const signals = triggers.filter((name) => name !== unitReportsTrigger)
+  if (signals.length === triggers.length) return { signals }
+  return {
+    signals,
+    reports: 'Detectors request it when units refuse the change, fail or fall silent',
+  }
 }
 
 const reasons: Readonly<Record<string, string>> = {
