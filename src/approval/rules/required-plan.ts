@@ -140,8 +140,8 @@ function startWith(stage: Stage, rest: Plan, other: Plan): Plan {
   const others = other.filter((each) => each !== twin)
   const lower = others.find((each) => 'share' in each)
   // Shares must rise, so a share that passes the other plan's next share takes its place too.
-  if ('share' in stage && lower !== undefined) {
-    const both = { share: Math.min(stage.share, lower.share), bake: longer(stage.bake, lower.bake) }
+  if ('share' in stage && lower !== undefined && lower.share <= stage.share) {
+    const both = { share: lower.share, bake: longer(stage.bake, lower.bake) }
     return [
       both,
       ...interleave(

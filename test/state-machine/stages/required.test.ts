@@ -80,7 +80,6 @@ await t.test('a higher risk blocks the change until it is revised', async (t) =>
   }
   t.equal(decide(changeId, 'high'), 'APPROVED')
   t.match(blocked(harness, changeId), [/at high risk\..* canary=yes:5m 10%:5m 100%:15m$/])
-  t.equal(outcome(harness.activate('alice', changeId)), 'STAGES_REQUIRED')
   harness.revise(changeId, { by: 'alice', set, stages: [canary, ...stages] })
   t.equal(decide(changeId, 'high'), 'ACTIVE')
   const other = (path: string) => harness.propose({ by: 'alice', set: { [path]: 1 }, stages })

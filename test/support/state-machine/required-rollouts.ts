@@ -84,9 +84,9 @@ export function meetRequiredRollouts(harness: StateMachineHarness): void {
   approved(harness, { set, stages })
   const second = approved(harness, { set: { '/staged/a': 2 }, stages })
   approved(harness, { set: { '/staging/a': 1 } })
-  const early = approved(harness, { set: { '/live/a': 1 } })
-  harness.activate('alice', early)
-  const risky = propose({ set: { '/risky/a': 1 } }).changeId
+  approved(harness, { set: { '/live/a': 1 } })
+  harness.activate('alice', approved(harness, { set: { '/live/a': 1 }, activate: 'manual' }))
+  const risky = propose({ set: { '/risky/a': 1 }, activate: 'manual' }).changeId
   for (const minutes of [1, 5, 5]) harness.tick(minutes * minute)
   for (const by of approvers) harness.approve(by, risky)
   harness.activate('alice', risky)
