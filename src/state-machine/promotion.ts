@@ -1,4 +1,4 @@
-/** Holds a change back until its values have stood under the prefix that its rules name (docs/rollouts.md#promote). */
+/** Holds a change until its values have stood elsewhere (docs/rollouts.md#promote-from-another-environment). */
 import {
   durationMs,
   globMatches,

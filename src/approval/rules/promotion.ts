@@ -1,4 +1,4 @@
-/** Finds the paths at which a change's values must have been active first (docs/rollouts.md#promote). */
+/** Finds where the values of a change must have stood first (docs/rollouts.md#promote-from-another-environment). */
 import type { EffectiveRule } from '../documents/types.js'
 import type { Duration, Path } from '../types.js'
 import { ruleMatches } from './effective.js'
