@@ -32,6 +32,8 @@ export const slowFiles = [
   'test/daemons/admission/webhook.test.ts',
   'test/daemons/edge/edge.test.ts',
   'test/daemons/edge/restored.test.ts',
+  'test/daemons/edge/same-as-node.test.ts',
+  'test/daemons/edge/stages.test.ts',
   'test/daemons/file-agent/file-agent.test.ts',
   'test/daemons/mcp/mcp-client.test.ts',
   'test/faults/formal/quint.test.ts',

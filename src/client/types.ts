@@ -199,6 +199,11 @@ export interface WatchOptions {
   readonly consumer?: string
   /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
+  /**
+   * For a cache that serves other readers: a staged change arrives at its activation, and again with each later step of
+   * its rollout, whomever that reaches. An older node or edge sends only the last stage.
+   */
+  readonly everyStage?: boolean
   readonly signal?: AbortSignal
 }
 

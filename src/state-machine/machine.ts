@@ -59,9 +59,9 @@ import { firstResultOf, repeatedResult } from './replay-protection.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'
-import type { MachineStatus, Membership, TimedPending, Viewer } from './reads/views.js'
+import type { MachineStatus, Membership, TimedPending } from './reads/views.js'
 import { catchUp, type CatchUpStep } from './reads/catch-up.js'
-import type { WrittenBatch } from './reads/watch.js'
+import type { Audience, WrittenBatch } from './reads/watch.js'
 
 export interface Applied {
   /** Null for a no-op, and for an entry that has no caller to answer. */
@@ -114,9 +114,9 @@ export interface Machine {
    * Returns the writes under `prefix` after `revision`, in log order: the same batches that a live watch got from the
    * events. Without `viewer`, the reader is anonymous.
    */
-  writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch>
+  writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch>
   /** Like {@link writtenSince}, in small steps between which entries may be applied. */
-  catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep>
+  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep>
   timedPending(): TimedPending
   status(): MachineStatus
   /** Returns the same object until a change under `/sys/nodes/` is activated. */
@@ -283,11 +283,11 @@ class ReplicatedMachine implements Machine {
     )
   }
 
-  *writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch> {
+  *writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch> {
     for (const step of this.catchUp(revision, prefix, viewer)) yield* step
   }
 
-  catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep> {
+  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep> {
     return catchUp({ current: () => this.state, prefix, viewer }, revision)
   }
 

@@ -12,8 +12,7 @@ import { stagedActivationOf, writtenAt, writtenByStage } from '../stages/rollout
 import type { StageStart } from '../state/change-index.js'
 import { activationRowId, writeOfRowId, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
-import type { Viewer } from './views.js'
-import { isFor, type WrittenBatch } from './watch.js'
+import { isFor, type Audience, type WrittenBatch } from './watch.js'
 
 /** All batches of one revision, stages first. Empty after a step that only searched. */
 export type CatchUpStep = readonly WrittenBatch[]
@@ -22,7 +21,7 @@ interface WatchScope {
   /** Called again after each step, because a snapshot may have replaced the state. */
   readonly current: () => State
   readonly prefix: Path
-  readonly viewer: Viewer | undefined
+  readonly viewer: Audience | undefined
 }
 
 /** Scanning this many ids costs about as much as reading one row. */

@@ -1,6 +1,8 @@
 /** The batches that watchers receive: the writes of activations and stages, in log order. */
 import {
+  deliveredAt,
   isReachedAt,
+  type Delivery,
   type Hex16,
   type Ms,
   type Revision,
@@ -15,13 +17,22 @@ export interface WrittenBatch {
   readonly at: Ms
   readonly changeId: Hex16
   readonly written: readonly WrittenPath[]
-  /** The stage whose readers get this batch. Absent if all readers do. */
-  readonly reaches?: { readonly stages: readonly Stage[]; readonly stage: number }
+  /** The stage whose readers get this batch, or how far it delivers its change. Absent if all readers get it. */
+  readonly reaches?: { readonly stages: readonly Stage[]; readonly stage: number } | Delivery
 }
 
+/** Whom a watch is for. `every-stage` is an edge, which gets each step of a rollout for its own readers. */
+export type Audience = Viewer | 'every-stage'
+
 /** Reports whether a watcher gets the batch. The viewer `tree` ignores stages and gets each activation at once. */
-export function isFor({ reaches, changeId }: WrittenBatch, viewer: Viewer | undefined): boolean {
-  if (reaches === undefined) return true
+export function isFor(
+  { reaches, changeId, revision }: WrittenBatch,
+  viewer: Audience | undefined,
+): boolean {
+  if (reaches === undefined || viewer === 'every-stage') return true
+  if ('moves' in reaches) {
+    return revision === (viewer === 'tree' ? reaches.moves[0]?.index : deliveredAt(reaches, viewer))
+  }
   const { stages, stage } = reaches
   return viewer === 'tree' ? stage === 0 : isReachedAt(stages, stage, changeId, viewer)
 }

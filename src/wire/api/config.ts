@@ -155,6 +155,7 @@ export const configMethods = {
         /** The name of the watching service. The server validates it. */
         consumer: optional(text),
         reader: optional(reader),
+        everyStage: optional(flag),
         /** 0 means the whole history; absent means from now on. */
         afterRevision: named('after_revision', explicit(uint64)),
       }),
