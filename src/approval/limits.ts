@@ -25,6 +25,12 @@ export const limits = {
   stageShareMax: 100,
   stageLabelsMax: 8,
   stageLabelBytesMax: 64,
+  /** Units that a rollout selects by name, beyond its share. */
+  selectedUnitsMax: 64,
+  /** Of those, the names that one selection adds. */
+  unitsAddedMax: 16,
+  /** Selections in one stage that the tallies of one node complete. */
+  selectionsPerStageMax: 4,
   /** Each of `model`, `promptDigest` and `tool`. */
   provenanceBytesMax: 200,
   /** Accounts in `requestedBy`. */

@@ -356,6 +356,8 @@ export interface TallyBody extends Head {
   readonly counts: UnitCounts
   /** Since when the verdict holds, on the detector's clock. */
   readonly since: Ms
+  /** For `recovered`: when the first unit failed with the change, on the same clock. Absent if none did. */
+  readonly harmedAt?: Ms
 }
 
 /** A node's signed clock reading, from which log time is derived. It has `node` where other bodies have `person`. */

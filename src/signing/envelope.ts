@@ -125,6 +125,7 @@ export const payloadWords = [
   'risk',
   'check',
   'detect',
+  'tally',
   'rollback',
   'stage',
   'recover',

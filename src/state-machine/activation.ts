@@ -115,6 +115,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
     ...(checks.length > 0 && { checks }),
     ...(stages && { stages }),
+    ...(terms.reports && { reports: terms.reports }),
   }
   const id = storeActivation(context, activation)
   if (state.isAudited) storeRules(context, rules, digest)
@@ -128,7 +129,7 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(bakeMs > 0 && {
       bake: { forMs: bakeMs, ...(overlap && { overlap }), ...(isForAll && untilOf(bakeMs)) },
     }),
-    ...(stages && { rollout: rolloutOf(context, stages) }),
+    ...(stages && { rollout: rolloutOf(context, stages, activation) }),
     ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
   })
   context.events.push({ kind: 'activated', activation, written })

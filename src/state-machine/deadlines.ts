@@ -27,12 +27,16 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const { changeIndex, stageIndex, governance, logTime, changes } = context.state
   const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
   const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
-  // A paused rollout waits only for people.
+  // A paused rollout waits only for people, and one that is due and lacks reports only for tallies.
   const rollingOut = [...stageIndex.rollingOut]
     .map((id) => changes.get(id))
     .filter(isRollingOut)
     .filter((change) => nextStageAt(context, change) !== undefined)
-  const stages = rollingOut.flatMap((change) => nextStageAt(context, change) ?? [])
+  const stages = rollingOut.flatMap((change) => {
+    const at = nextStageAt(context, change)
+    // The last pass may arrive after the stage's time is over. The Tick is then due at once.
+    return at === logTime && change.rollout.selections !== undefined ? logTime + 1 : (at ?? [])
+  })
   const replacements = replacementsDue(context.state)
   const waits = [reviews, rollingOut, replacements].some(({ length }) => length > 0)
   const pending = startsWait || changeIndex.open.size > 0 || waits

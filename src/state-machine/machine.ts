@@ -56,6 +56,7 @@ import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
 import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay-protection.js'
+import { checkTally } from './stages/take-tally.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'
@@ -76,8 +77,8 @@ export interface Applied {
 
 export type Check =
   /**
-   * Refuse without appending: the message is not authenticated (checks 1 to 6), its key or person is inactive, or it
-   * exceeds a limit.
+   * Refuse without appending: the message is not authenticated (checks 1 to 6), its key or person is inactive, it
+   * exceeds a limit, or it is a tally that would not count.
    */
   | { readonly kind: 'noise'; readonly refusal: Refusal }
   /** The same message was already applied. This is its first result. */
@@ -262,7 +263,13 @@ class ReplicatedMachine implements Machine {
         if (first !== undefined) return { kind: 'known', result: repeatedResult(first) }
         const fault = checkActive(admitted) ?? checkMessageLimits(this.state, admitted)
         if (fault !== null) return { kind: 'noise', refusal: fault }
-        return this.checkBuilds(admitted.message, command, verify, builds)
+        const { message } = admitted
+        if (message.word === 'tally') {
+          const { constants, state, reader } = this
+          const found = checkTally({ constants, state, reader }, admitted, message.body)
+          if (found.kind === 'refused') return { kind: 'noise', refusal: found.refusal }
+        }
+        return this.checkBuilds(message, command, verify, builds)
       }
     }
   }

@@ -100,6 +100,7 @@ const levelOfWord: Partial<Record<PayloadWord, number>> = {
   ratify: features.emergencies,
   stage: features.stages,
   check: features.checks,
+  tally: features.unitReports,
 }
 
 const levelOfKind: Partial<Record<ChangeKind, number>> = {

@@ -75,6 +75,7 @@ export interface ConfigReads extends Pick<
   | 'waiting'
   | 'rollbacks'
   | 'keysOf'
+  | 'delivered'
   | 'blockedByChecks'
 > {
   get(path: string, viewer?: Viewer): EntryView | undefined

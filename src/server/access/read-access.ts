@@ -202,6 +202,10 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),
     blockedByChecks: () => reads.blockedByChecks(),
     keysOf: (person) => reads.keysOf(person),
+    delivered(changeId) {
+      admitChange(changeId)
+      return reads.delivered(changeId)
+    },
     live: () => reads.live().filter(({ changeId }) => isChangeVisible(changeId)),
     incidents: ({ limit, before }) =>
       fullPage(limit, before, {

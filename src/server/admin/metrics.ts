@@ -282,6 +282,9 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
     case 'paused':
     case 'resumed':
     case 'detected':
+    case 'tallied':
+    case 'selected':
+    case 'recovered':
     case 'nodeJudged':
     case 'ratified':
     case 'unratified':

@@ -8,7 +8,7 @@
 import type { Path, Revision } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Activation, WrittenPath } from '../events.js'
-import { stagedActivationOf, writtenAt, writtenByStage } from '../stages/rollout.js'
+import { deliveryOf, stagedActivationOf, writtenAt, writtenByStage } from '../stages/rollout.js'
 import type { StageStart } from '../state/change-index.js'
 import { activationRowId, writeOfRowId, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -74,8 +74,9 @@ function* ownRevisions(
   }
   for (const written of hasStages ? [...found] : []) {
     for (const { changeId, stages } of activationsAt(current(), written)) {
-      const moves = stages && current().changes.get(changeId)?.rollout?.moves
-      for (const { index } of moves ?? []) found.add(index)
+      const rollout = stages && current().changes.get(changeId)?.rollout
+      const { moves = [], selections = [] } = rollout ?? {}
+      for (const { index } of [...moves, ...selections]) found.add(index)
     }
     yield
   }
@@ -150,18 +151,18 @@ function* batchesAt(
     }
     if (written.length > 0) batches.push({ ...head, written })
   }
-  for (const { changeId, at, stage } of startsAt(current(), revision)) {
+  for (const { changeId, at } of startsAt(current(), revision)) {
     const change = current().changes.get(changeId)
     invariant(change?.rollout !== undefined, 'The list of stages names a change without any.')
     const activation = stagedActivationOf(current(), change)
-    const reaches = { stages: activation.stages, stage }
+    const reaches = deliveryOf(activation, change, revision)
     yield* add({ revision, at, changeId, reaches }, activation, (one) =>
       writtenByStage(current(), { ...activation, written: [one] }, revision),
     )
   }
   for (const activation of activationsAt(current(), revision)) {
     const { at, changeId, stages } = activation
-    const reaches = stages && { reaches: { stages, stage: 0 } }
+    const reaches = stages && { reaches: deliveryOf(activation) }
     yield* add({ revision, at, changeId, ...reaches }, activation, ({ path, modRevision }) => [
       writtenAt(current(), path, modRevision),
     ])

@@ -18,6 +18,7 @@ import type {
   Revision,
   Seen,
   Stage,
+  TallyBody,
   Tier,
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -95,6 +96,16 @@ export interface RunningRollout extends RolloutSummary {
   readonly changeId: Hex16
   readonly title: string
   readonly until?: Ms
+}
+
+/** A node's summary of the units' reports about a change. */
+export interface TallyView extends Pick<
+  TallyBody,
+  'person' | 'stage' | 'verdict' | 'selection' | 'counts' | 'since'
+> {
+  readonly node: Id
+  readonly index: Revision
+  readonly at: Ms
 }
 
 export interface StageMove {

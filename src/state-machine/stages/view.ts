@@ -1,4 +1,4 @@
-import { isOpen, isReached, type Path } from '../../approval/index.js'
+import { deliveredAt, isOpen, type Path } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import type {
@@ -19,7 +19,7 @@ import {
   type WriteRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { stagedActivationOf, progressOf } from './rollout.js'
+import { deliveryOf, stagedActivationOf, progressOf } from './rollout.js'
 
 /** Returns undefined for a change that has no stages or was never active. */
 export function rolloutSummary(
@@ -98,9 +98,8 @@ export function entryFor(
   if (found === undefined) return entry
   const { change, write } = found
   const rollout = rolloutAt(state, found)
-  const { stages } = stagedActivationOf(state, change)
-  const hasIt =
-    viewer === 'tree' || isReached(stages, stageOf(change.rollout), change.changeId, viewer)
+  const delivery = deliveryOf(stagedActivationOf(state, change), change)
+  const hasIt = viewer === 'tree' || deliveredAt(delivery, viewer) !== undefined
   if (hasIt) return entry && { ...entry, rollout }
   const before = state.writes.get(writeRowId(path, write.previousModRevision))
   if (before === undefined || before.content.kind === 'deleted') return undefined

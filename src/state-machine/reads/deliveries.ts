@@ -1,0 +1,124 @@
+/** What a node needs to compare the reports of units with a change: who has it, and what the nodes have said so far. */
+import {
+  hasFeature,
+  type Delivery,
+  type Hex16,
+  type Hex32,
+  type Id,
+  type Ms,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
+import type { ReadContext } from '../apply-context.js'
+import { checkSameEpoch } from '../epoch/earlier-changes.js'
+import type { Activation } from '../events.js'
+import { grantInForce } from '../rollback/roll-back.js'
+import { holdsOn } from '../stages/next-stage.js'
+import { deliveryOf, isSelecting } from '../stages/rollout.js'
+import { countingTallies } from '../stages/tallies.js'
+import { isRollingOut, stageOf } from '../state/change-index.js'
+import type { ChangeRow, TallyRow } from '../state/records.js'
+import type { TallyView } from './views.js'
+
+/** A change that is active, or was until its rollback. */
+export interface DeliveredChange {
+  readonly changeId: Hex16
+  readonly contentDigest: Hex32
+  readonly title: string
+  readonly paths: readonly Path[]
+  /** The log time of the activation. */
+  readonly at: Ms
+  readonly delivery: Delivery
+  /** Whose reports count, as the rules said at the activation. Absent if the rules do not ask for reports. */
+  readonly reports?: Activation['reports']
+  /** The triggers for which detectors may roll it back now. */
+  readonly triggers: readonly Id[]
+  /** The verdicts that would have an effect now. `pass` is left out while something else holds the next stage. */
+  readonly wants: readonly TallyRow['verdict'][]
+  /** The tallies that count now. A node that has one here need not sign it again. */
+  readonly tallies: readonly TallyView[]
+  /** The write that restored the old values of `paths`. It reaches all readers at once. */
+  readonly rollback?: { readonly index: Revision; readonly at: Ms; readonly paths: readonly Path[] }
+}
+
+/** Returns undefined for a change that was never activated. */
+export function deliveredChange(
+  context: ReadContext,
+  changeId: Hex16,
+): DeliveredChange | undefined {
+  const { state } = context
+  const change = state.changes.get(changeId)
+  const activation = state.activationOf(change)
+  if (change === undefined || activation === undefined) return undefined
+  const { contentDigest, title, paths, takenBack } = change
+  const { at, reports } = activation
+  const back = takenBack === undefined ? undefined : state.activations.get(takenBack)
+  const found = grantInForce(context, change)
+  return {
+    ...{ changeId, contentDigest, title, paths, at },
+    delivery: deliveryOf(activation, change),
+    ...(reports && { reports }),
+    triggers: found.kind === 'granted' ? found.grant.triggers : [],
+    wants: wantedVerdicts(context, change, activation),
+    tallies: tallyViews(context, change),
+    ...(back && {
+      rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
+    }),
+  }
+}
+
+const latestMax = 100
+
+/** Returns every running rollout, and the changes with the latest activations and rollbacks, in order of activation. */
+export function deliveredChanges(context: ReadContext): readonly DeliveredChange[] {
+  const { writeIndex, activations, stageIndex } = context.state
+  const latest = writeIndex.latestActivations(latestMax).map((id) => activations.get(id)?.changeId)
+  const ids = new Set([...stageIndex.rollingOut, ...latest, ...latestRolledBack(context)])
+  const activatedAt = ({ delivery }: DeliveredChange): Revision => delivery.moves[0]?.index ?? 0
+  return [...ids]
+    .flatMap((changeId) => (changeId === undefined ? [] : (deliveredChange(context, changeId) ?? [])))
+    .sort((a, b) => activatedAt(a) - activatedAt(b))
+}
+
+const rolledBackMax = 10
+
+/** A rollback through a separate change has that change's id in its activation. */
+function* latestRolledBack({ state }: ReadContext): Generator<Hex16> {
+  let taken = 0
+  for (const [, { changeId }] of state.changeList.inOrder('rolledBack')) {
+    if (++taken > rolledBackMax) return
+    yield changeId
+  }
+}
+
+function wantedVerdicts(
+  context: ReadContext,
+  change: ChangeRow,
+  { stages = [], reports }: Activation,
+): DeliveredChange['wants'] {
+  const { state } = context
+  if (change.state === 'ROLLED_BACK') {
+    const isKnown = hasFeature(state.governance, 'unitReports')
+    return isKnown && change.recovery === undefined ? ['recovered'] : []
+  }
+  if (!isRollingOut(change) || reports === undefined) return []
+  if (change.rollout.paused !== undefined || checkSameEpoch(state, change) !== null) return []
+  const holds = holdsOn(context, change)
+  const isOnlyHold = holds.length === 1 && holds[0]?.details?.['waitsFor'] === 'reports'
+  return [
+    ...(isSelecting(stages, stageOf(change.rollout)) ? (['select'] as const) : []),
+    ...(isOnlyHold ? (['pass'] as const) : []),
+  ]
+}
+
+/** Returns the tallies that count now, by verdict and then by node. */
+export function tallyViews(context: ReadContext, change: ChangeRow): readonly TallyView[] {
+  const verdicts: DeliveredChange['wants'] =
+    change.state === 'ROLLED_BACK' ? ['recovered'] : isRollingOut(change) ? ['select', 'pass'] : []
+  return verdicts
+    .flatMap((verdict) => countingTallies(context, change, verdict))
+    .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
+      ...{ node, person, stage, verdict, counts, since, index, at },
+      ...(selection && { selection }),
+    }))
+}
