@@ -13,12 +13,12 @@ import type {
   NodeAction,
   Outcome,
   Path,
+  ReportTerms,
   Revision,
   RuleCheck,
   Selection,
   Stage,
   TallyBody,
-  Terms,
   Tier,
   UnitCounts,
 } from '../approval/index.js'
@@ -94,7 +94,7 @@ export interface Activation {
   /** The signed stages of the rollout. Absent if all readers get the change at once. */
   readonly stages?: readonly Stage[]
   /** Whose reports count as evidence for this change. Absent if its rules ask for none. */
-  readonly reports?: NonNullable<Terms['reports']>
+  readonly reports?: ReportTerms
 }
 
 export type HealingMode = 'isolated' | 'released' | 'replaced'

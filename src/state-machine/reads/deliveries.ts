@@ -1,18 +1,20 @@
 /** What a node needs to compare the reports of units with a change: who has it, and what the nodes have said so far. */
 import {
   hasFeature,
+  unitReportsTrigger,
   type Delivery,
   type Hex16,
   type Hex32,
   type Id,
   type Ms,
   type Path,
+  type ReportTerms,
   type Revision,
 } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
-import { grantInForce } from '../rollback/roll-back.js'
+import { grantInForce, grantUntil } from '../rollback/roll-back.js'
 import { holdsOn } from '../stages/next-stage.js'
 import { deliveryOf, isSelecting } from '../stages/rollout.js'
 import { countingTallies } from '../stages/tallies.js'
@@ -30,9 +32,15 @@ export interface DeliveredChange {
   readonly at: Ms
   readonly delivery: Delivery
   /** Whose reports count, as the rules said at the activation. Absent if the rules do not ask for reports. */
-  readonly reports?: Activation['reports']
+  readonly reports?: ReportTerms
   /** The triggers for which detectors may roll it back now. */
   readonly triggers: readonly Id[]
+  /** When that rollback expires in log time. Absent until the bake after the last stage has begun. */
+  readonly until?: Ms
+  /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
+  readonly mayFreeze: boolean
+  /** The signals that must be good for a stage to pass. Empty unless it is rolling out. */
+  readonly watch: readonly Id[]
   /** The verdicts that would have an effect now. `pass` is left out while something else holds the next stage. */
   readonly wants: readonly TallyRow['verdict'][]
   /** The tallies that count now. A node that has one here need not sign it again. */
@@ -46,7 +54,7 @@ export function deliveredChange(
   context: ReadContext,
   changeId: Hex16,
 ): DeliveredChange | undefined {
-  const { state } = context
+  const { state, reader } = context
   const change = state.changes.get(changeId)
   const activation = state.activationOf(change)
   if (change === undefined || activation === undefined) return undefined
@@ -54,11 +62,17 @@ export function deliveredChange(
   const { at, reports } = activation
   const back = takenBack === undefined ? undefined : state.activations.get(takenBack)
   const found = grantInForce(context, change)
+  const grant = found.kind === 'granted' ? found.grant : undefined
+  const until = grant && grantUntil(change, grant)
+  const watched = isRollingOut(change) ? (grant?.triggers ?? reader.terms(change).watch) : []
   return {
     ...{ changeId, contentDigest, title, paths, at },
     delivery: deliveryOf(activation, change),
     ...(reports && { reports }),
-    triggers: found.kind === 'granted' ? found.grant.triggers : [],
+    triggers: grant?.triggers ?? [],
+    ...(until !== undefined && { until }),
+    mayFreeze: grant !== undefined && reader.terms(change).freezeMs !== null,
+    watch: watched.filter((name) => name !== unitReportsTrigger),
     wants: wantedVerdicts(context, change, activation),
     tallies: tallyViews(context, change),
     ...(back && {
@@ -76,7 +90,9 @@ export function deliveredChanges(context: ReadContext): readonly DeliveredChange
   const ids = new Set([...stageIndex.rollingOut, ...latest, ...latestRolledBack(context)])
   const activatedAt = ({ delivery }: DeliveredChange): Revision => delivery.moves[0]?.index ?? 0
   return [...ids]
-    .flatMap((changeId) => (changeId === undefined ? [] : (deliveredChange(context, changeId) ?? [])))
+    .flatMap((changeId) =>
+      changeId === undefined ? [] : (deliveredChange(context, changeId) ?? []),
+    )
     .sort((a, b) => activatedAt(a) - activatedAt(b))
 }
 

@@ -35,7 +35,9 @@ export function batchesOf(events: readonly MachineEvent[]): readonly WrittenBatc
     if (event.kind === 'activated') {
       const { activation, written } = event
       const { index: revision, at, changeId, stages } = activation
-      return [{ revision, at, changeId, written, ...(stages && { reaches: deliveryOf(activation) }) }]
+      return [
+        { revision, at, changeId, written, ...(stages && { reaches: deliveryOf(activation) }) },
+      ]
     }
     if (event.kind !== 'staged' && event.kind !== 'selected') return []
     const { index: revision, at, changeId, written, delivery: reaches } = event

@@ -14,7 +14,15 @@ import { requestersOf, checkRequester, filledBy, grantInForce } from '../rollbac
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
-import { stagedActivationOf, bakeOf, deliveryOf, isSelecting, pause, resume, writtenByStage } from './rollout.js'
+import {
+  stagedActivationOf,
+  bakeOf,
+  deliveryOf,
+  isSelecting,
+  pause,
+  resume,
+  writtenByStage,
+} from './rollout.js'
 import { agreedSelection, awaitedReports, countingTallies } from './tallies.js'
 
 function isNextDue(context: ReadContext, change: Staged): boolean {

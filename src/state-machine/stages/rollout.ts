@@ -1,4 +1,11 @@
-import { durationMs, later, type Delivery, type Ms, type Revision, type Stage } from '../../approval/index.js'
+import {
+  durationMs,
+  later,
+  type Delivery,
+  type Ms,
+  type Revision,
+  type Stage,
+} from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ApplyContext } from '../apply-context.js'

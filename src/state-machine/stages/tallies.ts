@@ -24,9 +24,12 @@ export function countingTallies(
   const { governance, logTime } = state
   const oldest = logTime - durationMs(constants.genesis.agreementWindow)
   const stage = rollout === undefined ? 0 : stageOf(rollout)
+  // A pass says nothing about the units that were selected after it.
+  const selectedAt = rollout?.selections?.at(-1)?.index ?? 0
   return state.tallyIndex.of(changeId).filter((row) => {
     if (row.verdict !== verdict) return false
     if (verdict !== 'recovered' && (row.stage !== stage || row.at < oldest)) return false
+    if (verdict === 'pass' && row.index < selectedAt) return false
     const isActive = governance.person(row.person)?.status === 'active'
     const isVoter = governance.node(row.node)?.role === 'voter'
     return isActive && isVoter && governance.key(row.keyId)?.status === 'active'

@@ -286,7 +286,10 @@ export interface DetectionRow {
 }
 
 /** `tally/<changeId>@<node>@<verdict>`: a node's latest tally (feature level 13). The audit log has the signed bytes. */
-export interface TallyRow extends Omit<TallyBody, 'v' | 'clusterId' | 'notAfter' | 'contentDigest'> {
+export interface TallyRow extends Omit<
+  TallyBody,
+  'v' | 'clusterId' | 'notAfter' | 'contentDigest'
+> {
   /** The node to which the detector is assigned. */
   readonly node: Id
   /** How many selections of this stage the node's tallies have completed. */
