@@ -587,6 +587,7 @@ const sections = [
     rows: {
       cacheCharactersMax: ['characters in the cache file', '`CACHE_FAILED`; the old file stays'],
       usualStartMs: ['time to wait for the cluster at startup', 'the cache is used'],
+      validateMsMax: ['time for one call of `validate`', 'the values are refused'],
       followAgainMs: ['delay before a watch is restarted', '-'],
       keepConfirmedEveryMs: ['how much too high the reported age can be after a restart', '-'],
     },

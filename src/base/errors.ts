@@ -1315,6 +1315,22 @@ export const errorTable = {
     sentence:
       'A value does not have the type that a service expects, so the service uses its default. Correct the value, or the default in the service.',
   },
+  VALUES_REFUSED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The `validate` function of a service has refused new values. The service keeps its last good ones, or cannot start if it has none. Roll the change back, or correct the value.',
+  },
+  VALUES_REVERTED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'A service lost the cluster right after it applied a change, and went back to the values before it. Check whether the change cuts the connection; if so, roll it back.',
+  },
   CACHE_FAILED: {
     grpc: 'UNAVAILABLE',
     http: 500,
