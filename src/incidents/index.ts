@@ -22,6 +22,7 @@ export {
 export type * from './units/types.js'
 export { adoptionOf, type AdoptionOptions } from './units/adoption.js'
 export { Reach, type DeliveredChange } from './units/reach.js'
+export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
 export {
   silenceMsOf,
