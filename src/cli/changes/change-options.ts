@@ -105,7 +105,7 @@ export function addChangeOptions(command: Command): Command {
     )
     .option(
       '--stage <readers:time>',
-      'a rollout stage and its duration: 10%:5m, region=eu:10m; repeatable, the last one for 100%',
+      'a rollout stage and its duration: 10%:5m, region=eu:10m; repeatable, the last one for 100% (default: what the rules require)',
       gather,
     )
     .option('--manual', 'after approval, wait for `countersign activate`')

@@ -14,6 +14,7 @@ import {
 } from '../../client/changes/index.js'
 import { proposeChange } from './propose-change.js'
 import type { Session } from '../session.js'
+import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 
 export function define(command: Command, open: OpenSession): void {
@@ -22,7 +23,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--like <change>', 'copy an earlier change, based on the current values')
     .action(async (options: ChangeOptions & { readonly like?: string }) => {
       const session = open()
-      const author = await session.author()
+      const author = await ratingAuthor(session)
       const client = await session.client()
       const requested = await readRequest(options, session)
       const request =
