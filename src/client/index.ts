@@ -48,9 +48,15 @@ export {
 } from './messages.js'
 export { createWriteCheck, type WriteCheck } from './check-writes.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
-export { composeProposal, type Proposal, type ProposalAuthor, type ProposalSource } from './proposals/compose.js'
+export {
+  composeProposal,
+  type Proposal,
+  type ProposalAuthor,
+  type ProposalSource,
+} from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
 export { requestOfInverse } from './proposals/inverse.js'
+export { readPolicies } from './proposals/policies.js'
 export { earlierTierOf, requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-token.js'
 export {

@@ -134,6 +134,16 @@ func TestClusterAnApprovalCoversOnlyWhatWasReviewed(t *testing.T) {
 	equal(t, "the new one", must(c.Approve(c.ctx, c.carol, second, "Fine")), Result{first.ChangeID, 2, "OPEN"})
 }
 
+func TestClusterRequiredStagesAreFilledIn(t *testing.T) {
+	c, staged := newCluster(t), setting("/prod/staged", 1)
+	stages := []object{{"share": 10, "bake": "5m"}, {"share": 100, "bake": "15m"}}
+	rule := object{"id": "staged", "paths": []string{"/prod/staged"}, "stages": stages}
+	c.activated(setting("/sys/policies/staged", object{"format": 1, "rules": []object{rule}}))
+	equal(t, "stages", len(parsed[object](c.proposed(staged).Proposal).list("stages")), 2)
+	staged.Title, staged.Fields = "Bold", object{"stages": stages[1:]}
+	equal(t, "a bold plan", codeOf(c.Propose(c.ctx, c.alice, staged)), "STAGES_REQUIRED")
+}
+
 func TestClusterReasonsAndRejections(t *testing.T) {
 	c := newCluster(t)
 	review := c.proposed(Proposal{Set: map[string]any{"/prod/rejected": 1}, Reason: "Why not"})

@@ -1,7 +1,14 @@
 /** Prompts for the `init` settings that options did not give. Writes nothing. */
 import { readdir } from 'node:fs/promises'
 import { stringify } from 'yaml'
-import { featureLevelMax, globMatches, isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'
+import {
+  featureLevelMax,
+  globMatches,
+  isId,
+  isSystemPath,
+  parseDuration,
+  parseGlob,
+} from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { listIn, normalizeSigns } from '../../base/text.js'
 import { descriptionOf, shortCode, type Json, type KeyDescription } from '../../signing/index.js'
@@ -74,7 +81,11 @@ function askStages(session: Session): Promise<boolean> {
     'With stages, a change reaches a tenth of your units (processes or hosts) first, and',
     'the rest when those report that they run it. Without units that report, it waits.',
   )
-  return ask(session, 'Roll every change out in stages? [y/N]', (text) => text !== '' && yesOrNo(text))
+  return ask(
+    session,
+    'Roll every change out in stages? [y/N]',
+    (text) => text !== '' && yesOrNo(text),
+  )
 }
 
 function nameIn(text: string): string {
@@ -279,7 +290,11 @@ function mayReach(glob: string, top: string): boolean {
 const group = 'operators'
 
 export function genesisFileText(answers: InitSettings): string {
-  const text = stringify(genesisDocument(answers), { version: '1.2', schema: 'core', aliasDuplicateObjects: false })
+  const text = stringify(genesisDocument(answers), {
+    version: '1.2',
+    schema: 'core',
+    aliasDuplicateObjects: false,
+  })
   return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
 

@@ -194,7 +194,10 @@ function nodeOptions({ places }: InitSettings): string[] {
 }
 
 /** Tells the founder how to make units report, because no change gets past its first stage before that. */
-export function reportingSteps({ environment }: Session, { reporterKey }: CreatedCluster): string[] {
+export function reportingSteps(
+  { environment }: Session,
+  { reporterKey }: CreatedCluster,
+): string[] {
   if (reporterKey === undefined) return []
   const key = shellWord(shortPath(environment, reporterKey))
   return [

@@ -101,7 +101,8 @@ export async function prepareChanges(
         `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
         ...(requesters === undefined ? [] : [`  started by ${requesters}`]),
         ...(message.body.stages ?? []).map(
-          (stage, at) => `  ${at === 0 ? 'first' : 'then'} to ${stageText(stage)} for ${stage.bake}`,
+          (stage, at) =>
+            `  ${at === 0 ? 'first' : 'then'} to ${stageText(stage)} for ${stage.bake}`,
         ),
         ...(risk === null ? [] : previewLines(risk, remarkStyle)),
       ],

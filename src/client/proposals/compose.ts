@@ -13,7 +13,8 @@ import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
 import type { ProposalRequest } from './request.js'
 
 /** With `list`, the policies are read and the stages that they require are filled in. */
-export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> & Partial<Pick<CountersignClient, 'list'>>
+export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> &
+  Partial<Pick<CountersignClient, 'list'>>
 
 export interface Proposal {
   readonly message: Composed<ProposeBody>
@@ -61,22 +62,23 @@ export async function composeProposal(
     readStagingRules(client, request),
   ])
   const { title, dependsOn } = request
-  const composeFor = (tier: Tier | undefined) => composePropose({
-    ...author,
-    notAfter,
-    title,
-    ops: request.ops,
-    base: current.base,
-    ...(asserts.length !== 0 && { asserts }),
-    ...(dependsOn.length !== 0 && { dependsOn }),
-    ...(request.deployment !== undefined && { deploy: request.deployment.body }),
-    ...definedFields(request, ['notBefore', 'activate', 'open', 'use']),
-    ...definedFields({ rollback, stages: choosePlan(request, rules, tier) }),
-    ...(request.emergency === true && { kind: 'emergency' }),
-    ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
-    ...definedFields({ rationale: request.reason, requestedBy: request.requestedBy }),
-    ...accountable,
-  })
+  const composeFor = (tier: Tier | undefined) =>
+    composePropose({
+      ...author,
+      notAfter,
+      title,
+      ops: request.ops,
+      base: current.base,
+      ...(asserts.length !== 0 && { asserts }),
+      ...(dependsOn.length !== 0 && { dependsOn }),
+      ...(request.deployment !== undefined && { deploy: request.deployment.body }),
+      ...definedFields(request, ['notBefore', 'activate', 'open', 'use']),
+      ...definedFields({ rollback, stages: choosePlan(request, rules, tier) }),
+      ...(request.emergency === true && { kind: 'emergency' }),
+      ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
+      ...definedFields({ rationale: request.reason, requestedBy: request.requestedBy }),
+      ...accountable,
+    })
   const draft = composeFor(undefined)
   const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
   const message = tier === undefined ? draft : composeFor(tier)

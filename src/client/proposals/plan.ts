@@ -3,6 +3,7 @@ import {
   effectiveRules,
   isPlanAllowed,
   isRolledOut,
+  planText,
   requiredPlan,
   stagingRules,
   type EffectiveRule,
@@ -24,16 +25,21 @@ export async function readStagingRules(
   const paths = ops.map(({ path }) => path)
   const list = client.list?.bind(client)
   if (list === undefined || emergency || target !== undefined || !paths.some(isRolledOut)) return []
-  return stagingRules(effectiveRules(await readPolicies({ list }), { kind: 'config', paths }), paths)
+  return stagingRules(
+    effectiveRules(await readPolicies({ list }), { kind: 'config', paths }),
+    paths,
+  )
 }
 
 export function dependsOnTier(rules: readonly EffectiveRule[]): boolean {
-  return rules.some(({ rule: { risk } }) => (risk?.medium?.stages ?? risk?.high?.stages) !== undefined)
+  return rules.some(
+    ({ rule: { risk } }) => (risk?.medium?.stages ?? risk?.high?.stages) !== undefined,
+  )
 }
 
 /**
  * Returns the plan to sign. Without a `rated` tier it is the one for high risk, which does for every tier. Throws
- * INPUT_INVALID if the author's own plan is too bold.
+ * STAGES_REQUIRED if the author's own plan is too bold.
  */
 export function choosePlan(
   { stages, isPlanCopied, earlierTier = 'low' }: ProposalRequest,
@@ -57,22 +63,14 @@ function higher(one: Tier, other: Tier): Tier {
 }
 
 function tooBold(rules: readonly EffectiveRule[], tier: Tier): CountersignError {
-  const required = requiredPlan(rules, tier) ?? []
-  const names = rules.map(({ policy, rule }) => `${policy}/${rule.id}`).join(', ')
+  const stages = requiredPlan(rules, tier) ?? []
+  const names = rules.map(({ policy, rule }) => `${policy}/${rule.id}`)
   const risk = dependsOnTier(rules) ? ` at ${tier} risk` : ''
+  const next =
+    'Leave the stages out to get that plan. Your own may have smaller shares and longer times.'
   return new CountersignError(
-    'INPUT_INVALID',
-    `These stages are less careful than the rules (${names}) allow${risk}: ${required.map(typedStage).join(', then ')}.`,
-    {
-      details: {
-        next: 'Leave the stages out to get that plan. Your own may have smaller shares, longer times and more stages.',
-      },
-    },
+    'STAGES_REQUIRED',
+    `These stages are less careful than the rules (${names.join(', ')}) require${risk}: ${planText(stages)}`,
+    { details: { stages, tier, rules: names, next } },
   )
-}
-
-/** Writes a stage as `--stage` takes it. */
-function typedStage(stage: Stage): string {
-  if ('share' in stage) return `${stage.share}%:${stage.bake}`
-  return `${stage.labels.map(({ name, value }) => `${name}=${value}`).join(',')}:${stage.bake}`
 }

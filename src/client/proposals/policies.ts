@@ -1,7 +1,7 @@
 import type { NamedPolicy, PolicyDocument } from '../../approval/index.js'
 import type { CountersignClient } from '../types.js'
 
-export const policiesPrefix = '/sys/policies/'
+const policiesPrefix = '/sys/policies/'
 
 /** Reads the policies in force, in the form that `effectiveRules` takes. */
 export async function readPolicies(
@@ -11,7 +11,10 @@ export async function readPolicies(
   const policies = value.flatMap(({ path, content }) =>
     content.kind === 'value'
       ? // The nodes have validated the document, so the cast is safe.
-        { name: path.slice(policiesPrefix.length), document: content.value as unknown as PolicyDocument }
+        {
+          name: path.slice(policiesPrefix.length),
+          document: content.value as unknown as PolicyDocument,
+        }
       : [],
   )
   return { policies: () => policies }

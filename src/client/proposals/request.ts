@@ -1,5 +1,12 @@
 /** A change as its author describes it, before anything is read from the cluster. */
-import { epochPath, limits, type Hex16, type Ms, type ProposeBody, type Tier } from '../../approval/index.js'
+import {
+  epochPath,
+  limits,
+  type Hex16,
+  type Ms,
+  type ProposeBody,
+  type Tier,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
@@ -82,7 +89,9 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
 }
 
 /** The tier that a change got may be higher than a preview says, for example if its risk report came too late. */
-export function earlierTierOf({ explanation }: ChangeView): Pick<ProposalRequest, 'earlierTier'> {
+export function earlierTierOf({
+  explanation,
+}: Pick<ChangeView, 'explanation'>): Pick<ProposalRequest, 'earlierTier'> {
   return explanation.tier === 'none' ? {} : { earlierTier: explanation.tier }
 }
 

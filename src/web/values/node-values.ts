@@ -35,7 +35,10 @@ export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
 }
 
 /** Lists a small folder without its subfolders. The listing shortens values, so each one is read by itself. */
-export async function listFolder(prefix: string, after?: string): Promise<Read<readonly EntryView[]>> {
+export async function listFolder(
+  prefix: string,
+  after?: string,
+): Promise<Read<readonly EntryView[]>> {
   const { values, next, revision } = valueIn(
     await fetchJson<ValuesAnswer>(routeWith('/values', { prefix, after, limit: 16 })),
   )

@@ -156,6 +156,7 @@ class Client:
 
         `base` has the `mod_revision` of values that you have read. If one was changed since, this raises STALE_BASE.
         `fields` are more fields of the body, such as `deploy` or `stages` (docs/protocol.md#message-bodies).
+        Without `stages`, the change gets those that its rules require at low risk.
         `requested_by` has the accounts of those who started this job, such as `github:bob`. Their owners cannot approve.
         """
         require(writes, 'INPUT_INVALID', 'A change needs at least one path.')
@@ -179,7 +180,13 @@ class Client:
             body['requestedBy'] = accounts
         if reason:
             body['rationaleDigest'] = _detach(reason, parts)
-        return self._submit('Changes/Propose', signer, 'propose', body, parts)
+        try:
+            return self._submit('Changes/Propose', signer, 'propose', body, parts)
+        except CountersignError as error:
+            if error.code != 'STAGES_REQUIRED' or 'stages' in body or body['kind'] != 'config':
+                raise
+            stages = error.details['stages']
+        return self._submit('Changes/Propose', signer, 'propose', {**body, 'stages': stages}, parts)
 
     def review(self, change_id: str) -> Review:
         """The current revision of a change, to show to a person or to check. The id needs all 32 hex digits."""

@@ -93,6 +93,13 @@ class Cluster(unittest.TestCase):
             self.client.approve(self.bob, first)
         self.assertEqual(self.client.approve(self.carol, second).state, 'OPEN')
 
+    def test_required_stages_are_filled_in(self):
+        stages = [{'share': 10, 'bake': '5m'}, {'share': 100, 'bake': '15m'}]
+        self.activated({'/sys/policies/staged': {'format': 1, 'rules': [{'id': 'staged', 'paths': ['/prod/staged'], 'stages': stages}]}})
+        self.assertEqual(self.proposed({'/prod/staged': 1}).proposal['stages'], stages)
+        with self.refused('STAGES_REQUIRED'):
+            self.client.propose(self.alice, 'Bold', {'/prod/staged': 1}, fields={'stages': stages[1:]})
+
     def test_reasons_and_rejections(self):
         review = self.proposed({'/prod/rejected': 1}, reason='Why not')
         self.assertEqual((review.author, review.reason), ('alice', 'Why not'))
