@@ -98,6 +98,7 @@ export {
   asksForStages,
   isAsCareful,
   isPlanAllowed,
+  isRolledOut,
   requiredPlan,
   stagingRules,
 } from './rules/required-plan.js'

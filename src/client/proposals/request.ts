@@ -90,9 +90,11 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
 
 /** The tier that a change got may be higher than a preview says, for example if its risk report came too late. */
 export function earlierTierOf({
+  tier,
   explanation,
-}: Pick<ChangeView, 'explanation'>): Pick<ProposalRequest, 'earlierTier'> {
-  return explanation.tier === 'none' ? {} : { earlierTier: explanation.tier }
+}: Pick<ChangeView, 'tier' | 'explanation'>): Pick<ProposalRequest, 'earlierTier'> {
+  const isTooBold = explanation.blocked.some(({ code }) => code === 'STAGES_REQUIRED')
+  return isTooBold && tier !== 'none' ? { earlierTier: tier } : {}
 }
 
 function opsOfRevision(body: ProposeBody, values: ReadonlyMap<string, Json>): ProposedOp[] {

@@ -43,7 +43,8 @@ async function clusterWith(t: Test, fields: Partial<Rule>) {
     for (const by of ['bob', 'carol']) await cs(`approve ${id} --as ${by}`)
     return id
   }
-  const bodyOf = async (id: string) => openRevision((await lone.getChange(id)).value).body
+  const bodyOf = async (id: string) =>
+    openRevision((await lone.getChange(id)).value, lone.machine.status()).body
   const staging = {
     id: 'staging',
     paths: ['/staging/**'],
