@@ -102,7 +102,7 @@ await t.test('a typed plan stays if it is careful enough, and is refused otherwi
   rated.tier = 'high'
   const { exit, stderr } = await cs(`propose --as alice --title x ${typed}`)
   t.equal(exit, 4)
-  t.match(stderr, /more\/more.* at high risk: 1%:30m 100%:1h.*STAGES_REQUIRED/s)
+  t.match(stderr, /STAGES_REQUIRED.*more\/more.* at high risk: 1%:30m 100%:1h\n/)
   t.match(stderr, 'Leave the stages out')
 })
 
