@@ -95,7 +95,7 @@ export class Reporter {
     void this.#askHealth()
   }
 
-  /** Asks once whether the service is well. */
+  /** Asks once whether the service is healthy. */
   async checkHealth(): Promise<void> {
     const { health } = this.#options
     if (health === undefined) return
