@@ -82,6 +82,7 @@ const inner = [
   'client/unit',
   ...['node/config', 'node/transport', 'node/tracing'],
   ...['server/access', 'server/admin', 'server/grpc', 'server/http', 'server/reading'],
+  'server/reports',
 ]
 
 const innerDoors = [

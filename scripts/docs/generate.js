@@ -44,6 +44,8 @@ async function makePages() {
     status: await built('server/admin/limits.js'),
     http: await built('server/http/limits.js'),
     reading: await built('server/reading/limits.js'),
+    reports: await built('server/reports/limits.js'),
+    units: await built('incidents/units/registry-limits.js'),
     edge: await built('daemons/edge/limits.js'),
     admission: await built('daemons/admission/limits.js'),
     consumer: await built('client/config/limits.js'),

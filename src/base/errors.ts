@@ -270,6 +270,38 @@ export const errorTable = {
     sentence:
       'This service may not post samples to this source. Add it to `posters` of the source, or post as a service that is listed there.',
   },
+  REPORT_UNSIGNED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'This server has no key with which to vouch for a plain report. Sign the report, or send it to a node that has a detector key.',
+  },
+  REPORT_UNTIMELY: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The time of the report is too far from that of the server. Check the clock of the machine that signed it.',
+  },
+  REPORT_REPLAYED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'This source has sent a later report. Give each process its own `source`, and let `at` rise.',
+  },
+  TOO_MANY_UNITS: {
+    grpc: 'RESOURCE_EXHAUSTED',
+    http: 429,
+    exit: 7,
+    retryable: false,
+    sentence:
+      'The server has no room for more units of this signer. Give units names that last, and report `left` when one ends.',
+  },
   NOT_A_CHECKER: {
     grpc: 'PERMISSION_DENIED',
     http: 403,

@@ -24,13 +24,7 @@ export { adoptionOf, type AdoptionOptions } from './units/adoption.js'
 export { Reach, type DeliveredChange } from './units/reach.js'
 export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
-export {
-  silenceMsOf,
-  unitKeyOf,
-  UnitRegistry,
-  type HeardReport,
-  type Taken,
-} from './units/registry.js'
+export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax } from './units/registry-limits.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'

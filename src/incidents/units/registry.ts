@@ -17,8 +17,8 @@ export const silenceMsOf = (everyMs: number): number => 3 * everyMs + 1000
 const warmUpMs = 5000
 /** A relay that has not repeated a unit for this long no longer has it. */
 const unrepeatedMs = 3 * limits.relayCycleMs + 5000
-/** Nodes that pass on reports are heard twice a second. */
-const peerSilenceMs = 3000
+/** Nodes that pass on reports are heard twice a second. In a longer gap reports may have been lost. */
+const peerGapMs = 2000
 
 export interface RegistryOptions {
   readonly startedAt: Ms
@@ -44,7 +44,8 @@ export class UnitRegistry {
   readonly #standsIn: StandsIn
   readonly #units = new Map<string, Entry[]>()
   readonly #sources = new Map<string, Source>()
-  readonly #peerTicks = new Map<string, number>()
+  readonly #peers = new Map<string, { readonly tick: number; readonly backTick: number }>()
+  readonly #missedTicks = new Map<Id, number>()
   readonly #room: Readonly<Record<'units' | 'unreporting' | 'sources', Room>>
   #pausedMs = 0
   #list: readonly KnownUnit[] | null = null
@@ -71,8 +72,17 @@ export class UnitRegistry {
   }
 
   /** Records that a node has passed on all it had. Until then, the silence of its units may be its own. */
-  heardFrom(peer: string, now: Ms): void {
-    this.#peerTicks.set(peer, now - this.#pausedMs)
+  heardFrom(peer: string, now: Ms, missed: readonly Id[] = []): void {
+    const tick = now - this.#pausedMs
+    const before = this.#peers.get(peer)
+    const isUnbroken = before !== undefined && tick - before.tick <= peerGapMs
+    this.#peers.set(peer, { tick, backTick: isUnbroken ? before.backTick : tick })
+    for (const signer of missed) this.missed(signer, now)
+  }
+
+  /** Records that reports of this signer were turned away. The silence of its units counts from then. */
+  missed(signer: Id, now: Ms): void {
+    if (this.#room.units.holds(signer)) this.#missedTicks.set(signer, now - this.#pausedMs)
   }
 
   /** Records a time in which this process heard nothing because it stood still, or by which its clock jumped. */
@@ -192,7 +202,7 @@ export class UnitRegistry {
     }
     if (!this.#room[roomFor(entry)].take(entry.signer, entry.weight)) return false
     this.#units.set(key, [...(this.#units.get(key) ?? []), entry])
-    if (entry.relay !== null) entry.relay.entries += 1
+    if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries += 1
     return true
   }
 
@@ -201,7 +211,7 @@ export class UnitRegistry {
     if (others.length === 0) this.#units.delete(key)
     else this.#units.set(key, others)
     this.#room[roomFor(entry)].release(entry.signer, entry.weight)
-    if (entry.relay !== null) entry.relay.entries -= 1
+    if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries -= 1
     this.#list = null
   }
 
@@ -225,11 +235,14 @@ export class UnitRegistry {
     if (tick - heardTick <= 1.5 * everyMs) return entry.state
     if (tick - heardTick > silenceMsOf(everyMs) + limits.unitForgottenAfterMs) return 'forgotten'
     if (entry.state === 'left') return 'left'
-    const listenedTick = through === null ? tick : (this.#peerTicks.get(through) ?? heardTick)
-    const quietMs = listenedTick - heardTick
+    // Only the time counts in which a report would have arrived here.
+    const peer = through === null ? { tick, backTick: heardTick } : this.#peers.get(through)
+    const missedTick = this.#missedTicks.get(entry.signer) ?? heardTick
+    const quietMs =
+      peer === undefined ? 0 : peer.tick - Math.max(heardTick, peer.backTick, missedTick)
     if (quietMs > 1.5 * everyMs && this.#passDeathOn(key, entry, tick)) return 'forgotten'
-    if (quietMs > silenceMsOf(everyMs)) return 'silent'
-    return tick - heardTick > silenceMsOf(everyMs) + peerSilenceMs ? 'unknown' : entry.state
+    if (quietMs > silenceMsOf(everyMs) || entry.state === 'silent') return 'silent'
+    return tick - heardTick > silenceMsOf(everyMs) + peerGapMs ? 'unknown' : entry.state
   }
 
   /** A run has died if it is overdue and another began after it. Two processes that share a name are no crash loop. */
@@ -254,8 +267,9 @@ export class UnitRegistry {
 }
 
 /** Two services on one host may share a key and a name. They differ in what they read. */
-export function unitKeyOf(person: Id, { unit, reads }: Pick<UnitReport, 'unit' | 'reads'>): string {
-  return `${person}\n${unit}\n${reads.join(' ')}`
+function unitKeyOf(person: Id, { unit, reads, presence }: UnitReport): string {
+  // What an unreporting reader reads is learned request by request.
+  return `${person}\n${unit}\n${presence === 'unreporting' ? '' : reads.join(' ')}`
 }
 
 function stateOf({ presence, problem }: UnitReport, relay: Source | null): Entry['state'] {
@@ -342,6 +356,10 @@ class Room {
     this.#usedBy.set(signer, own)
     this.used += weight
     return true
+  }
+
+  holds(signer: Id): boolean {
+    return this.#usedBy.has(signer)
   }
 
   release(signer: Id, weight: number): void {

@@ -1,6 +1,7 @@
 import { durationMs } from '../../approval/index.js'
 import {
   Healer,
+  inRounds,
   Notifier,
   readServiceKey,
   ReplacedNodes,
@@ -11,6 +12,7 @@ import {
   systemClock,
 } from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
+import { NodeReports, reportTickMs } from '../reports/index.js'
 import type { Engine } from './engine.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { StopOrder } from '../stop-order.js'
@@ -18,6 +20,7 @@ import type { StopOrder } from '../stop-order.js'
 export interface Watching {
   readonly signals: Signals
   readonly notifier: Notifier
+  readonly units: NodeReports
   /** Null if this node has no detector key and therefore does not respond to incidents. */
   readonly responder: Responder | null
 }
@@ -51,7 +54,28 @@ export async function startWatching(
   })
   replacedNodes.start()
 
-  return { signals, notifier, responder: await startDetector(parts, engine, signals, stopOrder) }
+  const units = await startUnits(parts, engine, stopOrder)
+  const responder = await startDetector(parts, engine, signals, stopOrder)
+  return { signals, notifier, units, responder }
+}
+
+async function startUnits(
+  { config }: NodeParts,
+  { node, machine }: Engine,
+  stopOrder: StopOrder,
+): Promise<NodeReports> {
+  const units = new NodeReports({
+    present: node.present,
+    clock: node.clock,
+    peers: node.peerReports,
+    deliveries: () => machine.reads.deliveries(),
+    key: await readServiceKey(config, 'detector'),
+  })
+  const endRounds = inRounds(node.clock, reportTickMs, () => void units.tick())
+  stopOrder.set('units', endRounds, () => {
+    units.stop()
+  })
+  return units
 }
 
 async function startDetector(
