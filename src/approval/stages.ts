@@ -91,18 +91,16 @@ function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
  * selects by a label that the metrics lack, unless another stage has reached the unit.
  */
 export function havingOf(
-  stages: readonly Stage[],
-  upTo: number,
-  changeId: Hex16,
+  delivery: Delivery,
   readerOf: (unit: string) => Reader | undefined,
 ): (unit: string) => boolean | undefined {
   const known = new Map<string, boolean | undefined>()
-  const names = stages
-    .slice(0, upTo + 1)
+  const names = (delivery.stages ?? [])
+    .slice(0, delivery.moves.length)
     .flatMap((stage) => ('labels' in stage ? stage.labels.map(({ name }) => name) : []))
   const evaluate = (unit: string): boolean | undefined => {
     const reader = readerOf(unit) ?? { unit }
-    if (isReached(stages, upTo, changeId, reader)) return true
+    if (deliveredAt(delivery, reader) !== undefined) return true
     const says = (name: string): boolean => reader.labels?.some((one) => one.name === name) === true
     return names.every(says) ? false : undefined
   }

@@ -17,7 +17,7 @@ import type { Activation } from '../events.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
 import { holdsOn } from '../stages/next-stage.js'
 import { deliveryOf, isSelecting } from '../stages/rollout.js'
-import { countingTallies } from '../stages/tallies.js'
+import { tallyViews } from '../stages/tallies.js'
 import { isRollingOut, stageOf } from '../state/change-index.js'
 import type { ChangeRow, TallyRow } from '../state/records.js'
 import type { TallyView } from './views.js'
@@ -125,16 +125,4 @@ function wantedVerdicts(
     ...(isSelecting(stages, stageOf(change.rollout)) ? (['select'] as const) : []),
     ...(isOnlyHold ? (['pass'] as const) : []),
   ]
-}
-
-/** Returns the tallies that count now, by verdict and then by node. */
-export function tallyViews(context: ReadContext, change: ChangeRow): readonly TallyView[] {
-  const verdicts: DeliveredChange['wants'] =
-    change.state === 'ROLLED_BACK' ? ['recovered'] : isRollingOut(change) ? ['select', 'pass'] : []
-  return verdicts
-    .flatMap((verdict) => countingTallies(context, change, verdict))
-    .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
-      ...{ node, person, stage, verdict, counts, since, index, at },
-      ...(selection && { selection }),
-    }))
 }

@@ -17,6 +17,7 @@ import type {
   Reader,
   Revision,
   Seen,
+  Selection,
   Stage,
   TallyBody,
   Tier,
@@ -89,6 +90,15 @@ export interface RolloutView extends RolloutSummary {
   }
   /** The people who have requested a pause (while paused, a resume), and are not enough yet. */
   readonly asked: readonly Id[]
+  /** The units that the nodes have selected, if the stages wait for reports. Absent before the first selection. */
+  readonly selections?: readonly SelectionView[]
+  /** The nodes' tallies about the current stage that count now. Absent if there are none. */
+  readonly tallies?: readonly TallyView[]
+}
+
+export interface SelectionView extends Selection {
+  readonly index: Revision
+  readonly at: Ms
 }
 
 /** A change that is not fully rolled out. */

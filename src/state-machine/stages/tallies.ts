@@ -4,7 +4,8 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import { votersOf } from '../membership.js'
-import { stageOf } from '../state/change-index.js'
+import type { TallyView } from '../reads/views.js'
+import { isRollingOut, stageOf } from '../state/change-index.js'
 import type { ChangeRow, Rollout, Staged, TallyRow } from '../state/records.js'
 import type { State } from '../state/state.js'
 
@@ -36,7 +37,19 @@ export function countingTallies(
   })
 }
 
-export const nobody: Selection = { cutPpm: 0, units: [] }
+/** Returns the tallies that count now, by verdict and then by node. */
+export function tallyViews(context: ReadContext, change: ChangeRow): readonly TallyView[] {
+  const verdicts: readonly TallyRow['verdict'][] =
+    change.state === 'ROLLED_BACK' ? ['recovered'] : isRollingOut(change) ? ['select', 'pass'] : []
+  return verdicts
+    .flatMap((verdict) => countingTallies(context, change, verdict))
+    .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
+      ...{ node, person, stage, verdict, counts, since, index, at },
+      ...(selection && { selection }),
+    }))
+}
+
+const nobody: Selection = { cutPpm: 0, units: [] }
 
 /**
  * Returns the rollout's selection, grown by the cut that a majority reaches and the names that a majority lists. So a

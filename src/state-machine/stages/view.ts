@@ -20,6 +20,7 @@ import {
 } from '../state/records.js'
 import type { State } from '../state/state.js'
 import { deliveryOf, stagedActivationOf, progressOf } from './rollout.js'
+import { tallyViews } from './tallies.js'
 
 /** Returns undefined for a change that has no stages or was never active. */
 export function rolloutSummary(
@@ -37,7 +38,8 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   const summary = rolloutSummary(context, change)
   if (summary === undefined || change.rollout === undefined) return plannedView(context, change)
   const { changeId, rollout } = change
-  const { moves, until, paused, wordsFrom } = rollout
+  const { moves, until, paused, wordsFrom, selections = [] } = rollout
+  const tallies = isRollingOut(change) ? tallyViews(context, change) : []
   const word = paused === undefined ? 'pause' : 'resume'
   const asked = isUnfinished(change) ? requestersOf(context, changeId, word, wordsFrom).keys() : []
   return {
@@ -47,6 +49,8 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
     ...(until !== undefined && { until }),
     ...(paused && { paused }),
     asked: [...asked].sort(compareCodeUnits),
+    ...(selections.length > 0 && { selections }),
+    ...(tallies.length > 0 && { tallies }),
   }
 }
 

@@ -145,7 +145,10 @@ await t.test('who has it, when a stage chooses by labels', async (t) => {
     us: { unit: 'us', labels: region('us') },
     mute: { unit: 'mute' },
   }
-  const having = havingOf(byRegion, 0, changeId, (unit) => readers[unit])
+  const having = havingOf(
+    { changeId, stages: byRegion, moves: [{ index: 1 }] },
+    (unit) => readers[unit],
+  )
   t.same(['eu', 'us', 'mute', 'new'].map(having), [true, false, undefined, undefined])
 })
 
