@@ -43,7 +43,7 @@ export interface IncidentSummary {
   /** Measured from the first harm, or else from the activation, to `recoveredAt`. */
   readonly timeToRecoverMs?: Ms
   /** It is rolled back, its rules ask for reports of units, and they have not recovered yet. */
-  readonly awaitsRecovery?: true
+  readonly awaitsRecovery?: boolean
 }
 
 export interface IncidentStep {
