@@ -66,6 +66,11 @@ export class ReportRelay {
     })
   }
 
+  /** The number of units that it vouches for. */
+  get size(): number {
+    return this.#listening.registry.size
+  }
+
   /** Takes the report of an authenticated person; null stands for the relay's own. Throws REPORT_UNSIGNED. */
   plain(report: PlainReport, person: Id | null): Taken {
     const signer = this.#options.signer()
