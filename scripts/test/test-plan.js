@@ -33,6 +33,7 @@ export const slowFiles = [
   'test/client/review/consequence.test.ts',
   'test/daemons/admission/webhook.test.ts',
   'test/daemons/edge/edge.test.ts',
+  'test/daemons/edge/reports.test.ts',
   'test/daemons/edge/restored.test.ts',
   'test/daemons/edge/same-as-node.test.ts',
   'test/daemons/edge/stages.test.ts',

@@ -96,7 +96,7 @@ async function measure(harness: ProcessCluster, edges: readonly Edge[], size: ty
     stop.abort()
     const nodes = harness.cluster.nodes.map(({ id }, at) => {
       const own = idle.shares[at] ?? 0
-      const above = ({ shares }: typeof idle): number => (shares[at] ?? 0) - own
+      const above = ({ shares }: Pick<typeof idle, 'shares'>): number => (shares[at] ?? 0) - own
       return { id, idle: own, steady: above(steady), rollout: above(rollout) }
     })
     return { nodes, rolloutSeconds: rollout.seconds, ...rollout.value }
