@@ -68,7 +68,14 @@ async function runEdge(session: Session, options: Options): Promise<void> {
   })
   try {
     const { ready, revision, paths, reports } = edge.status()
-    const facts = { url: edge.url, grpc: edge.grpcAddress, ready, revision, paths, reportsAs: reports.as }
+    const facts = {
+      url: edge.url,
+      grpc: edge.grpcAddress,
+      ready,
+      revision,
+      paths,
+      reportsAs: reports.as,
+    }
     output.result({ event: 'started', ...facts }, () => [
       `edge at ${edge.url}/config/${edge.grpcAddress === null ? '' : `, gRPC at ${edge.grpcAddress}`}`,
       ready ? `  ${servingText({ revision, paths })}` : '  waiting for the full configuration',

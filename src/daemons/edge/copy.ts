@@ -5,7 +5,12 @@ import { decodeGenesis } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
 import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
-import { connect, type ConnectOptions, type CountersignClient, type ReadAs } from '../../client/index.js'
+import {
+  connect,
+  type ConnectOptions,
+  type CountersignClient,
+  type ReadAs,
+} from '../../client/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { EdgeStore } from '../../storage/index.js'

@@ -138,7 +138,11 @@ const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number
     (at) => Number(at.reports.problem === null),
   ],
   ['units', 'Units that this edge vouches for.', (at) => at.reports.units],
-  ['reports_refused', 'Reports that this edge has refused since the start.', (at) => at.reports.refused],
+  [
+    'reports_refused',
+    'Reports that this edge has refused since the start.',
+    (at) => at.reports.refused,
+  ],
 ]
 
 export function createEdgeMetrics(status: () => EdgeStatus): Registry {

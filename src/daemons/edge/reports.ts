@@ -125,5 +125,8 @@ function unsigned(why: string): CountersignError {
 }
 
 function starting(): CountersignError {
-  return new CountersignError('NODE_STARTING', 'This edge does not have the full configuration yet.')
+  return new CountersignError(
+    'NODE_STARTING',
+    'This edge does not have the full configuration yet.',
+  )
 }

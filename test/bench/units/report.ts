@@ -7,12 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { startServer, type ServerProcess } from '../../../cluster/harness/server-process.js'
 import type { Stage } from '../../../src/approval/index.js'
-import {
-  composeDecision,
-  composePropose,
-  readCurrent,
-  sign,
-} from '../../../src/client/index.js'
+import { composeDecision, composePropose, readCurrent, sign } from '../../../src/client/index.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds } from '../cost.js'
 import { prefix, report, statusOf } from './fleet.js'
@@ -161,7 +156,8 @@ async function activated(harness: ProcessCluster, stages: readonly Stage[]): Pro
 function print({ units, edges }: typeof full, { nodes, entries, rolloutSeconds }: Figures): void {
   const percent = (share: number): string => `${(share * 100).toFixed(1)} %`.padStart(12)
   const rows = nodes.map(
-    ({ id, idle, steady, rollout }) => id.padEnd(16) + [idle, steady, rollout].map(percent).join(''),
+    ({ id, idle, steady, rollout }) =>
+      id.padEnd(16) + [idle, steady, rollout].map(percent).join(''),
   )
   const isMet = nodes.every(({ rollout }) => rollout < shareGoal)
   console.log(`${cores} cores, Node ${process.version}; ${units} units report through ${edges} edges to three nodes; \
