@@ -14,6 +14,18 @@ const calmMs = 40_000
 /** A person rolls a change back when its harm has lasted this many heartbeats. */
 const heartbeatsUntilPerson = 15
 
+interface Evidence {
+  readonly value: { readonly stragglers: readonly { readonly state: string }[] }
+}
+
+const noticedBy: Readonly<Record<string, string>> = {
+  refused: '`validate`',
+  failing: '`health`',
+  silent: 'silence',
+  died: 'a restart',
+  reverted: 'the unit went back',
+}
+
 export interface Replayed extends Harm {
   /** What the units reported, if the nodes rolled the change back. Null if they did not. */
   readonly noticed: string | null
@@ -93,13 +105,16 @@ export class Replay {
 
   /** After a rollback this is about the restored values. */
   async #isLive(changeId: string): Promise<boolean> {
-    const adoption = await this.#harness.client.adoption(changeId)
-    return adoption.isComplete && adoption.units === fleetSize
+    const { value } = await this.#harness.client.adoption({ changeIds: [changeId] })
+    return value.some(({ isComplete, units }) => isComplete && units === fleetSize)
   }
 
   async #noticed(changeId: string): Promise<string> {
     const { value } = await this.#harness.client.getIncident(changeId)
-    return JSON.stringify(value)
+    const [evidence] = value.detections[0]?.detached ?? []
+    const { stragglers } = (JSON.parse(Buffer.from(evidence ?? []).toString()) as Evidence).value
+    const states = new Set(stragglers.map(({ state }) => noticedBy[state] ?? state))
+    return [...states].join(', ')
   }
 
   /** An error of the cluster, such as during an election, only makes it ask again. */

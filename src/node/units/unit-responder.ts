@@ -4,11 +4,11 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { Logger } from 'pino'
-import { encodeDetached, features, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
+import { features, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import type { Turns } from '../../base/turns.js'
 import { firstHarmOf, firstOf, stragglerOf, type Failure } from '../../incidents/index.js'
-import { messageDigest, type Signer } from '../../signing/index.js'
+import { encodeDetached, messageDigest, type Signer } from '../../signing/index.js'
 import type { Machine, MachineEvent } from '../../state-machine/index.js'
 import { inRounds } from '../clock.js'
 import { logTimeBehindMaxMs } from '../incidents/limits.js'
