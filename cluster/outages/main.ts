@@ -76,7 +76,9 @@ async function replayChosen(replay: Replay, how: string): Promise<readonly Repla
   const results: Replayed[] = []
   for (const outage of chosen) {
     const result = await replay.outage(outage)
-    console.log(`${outage.name}, ${how}: ${result.noticed ?? 'unnoticed'}; harm: ${harmText(result)}`)
+    console.log(
+      `${outage.name}, ${how}: ${result.noticed ?? 'unnoticed'}; harm: ${harmText(result)}`,
+    )
     results.push(result)
   }
   return results
@@ -109,7 +111,9 @@ try {
   })
   console.log(`\n${tableOf(rows)}\n`)
   console.log(`${results.filter(meetsGoal).length} of ${results.length} outages met the goal.`)
-  console.log(`${through} of ${harmless.length} harmless changes went through, harming ${harmed} units.`)
+  console.log(
+    `${through} of ${harmless.length} harmless changes went through, harming ${harmed} units.`,
+  )
   const isGood = through === harmless.length && harmed === 0
   process.exitCode = isGood && (!options.isNamed || results.every(isContained)) ? 0 : 1
 } finally {

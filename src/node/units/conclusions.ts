@@ -71,7 +71,10 @@ export class Conclusions {
     const troubled = yield* standingsOf(reach, situation.troubled)
     const blamed = troubled.filter((one) => countsAgainst(one, history))
     if (blamed.length > 0) {
-      this.#harmedAt.set(changeId, Math.min(this.#harmedAt.get(changeId) ?? nowMs, firstHarmOf(blamed)))
+      this.#harmedAt.set(
+        changeId,
+        Math.min(this.#harmedAt.get(changeId) ?? nowMs, firstHarmOf(blamed)),
+      )
     } else if (!isRecovering) this.#harmedAt.delete(changeId)
     const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
     // Most changes only bake, and need no look at the healthy units.
@@ -123,7 +126,9 @@ export class Conclusions {
       const isEmpty = reporters.every((own) => unitsOfStage(own, delivery).length === 0)
       if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
       const selection = yield* selectionOf(reach, reporters, stage.share)
-      return selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
+      return (
+        selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
+      )
     }
     const step = moves.length + selections.length
     const known = this.#good.get(changeId)

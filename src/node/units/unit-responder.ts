@@ -197,7 +197,10 @@ export class UnitResponder {
     }
     return this.#once(changeId, action, () => {
       log.warn({ changeId, why, action }, 'a change is blamed')
-      const times = { from: Math.floor(Math.min(nowMs, firstHarmOf(failure.failed))), to: Math.ceil(nowMs) }
+      const times = {
+        from: Math.floor(Math.min(nowMs, firstHarmOf(failure.failed))),
+        to: Math.ceil(nowMs),
+      }
       const stragglers = firstOf(failure.failed.flatMap((one) => stragglerOf(one) ?? []))
       const found = { node: nodeId, signal: unitReportsTrigger, ...times, why }
       const evidence = encodeDetached(
