@@ -1,4 +1,5 @@
 import { durationMs } from '../../approval/index.js'
+import { turns } from '../../base/turns.js'
 import {
   Healer,
   inRounds,
@@ -10,6 +11,7 @@ import {
   showRestore,
   Signals,
   systemClock,
+  UnitResponder,
 } from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
 import { NodeReports, reportTickMs } from '../reports/index.js'
@@ -55,7 +57,7 @@ export async function startWatching(
   replacedNodes.start()
 
   const units = await startUnits(parts, engine, stopOrder)
-  const responder = await startDetector(parts, engine, signals, stopOrder)
+  const responder = await startDetector(parts, engine, { signals, units }, stopOrder)
   return { signals, notifier, units, responder }
 }
 
@@ -81,7 +83,7 @@ async function startUnits(
 async function startDetector(
   { config, log, genesis, clusterId, self }: NodeParts,
   { node, machine }: Engine,
-  signals: Signals,
+  { signals, units }: Pick<Watching, 'signals' | 'units'>,
   stopOrder: StopOrder,
 ): Promise<Responder | null> {
   const key = await readServiceKey(config, 'detector')
@@ -100,6 +102,13 @@ async function startDetector(
   }
   const responder = new Responder(options)
   const healer = new Healer(options)
+  const unitResponder = new UnitResponder({
+    ...options,
+    units,
+    turns,
+    isInTouch: () => node.status().raft.leader !== null,
+    isSignalGood: (name) => responder.isSignalGood(name),
+  })
   stopOrder.set(
     'detector',
     () => {
@@ -108,9 +117,13 @@ async function startDetector(
     () => {
       healer.stop()
     },
+    () => {
+      unitResponder.stop()
+    },
   )
   responder.start()
   healer.start()
+  unitResponder.start()
   return responder
 }
 
