@@ -331,7 +331,7 @@ export interface ReportBody {
   readonly units: readonly UnitReport[]
 }
 
-/** A report without a signature. The node or edge that receives it vouches for it. */
+/** A report without a signature. The node or edge that receives it signs for its units. */
 export type PlainReport = Pick<ReportBody, 'everyMs' | 'units'>
 
 export interface UnitCounts {

@@ -1,71 +1,80 @@
 /** Selects the units of a share stage. The share alone would select none of a few units, or too many. */
-import type { Selection } from '../../approval/index.js'
+import { limits, type Selection } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import type { Reporters } from './verdicts.js'
+import { isEvidence, type Reporters } from './verdicts.js'
 
 const ppmPerPercent = 10_000
-const namesMax = 16
 
 /**
  * Returns the selection that holds `share` percent of the live units, and at least one more than have the change. The
- * cut never exceeds the share, so invented units cannot widen it. Returns null if no unit is alive.
+ * cut never exceeds the share, so invented units cannot widen it. The names are those to add to the earlier ones.
+ * Returns null if it would reach no further unit.
  */
 export function* selectionOf(
   reach: Reach,
   reporters: Reporters,
   share: number,
 ): Steps<Selection | null> {
-  const live = reporters.map((own) => own.filter(isLive))
-  const all = live.flat()
-  if (all.length === 0) return null
-  const names = [...new Set(all.map(nameOf))]
+  const live = reporters.flat().filter(isLive)
+  const names = [...new Set(live.map(nameOf))]
   const ranked = yield* reach.map(names, (name) => ({ name, position: reach.positionOf(name) }))
   ranked.sort((a, b) => a.position - b.position)
-  const standIns = new Set(standInsOf(reach, live, share))
-  // The stand-ins are part of the share.
-  const room = Math.max(0, shareOf(ranked.length, share) - standIns.size)
-  const firstLeftOut = ranked.filter(({ name }) => !standIns.has(name))[room]
+  const standIns = standInsOf(reach, reporters, share)
   const before = reach.change.delivery.selections?.at(-1)
+  // The named units are part of the share.
+  const named = new Set([...(before?.units ?? []), ...standIns])
+  const others = ranked.filter(({ name }) => !named.has(name))
+  const room = Math.max(0, shareOf(ranked.length, share) - (ranked.length - others.length))
   const cutPpm = Math.max(
     before?.cutPpm ?? 0,
-    Math.min(share * ppmPerPercent, firstLeftOut?.position ?? Infinity),
+    Math.min(share * ppmPerPercent, others[room]?.position ?? Infinity),
   )
   const isBelowCut = (name: string): boolean => reach.positionOf(name) < cutPpm
-  const unreached = preferringWell(all.filter(({ at }) => at === undefined))
-  const gains = unreached.map(nameOf).some((name) => isBelowCut(name) || standIns.has(name))
-  const named = [...(before?.units ?? []), ...(gains ? standIns : firstOf(reach, unreached))]
-  const units = [...new Set(named)].filter((name) => !isBelowCut(name)).slice(0, namesMax)
-  return { cutPpm, units: units.sort(compareCodeUnits) }
+  const candidates = candidatesOf(reach, reporters.flat(), share)
+  const gains = standIns.length > 0 || candidates.map(nameOf).some(isBelowCut)
+  const added = gains ? standIns : firstOf(reach, candidates)
+  if (!gains && added.length === 0) return null
+  return { cutPpm, units: added.filter((name) => !isBelowCut(name)).sort(compareCodeUnits) }
 }
 
 /**
- * Names one unit of each reporter that is large enough for the share and has no unit yet. Signers take turns, so that
- * one who speaks for many persons cannot use up the names.
+ * Names one unit of each reporter that has less than its share. Signers take turns, so that one who speaks for many
+ * persons cannot use up the names.
  */
-function standInsOf(reach: Reach, live: Reporters, share: number): readonly string[] {
-  const lacking = live
-    .filter((own) => shareOf(own.length, share) > 0)
-    .map(preferringWell)
-    .filter((own) => own.every(({ at }) => at === undefined))
-  return [...groupedBy(lacking, (own) => own[0]?.unit.signer).values()]
+function standInsOf(reach: Reach, reporters: Reporters, share: number): readonly string[] {
+  const lacking = reporters.filter((own) => {
+    const live = own.filter(isLive)
+    return live.filter(isEvidence).length < shareOf(live.length, share)
+  })
+  const inTurns = [...groupedBy(lacking, (own) => own[0]?.unit.signer).values()]
     .flatMap((ofSigner) =>
       ofSigner
-        .flatMap((own) => firstOf(reach, own))
+        .flatMap((own) => firstOf(reach, candidatesOf(reach, own, share)))
         .sort(compareCodeUnits)
         .map((name, turn) => ({ name, turn })),
     )
     .sort((a, b) => a.turn - b.turn || compareCodeUnits(a.name, b.name))
-    .map(({ name }) => name)
+  return [...new Set(inTurns.map(({ name }) => name))].slice(0, limits.unitsAddedMax)
 }
 
-/** A unit that is unwell already can show little. If all are, the change may be their fix. */
-function preferringWell(standings: readonly Standing[]): readonly Standing[] {
-  const well = standings.filter(({ unit }) => unit.problem === undefined)
-  return well.length > 0 ? well : standings
+/**
+ * Returns the units of which the stage may name one. It names no second one while it has a unit that can show
+ * something. A unit with a problem can show little, but if all have one, the change may be their fix.
+ */
+function candidatesOf(reach: Reach, own: readonly Standing[], share: number): readonly Standing[] {
+  const { stages, moves } = reach.change.delivery
+  const current = stages?.[moves.length - 1]
+  const hasBegun = current !== undefined && 'share' in current && current.share === share
+  const begunAt = hasBegun ? (moves.at(-1)?.index ?? 0) : Infinity
+  const ofStage = own.filter(({ at }) => at !== undefined && at >= begunAt)
+  if (ofStage.some(isEvidence)) return []
+  const unreached = own.filter((one) => one.at === undefined && isLive(one))
+  const healthy = unreached.filter(({ unit }) => unit.problem === undefined)
+  return healthy.length > 0 || ofStage.length > 0 ? healthy : unreached
 }
 
 /** Returns the name with the lowest position, or none. */

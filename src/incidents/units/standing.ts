@@ -10,6 +10,8 @@ export interface Standing {
   readonly at: Revision | undefined
   /** `elsewhere`: it reads none of the change's paths. After a rollback, `applied` means the old values. */
   readonly state: Straggler['state'] | 'applied' | 'unreached' | 'elsewhere'
+  /** Set by `reportersOf` if its problem began before it got the change. It is then evidence neither way. */
+  readonly hasOlderProblem?: true
 }
 
 /** Returns the standing of each unit, in their order. */
@@ -20,8 +22,19 @@ export function standingsOf(reach: Reach, units: readonly KnownUnit[]): Steps<St
     const at = reach.deliveredAt(unit)
     if (unit.presence === 'unreporting') return { unit, at, state: 'unreporting' }
     if (at === undefined) return { unit, at, state: 'unreached' }
-    return { unit, at, state: stateOf(unit, reach.change.rolledBackAt ?? at) }
+    const { rolledBackAt } = reach.change
+    if (hasRestartedAfter(unit, rolledBackAt)) return { unit, at, state: 'applied' }
+    return { unit, at, state: stateOf(unit, rolledBackAt ?? at) }
   })
+}
+
+/** A death shows for a while after the restart. If the new run has the restored values, the unit has recovered. */
+function hasRestartedAfter(
+  { presence, problem, revision }: KnownUnit,
+  rolledBackAt = Infinity,
+): boolean {
+  if (presence !== 'reporting' || problem?.kind !== 'died') return false
+  return problem.revision < rolledBackAt && revision >= rolledBackAt
 }
 
 function stateOf({ presence, problem, revision }: KnownUnit, due: Revision): Standing['state'] {
@@ -67,6 +80,14 @@ export function latestCauseOf(problem: Problem, { revisionAt }: History): Revisi
   if (problem.kind === 'died') return Math.max(problem.revision, revisionAt(problem.since))
   if (problem.kind !== 'silent') return problem.revision
   return Math.max(problem.revision, revisionAt(problem.since + lateReportMs))
+}
+
+/** True if the unit has been reached, and its problem began before that. */
+export function isProblemOlder(
+  { at = 0, state, unit: { problem } }: Standing,
+  history: History,
+): boolean {
+  return problem?.kind === state && latestCauseOf(problem, history) < at
 }
 
 /** True if the unit has a problem, and this change is the last thing that was delivered to it before. */

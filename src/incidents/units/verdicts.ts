@@ -1,10 +1,17 @@
 /**
- * Judges a change by its units. Each reporter's units are judged on their own, so that units which one reporter invents
+ * Evaluates a change by its units. Each reporter's units are counted on their own, so that units which one reporter invents
  * cannot outvote those of another.
  */
 import type { Delivery, Ms, Revision, UnitCounts } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
-import { countsAgainst, isReached, latestCauseOf, type History, type Standing } from './standing.js'
+import {
+  countsAgainst,
+  isProblemOlder,
+  isReached,
+  latestCauseOf,
+  type History,
+  type Standing,
+} from './standing.js'
 import type { KnownUnit } from './types.js'
 
 /** The standings of each reporter's units. */
@@ -31,12 +38,21 @@ export function reportersOf(
     if (presence === 'unreporting') return false
     return problem?.kind !== 'silent' || latestCauseOf(problem, history) >= activatedAt
   })
-  return [...groupedBy(present, ({ unit }) => unit.signer)].flatMap(([signer, all]) =>
+  // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
+  const marked = present.map((one): Standing =>
+    one.state !== 'silent' && isProblemOlder(one, history)
+      ? { ...one, hasOlderProblem: true }
+      : one,
+  )
+  return [...groupedBy(marked, ({ unit }) => unit.signer)].flatMap(([signer, all]) =>
     [...groupedBy(all, ({ unit }) => unit.person)]
       .filter(([person]) => counts({ signer, person }))
       .map(([, own]) => own),
   )
 }
+
+/** True for a reached unit whose state says something about the change. */
+export const isEvidence = (one: Standing): boolean => isReached(one) && one.hasOlderProblem !== true
 
 export function countsOf(standings: readonly Standing[]): UnitCounts {
   const counts = { reached: 0, applied: 0, failed: 0 }
@@ -63,7 +79,7 @@ export function failureOf(reporters: Reporters, { applied, history }: Criteria):
   const failures = reporters.flatMap((own): Failure[] => {
     const blamed = own.filter((one) => countsAgainst(one, history))
     if (blamed.length === 0) return []
-    const reached = own.filter(isReached).length
+    const reached = own.filter(isEvidence).length
     const isTooMany = ({ length }: readonly Standing[]): boolean =>
       !isEnough(reached - length, reached, applied)
     const failed = blamed.filter(isTelling(own, blamed, reached))
@@ -103,20 +119,20 @@ export function firstHarmOf(failed: readonly Standing[]): Ms {
 const isEnough = (good: number, all: number, percent: number): boolean =>
   good * 100 >= all * percent
 
-/** Returns the units that the current stage has added, or that have its labels. */
+/** Returns the units that the current stage has added, or that have its labels, except those with an older problem. */
 export function unitsOfStage(own: readonly Standing[], delivery: Delivery): readonly Standing[] {
   const stage = delivery.stages?.[delivery.moves.length - 1]
   if (stage === undefined || 'share' in stage) {
     const begunAt: Revision = delivery.moves.at(-1)?.index ?? 0
-    return own.filter(({ at }) => at !== undefined && at >= begunAt)
+    return own.filter(isEvidence).filter(({ at = 0 }) => at >= begunAt)
   }
-  return own.filter(
-    ({ at, unit }) =>
-      at !== undefined &&
+  return own
+    .filter(isEvidence)
+    .filter(({ unit }) =>
       stage.labels.every(({ name, value }) =>
         unit.labels?.some((label) => label.name === name && label.value === value),
       ),
-  )
+    )
 }
 
 /**
@@ -133,7 +149,7 @@ export function lackOf(
     const lack = emptinessOf(reporters, delivery)
     if (lack !== null) return lack
   }
-  for (const units of [...ofStage, ...reporters.map((own) => own.filter(isReached))]) {
+  for (const units of [...ofStage, ...reporters.map((own) => own.filter(isEvidence))]) {
     const good = units.filter(
       ({ state, unit }) => state === 'applied' && unit.heardAt >= heardSince,
     )
@@ -144,30 +160,32 @@ export function lackOf(
   return null
 }
 
-/** A share stage that adds nobody has its evidence only if the earlier stages have reached every unit. */
+/** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
 function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string | null {
   const readers = reporters.flat().filter(({ state }) => state !== 'elsewhere')
   if (readers.length === 0) return 'no unit that reads its paths reports with a key that counts'
   const stage = stages?.[moves.length - 1]
   if (stage !== undefined && 'labels' in stage) {
     const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
-    return `no reporting unit has ${labels.join(' and ')}`
+    const kind = readers.some(({ hasOlderProblem }) => hasOlderProblem) ? 'healthy' : 'reporting'
+    return `no ${kind} unit has ${labels.join(' and ')}`
   }
-  return readers.every(isReached) ? null : 'the nodes have not selected the units of this stage yet'
+  const isAwaited = ({ at, unit: { problem } }: Standing): boolean =>
+    at === undefined && (problem === undefined || problem.kind === 'silent')
+  if (readers.some(isAwaited)) return 'the nodes have not selected the units of this stage yet'
+  return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
 }
 
 /**
- * Says how many of the units that had a rolled-back change run the old values and are well. `most`: as many of each
+ * Says how many of the units that had a rolled-back change run the old values and are healthy. `most`: as many of each
  * reporter as the rule asks for. Units whose problem is older than the change are not waited for.
  */
 export function recoveryOf(
   reporters: Reporters,
   { applied, history }: Criteria,
 ): 'all' | 'most' | 'few' | 'nobody had it' {
-  const isOlder = ({ at = 0, state, unit: { problem } }: Standing): boolean =>
-    problem?.kind === state && latestCauseOf(problem, history) < at
   const counts = reporters
-    .map((own) => countsOf(own.filter((one) => !isOlder(one))))
+    .map((own) => countsOf(own.filter((one) => !isProblemOlder(one, history))))
     .filter(({ reached }) => reached > 0)
   if (counts.length === 0) return 'nobody had it'
   const has = (percent: number): boolean =>
