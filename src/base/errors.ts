@@ -36,6 +36,8 @@ export const exitCodes = {
   14: 'the change of a deployment is stale',
   15: 'a deployment is not decided yet',
   16: 'the approval of a deployment was revoked',
+  17: 'the change that was waited for was rolled back',
+  18: 'the change or rollback that was waited for has not reached all units',
   70: 'internal error',
   130: 'cancelled',
 } as const
@@ -1330,6 +1332,22 @@ export const errorTable = {
     retryable: false,
     sentence:
       'The approval is older than the age limit. Ask the cluster with `countersign gate` whether it still holds.',
+  },
+  CHANGE_ROLLED_BACK: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 17,
+    retryable: false,
+    sentence:
+      'The change that `--wait` followed was rolled back. See why with `countersign incident show`.',
+  },
+  NOT_LIVE: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 18,
+    retryable: true,
+    sentence:
+      'The time of `--wait` is over, and no unit reports or some do not run the values. See which with `countersign show`.',
   },
   RELOAD_FAILED: {
     grpc: 'FAILED_PRECONDITION',

@@ -75,6 +75,8 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   ...['settings', 'knownGood', 'compared', 'same', 'differences'],
   // For several decisions, the message names those that failed.
   'changes',
+  // The message of `--wait` names the units.
+  'adoption',
 ])
 
 /** Lists up to eight short details that the message does not already contain. */

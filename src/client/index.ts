@@ -102,3 +102,4 @@ export type {
   UnitsComparisonView,
 } from '../wire/index.js'
 export { readFailure } from '../base/failures.js'
+export { adoptionIfKnown } from './read-adoption.js'

@@ -16,4 +16,5 @@ export {
 } from './environments.js'
 export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
+export { readUnits, type UnitsOfChange } from './read-units.js'
 export { verifiedDiff, verifiedSheet, type Reviewed } from './verified-diff.js'

@@ -35,6 +35,15 @@ export {
   unevaluatedTexts,
   verdictText,
 } from './risk-texts.js'
+export {
+  adoptionText,
+  isWorthShowing,
+  livenessOf,
+  stragglerStateText,
+  waitsForText,
+  type Liveness,
+} from './adoption-texts.js'
+export { measuredText, recoveredText, triggerText } from './incident-texts.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'

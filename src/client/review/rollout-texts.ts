@@ -6,13 +6,17 @@ export function stageText(stage: Stage): string {
   if ('share' in stage) {
     return stage.share === 100 ? 'all units' : `${stage.share} % of the units`
   }
-  const labels = stage.labels.map(({ name, value }) => `${labelText(name)}=${labelText(value)}`)
+  const labels = stage.labels.map(({ name, value }) => `${wordText(name)}=${wordText(value)}`)
   return `units with ${labels.join(' and ')}`
 }
 
-/** Anything but a plain word is quoted, so that one label cannot read as two. */
-function labelText(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `"${escapeLine(text).replaceAll('"', '\\"')}"`
+/** Anything but a plain word is quoted, so that one label or name cannot read as two. */
+export function wordText(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : quotedText(text)
+}
+
+export function quotedText(text: string): string {
+  return `"${escapeLine(text).replaceAll('"', '\\"')}"`
 }
 
 /** Says what besides people can start a rollback: the signals that it names, and the reports of units. */
