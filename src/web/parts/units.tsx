@@ -1,4 +1,5 @@
 /** Who runs a change: the sentence, and the units that do not. */
+import { useRef } from 'preact/hooks'
 import {
   adoptionText,
   escapeLine,
@@ -18,7 +19,6 @@ import { clockText, dayText } from './moments.js'
 import { Table } from './table.js'
 import { Time, useBeat } from './time.js'
 import { UserText } from './user-text.js'
-import { useRef } from 'preact/hooks'
 
 /** Reports are not in the log, so no event tells of them. The page asks more often while it expects news. */
 const everyMs = { moving: 1000, settled: 5000 }
@@ -34,11 +34,8 @@ export function Units({
   const isMoving = useRef(false)
   const beat = useBeat(isMoving.current ? everyMs.moving : everyMs.settled)
   const isLost = useLive(({ connection }) => connection === 'lost')
-  const answer = useAnswer<{ readonly adoptions: readonly Adoption[] }>(
-    `/adoption?change=${changeId}`,
-    beat,
-  )
-  const [adoption] = answer.kind === 'ready' ? answer.value.adoptions : []
+  const answer = useAnswer<Adoption>(`/changes/${changeId}/adoption`, beat)
+  const adoption = answer.kind === 'ready' ? answer.value : undefined
   isMoving.current = adoption !== undefined && adoption.units > 0 && !adoption.isComplete
   if (adoption === undefined || !isWorthShowing(adoption, rules)) return null
   const [tone, words] = badges[livenessOf(adoption)]
