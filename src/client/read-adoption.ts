@@ -13,7 +13,9 @@ export async function adoptionIfKnown(
   changeIdOrPath: string,
   { local = false }: { readonly local?: boolean } = {},
 ): Promise<Adoption | undefined> {
-  const of = changeIdOrPath.startsWith('/') ? { paths: [changeIdOrPath] } : { changeIds: [changeIdOrPath] }
+  const of = changeIdOrPath.startsWith('/')
+    ? { paths: [changeIdOrPath] }
+    : { changeIds: [changeIdOrPath] }
   try {
     return (await client.adoption(of, { local, deadlineMs })).value[0]
   } catch {

@@ -40,7 +40,13 @@ export function readEvidence(json: Json | undefined): Evidence {
   }
 }
 
-const problemKinds: readonly UnitProblemKind[] = ['refused', 'failing', 'reverted', 'silent', 'died']
+const problemKinds: readonly UnitProblemKind[] = [
+  'refused',
+  'failing',
+  'reverted',
+  'silent',
+  'died',
+]
 
 function failedUnitOf(json: unknown): readonly Straggler[] {
   const { unit, person, state: given, revision, since, why } = membersOf(json)

@@ -32,7 +32,9 @@ export function define(command: Command, open: OpenSession): void {
         options.like === undefined
           ? requested
           : mergeRequests(await requestLike(session, client, options.like, requested), requested)
-      await thenWait(session, options, (signing) => proposeChange(signing, () => composeChange(client, request, author)))
+      await thenWait(session, options, (signing) =>
+        proposeChange(signing, () => composeChange(client, request, author)),
+      )
     })
 }
 

@@ -29,7 +29,16 @@ export function define(command: Command, open: OpenSession): void {
       const ifUsed = (cell = ''): string[] => (recoveries.some((one) => one !== '-') ? [cell] : [])
       output.result({ incidents: plainJson(value), revision }, () =>
         table(
-          ['CHANGE', 'STATE', 'SIGNAL', 'DETECTED', 'TO DETECT', 'TO RESTORE', ...ifUsed('TO RECOVER'), 'TITLE'],
+          [
+            'CHANGE',
+            'STATE',
+            'SIGNAL',
+            'DETECTED',
+            'TO DETECT',
+            'TO RESTORE',
+            ...ifUsed('TO RECOVER'),
+            'TITLE',
+          ],
           value.map((incident, at) => [
             shortId(incident.changeId),
             incidentStateText(incident.state, output.style),

@@ -1,6 +1,19 @@
 import { shortId } from '../../base/short-id.js'
-import { adoptionText, measuredText, plainWords, recoveredText, stragglerStateText, triggerText } from '../../client/review/index.js'
-import { sparkline, type Adoption, type Evidence, type EvidenceSource, type Straggler } from '../../incidents/index.js'
+import {
+  adoptionText,
+  measuredText,
+  plainWords,
+  recoveredText,
+  stragglerStateText,
+  triggerText,
+} from '../../client/review/index.js'
+import {
+  sparkline,
+  type Adoption,
+  type Evidence,
+  type EvidenceSource,
+  type Straggler,
+} from '../../incidents/index.js'
 import {
   describeTimeline,
   type DetectionView,
@@ -120,7 +133,10 @@ function auditLines({ changeId, leaves, state }: IncidentView): string[] {
  * Renders an incident as a self-contained HTML file, for postmortems and for people without access to the cluster. All
  * data from the cluster is escaped.
  */
-export function incidentPage(incident: ShownIncident, detections: readonly ReadDetection[]): string {
+export function incidentPage(
+  incident: ShownIncident,
+  detections: readonly ReadDetection[],
+): string {
   const { changeId, title, state, endedAt } = incident
   const began = incident.firstBadAt ?? incident.detectedAt
   const facts = [
@@ -175,7 +191,9 @@ function detectionPart({ detection, evidence }: ReadDetection, marks: Marks): st
 function stragglerTable(stragglers: readonly Straggler[]): string {
   if (stragglers.length === 0) return ''
   const rows = stragglers.map(({ unit, state, since, person, why = '' }) =>
-    [unit, stragglerStateText(state), timeText(since), person, why].map((cell) => `<td>${escaped(cell)}`).join(''),
+    [unit, stragglerStateText(state), timeText(since), person, why]
+      .map((cell) => `<td>${escaped(cell)}`)
+      .join(''),
   )
   return `<table><tr><th>Unit<th>State<th>Since<th>Reporter<th>Reason\n<tr>${rows.join('\n<tr>')}\n</table>`
 }

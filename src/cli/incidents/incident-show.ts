@@ -49,7 +49,13 @@ export function define(command: Command, open: OpenSession): void {
         })
       }
       const evidence = shown.map(({ json }) => json ?? null)
-      const result = { incident: plainJson(value), ...units, evidence, revision, file: html ?? null }
+      const result = {
+        incident: plainJson(value),
+        ...units,
+        evidence,
+        revision,
+        file: html ?? null,
+      }
       output.result(result, () =>
         html === undefined
           ? incidentLines(incident, detections, {

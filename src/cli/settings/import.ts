@@ -129,17 +129,20 @@ export function define(command: Command, open: OpenSession): void {
         ...(reason !== '' && { reason }),
       }
       await thenWait(session, options, async (signing) => {
-      for (let round = 1; ; round += 1) {
-        try {
-          return awaitedOf(await importOnce(signing, client, { request, options: named, done }), done)
-        } catch (thrown) {
-          const error = explainUnsatisfiable(thrown, asked)
-          if (!conflictCodes.has(error.code) || round === roundsMax) throw error
-          const why = escapeLine(explain(error).message)
-          output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+        for (let round = 1; ; round += 1) {
+          try {
+            return awaitedOf(
+              await importOnce(signing, client, { request, options: named, done }),
+              done,
+            )
+          } catch (thrown) {
+            const error = explainUnsatisfiable(thrown, asked)
+            if (!conflictCodes.has(error.code) || round === roundsMax) throw error
+            const why = escapeLine(explain(error).message)
+            output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+          }
         }
-      }
-})
+      })
     })
 }
 
@@ -171,7 +174,11 @@ interface Task {
   readonly done: ImportProgress
 }
 
-async function importOnce(session: Session, client: CountersignClient, task: Task): Promise<ImportPlan> {
+async function importOnce(
+  session: Session,
+  client: CountersignClient,
+  task: Task,
+): Promise<ImportPlan> {
   const { output } = session
   const { request, options, done } = task
   const { plan, prepared, differences, secrets, quota, needed } = await prepare(

@@ -20,5 +20,7 @@ export function measuredText(ms: number | undefined): string | undefined {
 
 /** Returns a phrase such as `after 2.7s`, or undefined until a majority of the nodes has recorded the recovery. */
 export function recoveredText({ timeToRecoverMs }: IncidentSummary): string | undefined {
-  return timeToRecoverMs === undefined ? undefined : `after ${measuredText(timeToRecoverMs) ?? 'no measurable time'}`
+  return timeToRecoverMs === undefined
+    ? undefined
+    : `after ${measuredText(timeToRecoverMs) ?? 'no measurable time'}`
 }

@@ -5,11 +5,23 @@ import { adoptionIfKnown, openEvidence, type CountersignClient } from '../../cli
 import { changeStates, plainWords, recoveredText } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
-import { findChangeId, readChange, readUnits, type ClusterAccess } from '../../client/changes/index.js'
+import {
+  findChangeId,
+  readChange,
+  readUnits,
+  type ClusterAccess,
+} from '../../client/changes/index.js'
 import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
-import { changeOf, plainContent, summaryOf, unitsOf, type SeenRevisions, type Wording } from './views.js'
+import {
+  changeOf,
+  plainContent,
+  summaryOf,
+  unitsOf,
+  type SeenRevisions,
+  type Wording,
+} from './views.js'
 
 export const changeArgument = {
   type: 'string',

@@ -79,7 +79,10 @@ function ofIncident(
     if (back === undefined) return recovered
     const text = () =>
       `${what} was rolled back${because} by ${back.by.join(', ')}.${failedUnitsText(detections)}`
-    return [...noticeFor('incident.rolled-back', { index: back.index, at: back.at, text }), ...recovered]
+    return [
+      ...noticeFor('incident.rolled-back', { index: back.index, at: back.at, text }),
+      ...recovered,
+    ]
   }
   if (state === 'frozen') {
     const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}

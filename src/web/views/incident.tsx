@@ -107,11 +107,12 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
             </Panel>
           )}
           {(incident.trigger !== unitReportsTrigger || hasSignals) && (
-          <Panel title="Signals measured by this node">
-            <Answered answer={around}>
-              {(found) => <Signals incident={incident} around={found} />}
-            </Answered>
-          </Panel>)}
+            <Panel title="Signals measured by this node">
+              <Answered answer={around}>
+                {(found) => <Signals incident={incident} around={found} />}
+              </Answered>
+            </Panel>
+          )}
         </div>
         <Panel title="What each node saw">
           <Detections incident={incident} />
@@ -304,7 +305,10 @@ export function tookText(ms: number | undefined): string {
 }
 
 /** Returns undefined if no units report on the rollback. The nodes measure this time by their own clocks. */
-export function recoveryText({ awaitsRecovery, timeToRecoverMs }: Pick<IncidentSummary, 'awaitsRecovery' | 'timeToRecoverMs'>): string | undefined {
+export function recoveryText({
+  awaitsRecovery,
+  timeToRecoverMs,
+}: Pick<IncidentSummary, 'awaitsRecovery' | 'timeToRecoverMs'>): string | undefined {
   if (timeToRecoverMs !== undefined) return duration(timeToRecoverMs)
   return awaitsRecovery === true ? 'not yet' : undefined
 }
