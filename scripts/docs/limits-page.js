@@ -394,6 +394,8 @@ const sections = [
       patienceMs: ['time after a change was blamed, with no action', '`incident.open`'],
       approvalPatienceMs: ['time that a change waits for approvals', '`approval.wanted`'],
       checkPatienceMs: ['time that an approved change waits for a check', '`check.overdue`'],
+      reportsPatienceMs: ['time that a stage waits for reports after its end', '`rollout.overdue`'],
+      unitsNamedMax: ['failed units named for one rollback', 'the rest is left out'],
       scannedMax: [
         'newest incidents, changes and open changes that are scanned for events',
         'older ones send nothing',

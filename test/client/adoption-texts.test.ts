@@ -1,6 +1,11 @@
 /** The sentence that answers "is it live?". */
 import t from 'tap'
-import { adoptionText, isWorthShowing, measuredText } from '../../src/client/review/index.js'
+import {
+  adoptionText,
+  isWorthShowing,
+  measuredText,
+  selectionText,
+} from '../../src/client/review/index.js'
 import { adoption, straggler } from '../support/adoptions.js'
 
 const clock = (ms: number): string => new Date(ms).toISOString().slice(11, 16)
@@ -51,6 +56,15 @@ await t.test('a cluster without reports is told nothing of them', (t) => {
   t.notOk(isWorthShowing(adoption(0)))
   t.ok(isWorthShowing(adoption(0, [], { waitsFor: 'no unit' })))
   t.ok(isWorthShowing(adoption(0, [straggler('old-1', 'unreporting')])))
+  t.end()
+})
+
+await t.test('a running rollout says which units are selected', (t) => {
+  const selections = [{ cutPpm: 83_456, units: ['shop-3', 'a, b'], index: 5, at: 0 }]
+  const progress = { stage: 0, stages: 2, share: 10, plan: [], moves: [], asked: [], selections }
+  const text = `the first 8.3 % in this rollout's order, shop-3, "a, b"`
+  t.equal(selectionText({ ...progress, state: 'held' }), text)
+  t.equal(selectionText({ ...progress, state: 'everywhere' }), undefined)
   t.end()
 })
 

@@ -2,6 +2,7 @@ import type { ProposeBody } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   plainWords,
+  selectionText,
   stageText,
   triggersOf,
   ungrantedPlanText,
@@ -53,6 +54,7 @@ export function rolloutLines(
   const isOver = state === 'everywhere' || state === 'ended'
   // While paused, the first obstacle is the pause itself, which gets its own line.
   const holds = isOver ? [] : explanation.blocked.slice(paused === undefined ? 0 : 1)
+  const selected = selectionText(rollout)
   return [
     `Staged rollout: ${nextText(rollout, options)}`,
     ...plan.map((each, at) => {
@@ -63,6 +65,7 @@ export function rolloutLines(
         begun === undefined ? '' : `, since revision ${begun.index} (${timeText(begun.at)})`
       return `  ${mark} ${stageText(each)} for ${each.bake}${since}`
     }),
+    ...(selected === undefined ? [] : [`  selected units: ${selected}`]),
     ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
     ...holds.map(
       ({ code, message }) =>

@@ -47,7 +47,13 @@ export { measuredText, recoveredText, triggerText } from './incident-texts.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
-export { stageText, triggersOf, ungrantedPlanText, whyNoRollback } from './rollout-texts.js'
+export {
+  selectionText,
+  stageText,
+  triggersOf,
+  ungrantedPlanText,
+  whyNoRollback,
+} from './rollout-texts.js'
 export {
   lacksApprovals,
   rejectersOf,

@@ -1,5 +1,5 @@
 import { unitReportsTrigger, type ProposeBody, type Stage } from '../../approval/index.js'
-import type { RollbackView } from '../../state-machine/index.js'
+import type { RollbackView, RolloutView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
 export function stageText(stage: Stage): string {
@@ -8,6 +8,15 @@ export function stageText(stage: Stage): string {
   }
   const labels = stage.labels.map(({ name, value }) => `${wordText(name)}=${wordText(value)}`)
   return `units with ${labels.join(' and ')}`
+}
+
+/** Says which units the nodes have selected so far. Undefined before the first selection, or once the rollout is over. */
+export function selectionText({ state, selections }: RolloutView): string | undefined {
+  const { cutPpm, units } = selections?.at(-1) ?? {}
+  if (cutPpm === undefined || state === 'everywhere' || state === 'ended') return undefined
+  const share = `the first ${Number((cutPpm / 10_000).toPrecision(2))} % in this rollout's order`
+  const parts = [...(cutPpm === 0 ? [] : [share]), ...(units ?? []).map(wordText)]
+  return parts.length === 0 ? 'none' : parts.join(', ')
 }
 
 /** Anything but a plain word is quoted, so that one label or name cannot read as two. */
