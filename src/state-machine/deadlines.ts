@@ -1,11 +1,13 @@
 /** When a Tick (an entry that advances log time) is due. The leader writes only these, and followers check it does. */
 import {
+  durationMs,
   featureLevelPath,
   kindWritten,
   later,
   nextOpening,
   windowEnd,
   type Ms,
+  type RulePromotion,
 } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import type { ReadContext } from './apply-context.js'
@@ -44,11 +46,15 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const consider = (at: Ms | undefined): void => {
     if (at !== undefined && at > logTime && (next === undefined || at < next)) next = at
   }
+  const promotions = [...governance.policies()].flatMap(({ document }) =>
+    document.rules.flatMap(({ promote }) => promote ?? []),
+  )
   for (const changeId of changeIndex.open) {
     const change = changes.get(changeId)
     if (change === undefined) continue
     consider(deadlineOf(change))
     if (change.state === 'APPROVED') consider(mayActivateAt(context, change))
+    for (const ms of standingTimesOf(context, change, promotions)) consider(refreshAt(logTime, ms))
     for (const at of turningPointsOf(context, change)) consider(at)
   }
   for (const change of rollingOut) {
@@ -76,8 +82,7 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
   const { rules, terms } = context.reader.binding(change)
   const window = windowEnd(rules, logTime) ?? nextOpening(rules, logTime) ?? undefined
   const waitMs = shortestComingWaitMs(context, change)
-  const refresh =
-    waitMs === undefined ? undefined : later(logTime, Math.max(lagMsMin, Math.ceil(waitMs / 10)))
+  const refresh = waitMs === undefined ? undefined : refreshAt(logTime, waitMs)
   if (isRollingOut(change)) {
     return [window, refresh, change.rollout.until, blamedUntil(context, change.changeId)]
   }
@@ -92,6 +97,26 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
 }
 
 const lagMsMin = 5 * 60 * 1000
+
+function refreshAt(logTime: Ms, waitMs: number): Ms {
+  return later(logTime, Math.max(lagMsMin, Math.ceil(waitMs / 10)))
+}
+
+/**
+ * Returns how long the change's values must stand before they are promoted, if that counts from the log time of its
+ * activation. Like the waits of {@link shortestComingWaitMs}, these limit the lag. A bake starts at a Tick instead.
+ */
+function standingTimesOf(
+  { reader }: ReadContext,
+  change: ChangeRow,
+  promotions: readonly RulePromotion[],
+): readonly number[] {
+  if (reader.binding(change).terms.bakeMs > 0) return []
+  return promotions
+    .filter(({ from }) => change.paths.some((path) => path.startsWith(from)))
+    .map(({ stood }) => durationMs(stood))
+    .filter((ms) => ms > 0)
+}
 
 /**
  * Returns the shortest wait that a command about this change could start and that gives people time to object: a

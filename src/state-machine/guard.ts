@@ -26,7 +26,8 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
     ? null
     : (timeObstacle(context, change) ??
       dependencyObstacle(context, change) ??
-      bakeObstacle(context, change))
+      bakeObstacle(context, change) ??
+      promotionObstacle(context, change))
   return (
     waits ??
     deadlineObstacle(context, change) ??
@@ -34,7 +35,6 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
     baseObstacle(context, change) ??
     afterStateObstacle(context, change) ??
     stagesObstacle(context, change) ??
-    promotionObstacle(context, change) ??
     failedCheckObstacle(context, change) ??
     pendingCheckObstacle(context, change)
   )

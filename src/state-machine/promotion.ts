@@ -1,5 +1,6 @@
 /** Holds a change until its values have stood elsewhere (docs/rollouts.md#promote-from-another-environment). */
 import {
+  clockPath,
   durationMs,
   globMatches,
   isMember,
@@ -38,8 +39,9 @@ export function checkPromotion(
   binding: BindingRules,
   parts: Parts,
 ): Refusal | null {
-  const promotions = promotionsFor(state, body, binding)
-  if (promotions.length === 0) return null
+  if (!isPromoted(state, body, binding)) return null
+  const paths = body.ops.map(({ path }) => path)
+  const promotions = promotionsOf(binding.rules, paths)
   // The answer would tell the author whether they have guessed a value that they may not read.
   const hidden = promotions.find(({ source }) => !mayRead(state, body.person, source))
   if (hidden !== undefined) {
@@ -73,30 +75,40 @@ export function promotedAt(
   const all = standings(context, change)
   const { logTime } = context.state
   return {
-    at: Math.max(0, ...all.map(({ at, stood }) => at ?? later(logTime, durationMs(stood)))),
+    at: all.reduce(
+      (latest, { at, stood }) => Math.max(latest, at ?? later(logTime, durationMs(stood))),
+      0,
+    ),
     isKnown: all.every(({ at }) => at !== undefined),
   }
 }
 
+/**
+ * Keyed by the paths of an open change. Every Tick and every scan for deadlines asks for all waiting changes, which
+ * must not read and compare their values each time.
+ */
+const known = new WeakMap<
+  readonly Path[],
+  { readonly binding: BindingRules; readonly version: string; readonly all: readonly Standing[] }
+>()
+
 function standings({ state, reader }: ReadContext, change: ChangeRow): readonly Standing[] {
   const body = reader.body(change)
-  const promotions = promotionsFor(state, body, reader.binding(change))
-  if (promotions.length === 0) return []
+  const binding = reader.binding(change)
+  if (!isPromoted(state, body, binding)) return []
+  const sources = binding.rules.flatMap(({ rule }) => rule.promote?.from ?? [])
+  const version = [clockPath, ...sources].map((prefix) => reader.versionUnder(prefix)).join()
+  const before = isOpen(change) ? known.get(change.paths) : undefined
+  if (before?.binding === binding && before.version === version) return before.all
   const isDetached = body.ops.some((op) => 'detached' in op)
-  return standingsOf(state, body, promotions, isDetached ? reader.parts(change) : new Map())
+  const parts = isDetached ? reader.parts(change) : new Map<never, never>()
+  const all = standingsOf(state, body, promotionsOf(binding.rules, change.paths), parts)
+  if (isOpen(change)) known.set(change.paths, { binding, version, all })
+  return all
 }
 
-function promotionsFor(
-  state: State,
-  body: ProposeBody,
-  { rules }: BindingRules,
-): readonly Promotion[] {
-  if (!rules.some(({ rule }) => rule.promote !== undefined)) return []
-  if (undoesRecentChange(state, body)) return []
-  return promotionsOf(
-    rules,
-    body.ops.map(({ path }) => path),
-  )
+function isPromoted(state: State, body: ProposeBody, { rules }: BindingRules): boolean {
+  return rules.some(({ rule }) => rule.promote !== undefined) && !undoesRecentChange(state, body)
 }
 
 function standingsOf(
@@ -116,8 +128,14 @@ function standingsOf(
     if (fault !== undefined) return { ...promotion, fault }
     if (write === undefined) return { ...promotion, at: 0 }
     const since = standsSince(state, write)
-    return since === undefined ? promotion : { ...promotion, at: later(since, durationMs(stood)) }
+    if (since === undefined) return promotion
+    return { ...promotion, at: later(Math.min(since, setBackTo(state, write)), durationMs(stood)) }
   })
+}
+
+/** A write keeps its time when log time is set back, so that time may lie far ahead. */
+function setBackTo(state: State, { modRevision }: WriteRow): Ms {
+  return state.modRevision(clockPath) > modRevision ? Number(state.valueAt(clockPath)) : Infinity
 }
 
 function isInPlan({ rollback }: ProposeBody, path: Path): boolean {

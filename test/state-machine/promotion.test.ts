@@ -2,12 +2,14 @@
 import t from 'tap'
 import { generateIdentity, sealValue } from '../../src/client/index.js'
 import { encodeDetached } from '../../src/signing/index.js'
+import { jump, setBack, year } from '../support/state-machine/clock-jumps.js'
 import { emergency } from '../support/state-machine/emergencies.js'
 import {
   day,
   hour,
   minute,
   opsOf,
+  rule,
   second,
   type ProposeFields,
   type StateMachineHarness,
@@ -21,6 +23,10 @@ import {
 } from '../support/state-machine/required-rollouts.js'
 
 const [staging, live] = [{ '/staging/a': 1 }, { '/live/a': 1 }]
+
+const unbaked = rule('try', ['/try/**'])
+const fromTry = { from: '/try/', to: '/tried/', stood: '1h' }
+const tried = rule('tried', ['/tried/**'], { promote: fromTry })
 
 function said(harness: StateMachineHarness, fields: Partial<ProposeFields>): string {
   const { result } = harness.propose({ by: 'alice', set: live, ...fields })
@@ -73,6 +79,8 @@ await t.test('a rollback or a newer value there blocks the change', async (t) =>
     const harness = rolloutHarness()
     const source = approved(harness, { set: staging })
     const changeId = approved(harness, { set: live })
+    harness.tick(second)
+    t.match(harness.change(changeId).explanation, { blocked: [{ details: { waits: true } }] })
     if (isRollback) harness.askRollback('bob', source)
     else harness.carry(emergency({ '/staging/a': 2 }), ['bob'])
     stand(harness, 2 * hour)
@@ -157,3 +165,38 @@ await t.test('a refusal does not help to guess a value that the author may not r
   }
   t.equal(said(harness, { by: 'bob' }), 'OPEN')
 })
+
+await t.test('a preview that would activate the source leaves no trace', async (t) => {
+  const harness = rolloutHarness({}, unbaked, { ...tried, promote: { ...fromTry, stood: '0s' } })
+  const first = harness.propose({ by: 'alice', set: { '/try/a': 1 } }).changeId
+  const changeId = approved(harness, { set: { '/tried/a': 1 }, dependsOn: [first] })
+  harness.approve('bob', first)
+  const last = harness.decisionCommand('approve', 'carol', first)
+  const { events } = harness.machine.reads.preview(last)
+  t.equal(events.filter(({ kind }) => kind === 'activated').length, 2)
+  t.match(harness.change(changeId).explanation.blocked, [{ message: /has no value/ }])
+})
+
+await t.test('without a bake there, stale log time shortens the wait by a tenth', async (t) => {
+  const harness = rolloutHarness({}, unbaked, tried)
+  harness.propose({ by: 'alice', set: { '/try/a': 1 } })
+  harness.tick(second)
+  t.equal(harness.machine.timedPending().next, harness.now + 6 * minute)
+})
+
+await t.test(
+  'a value that was written while log time was ahead stands from its reset',
+  async (t) => {
+    const harness = rolloutHarness({}, unbaked, tried)
+    const right = harness.now
+    jump(harness, year)
+    approved(harness, { set: { '/try/a': 1 } })
+    const changeId = approved(harness, { set: { '/tried/a': 1 } })
+    harness.tick(second)
+    setBack(harness, right + minute)
+    harness.tick(hour - 1)
+    t.equal(harness.state(changeId), 'APPROVED')
+    harness.tick(1)
+    t.equal(harness.state(changeId), 'ACTIVE')
+  },
+)

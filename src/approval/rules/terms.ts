@@ -48,6 +48,10 @@ export function termsOf(
   const use = shortest(rules.map(({ rule }) => rule.use)) ?? durationMs(defaults.use)
   const bakes = rules.flatMap(({ rule }) => rule.bake ?? [])
   const watch = new Set(bakes.flatMap((bake) => bake.watch ?? []))
+  // A bake time of zero has no say, because removing it from a policy counts as no weakening.
+  const mayOverlap =
+    bakes.some(({ overlap }) => overlap) &&
+    bakes.every((bake) => bake.overlap !== undefined || durationMs(bake.for) === 0)
   return {
     openMs: Math.min(ttl ?? open, shortest([body.open]) ?? Infinity),
     useMs: Math.min(ttl ?? use, shortest([body.use]) ?? Infinity),
@@ -57,7 +61,7 @@ export function termsOf(
     asksRisk: rules.some(({ rule }) => rule.risk !== undefined),
     ...grantOf(rules),
     ...reportsOf(rules),
-    ...(bakes.length > 0 && bakes.every(({ overlap }) => overlap) && { overlap: 'allow' }),
+    ...(mayOverlap && { overlap: 'allow' }),
   }
 }
 

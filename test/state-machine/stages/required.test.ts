@@ -31,6 +31,7 @@ import {
   canary,
   everybody,
   meetRequiredRollouts,
+  promoted,
   rolloutHarness,
   stages,
   tenth,
@@ -133,6 +134,40 @@ await t.test('a proposed rollback skips the stages only while its target bakes',
   t.equal(harness.state(approved(harness, back(old))), 'ACTIVE')
 })
 
+await t.test('a rollback rule for one path does not lift the stages of another', async (t) => {
+  const harness = rolloutHarness({ stages }, rule('back', ['/staging/**'], { kind: 'rollback' }))
+  const old = approved(harness, { set: { ...set, '/staging/a': 1 }, stages })
+  for (const ms of [second, 5 * minute, hour]) harness.tick(ms)
+  const back = undoing(harness, old, { '/prod/a': null, '/staging/a': null })
+  t.match(said(harness, back), /^AUTHOR_NOT_ALLOWED/)
+})
+
+await t.test('undoing a rollback does not finish the stages that it ended', async (t) => {
+  const harness = rolloutHarness()
+  const first = approved(harness, { set, stages })
+  const back = approved(harness, undoing(harness, first, { '/prod/a': null }))
+  t.match(said(harness, undoing(harness, back, set)), /^ROLLBACK_CONFLICT/)
+  t.equal(outcome(harness.askRollback('bob', back)), 'ROLLBACK_CONFLICT')
+})
+
+await t.test('an older cluster says which level the new fields need', async (t) => {
+  const harness = new AuditHarness({}, 12)
+  const fields: readonly Partial<Rule>[] = [
+    { stages },
+    { risk: { high: { stages } } },
+    promoted,
+    { bake: { for: '1m', overlap: 'allow' } },
+    { bake: { for: '1m', reports: { from: ['operators'] } } },
+  ]
+  for (const each of fields) {
+    const more = json(policy(rule('more', ['/more/**'], each)))
+    const command = harness.proposeCommand({ by: 'alice', set: { '/sys/policies/more': more } })
+    t.match(harness.machine.reads.preview(command).result, {
+      refusal: { message: /need feature level 13. This cluster is at level 12/ },
+    })
+  }
+})
+
 await t.test('an emergency that nobody has ratified can be undone at once', async (t) => {
   const harness = rolloutHarness()
   const { changeId } = harness.carry(emergency(set), ['bob'])
@@ -217,6 +252,7 @@ await t.test(
     for (const [more, state] of [
       [[], 'ACTIVE'],
       [[strict], 'APPROVED'],
+      [[{ ...strict, bake: { for: '0s' } }], 'ACTIVE'],
     ] as const) {
       const harness = rolloutHarness(overlapping, ...more)
       approved(harness, { set, stages })
@@ -228,6 +264,18 @@ await t.test(
     }
   },
 )
+
+await t.test('a change that overlaps leaves the last stage to the other readers', async (t) => {
+  const harness = rolloutHarness({ stages, bake: { for: '15m', overlap: 'allow' } })
+  approved(harness, { set, stages })
+  const later = approved(harness, { set: { '/prod/a': 2 }, stages })
+  for (const ms of [second, 5 * minute]) harness.tick(ms)
+  const batches = [...harness.machine.writtenSince(harness.index - 1, '/prod/')]
+  t.match(batches, [{ written: [{ content: { value: 1 } }] }])
+  t.match(harness.machine.reads.get('/prod/a'), { content: { value: 1 } })
+  harness.askRollback('bob', later)
+  t.equal(harness.value('/prod/a'), 1)
+})
 
 await t.test('the story of the recorded log keeps the state sound', async (t) => {
   const harness = new AuditHarness({}, 13)
