@@ -3,7 +3,7 @@
  * measured without Countersign.
  */
 import { fork, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
+import { once, setMaxListeners } from 'node:events'
 import http from 'node:http'
 import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -63,12 +63,16 @@ export class Fleet {
       const place = { host, port: port + n + 1, database: `http://${host}:${port}/` }
       return { ...options, ...place, name, cacheDir, releases }
     })
+    setMaxListeners(0, this.#stop.signal)
+    // A unit in an endless loop cannot notice that this process has gone.
+    process.once('exit', this.#killAll)
     this.#loops = plans.flatMap((plan) => [this.#supervise(plan), this.#use(plan)])
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
-    for (const child of this.#children.values()) child.kill('SIGKILL')
+    this.#killAll()
+    process.off('exit', this.#killAll)
     await Promise.all(this.#loops)
     this.#agent.destroy()
     this.#database.closeAllConnections()
@@ -91,15 +95,15 @@ export class Fleet {
     this.#harm = { fromMs: Infinity, toMs: -Infinity }
   }
 
+  readonly #killAll = (): void => {
+    for (const child of this.#children.values()) child.kill('SIGKILL')
+  }
+
   async #supervise(plan: UnitPlan): Promise<void> {
     while (!this.#stop.signal.aborted) {
       const child = fork(path.join(import.meta.dirname, 'unit.js'), [JSON.stringify(plan)])
-      const kill = (): void => void child.kill('SIGKILL')
       this.#children.set(plan.name, child)
-      // A unit in an endless loop cannot notice that the fleet has gone.
-      process.once('exit', kill)
       await once(child, 'exit')
-      process.off('exit', kill)
       await this.#pause(restartAfterMs)
     }
   }

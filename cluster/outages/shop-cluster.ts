@@ -53,7 +53,7 @@ export async function setUpShop(harness: ProcessCluster): Promise<string> {
   const request = ['--kind', 'service', '--key-file', `${files}.key-request.json`]
   await approve(harness, await run(harness, 'person', 'add', 'shop', '--as', 'alice', ...request))
   await run(harness, 'key', 'ack', '--as', 'shop')
-  await harness.carry('Rules for the shop', documents)
+  for (const [at, value] of Object.entries(documents)) await harness.carry(at, { [at]: value })
   return `${files}.key.pem`
 }
 
