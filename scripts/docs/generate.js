@@ -49,6 +49,7 @@ async function makePages() {
     edge: await built('daemons/edge/limits.js'),
     admission: await built('daemons/admission/limits.js'),
     consumer: await built('client/config/limits.js'),
+    unit: await built('client/unit/limits.js'),
     deployments: await built('client/deployments/limits.js'),
     witness: await built('daemons/witness/limits.js'),
     monitor: await built('client/audit-log/limits.js'),

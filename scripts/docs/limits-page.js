@@ -629,6 +629,29 @@ const sections = [
     },
   },
   {
+    title: 'Reporting units',
+    source: 'src/client/unit/limits.ts',
+    intro:
+      'For the library and the file agent, when they [report](reading-configuration.md#refuse-and-report) or go back.',
+    values: ({ unit }) => unit,
+    rows: {
+      usualReportEveryMs: ['default time between heartbeats', '-'],
+      heartbeatMsMin: [
+        'least time limit of a report, and of `health` in the library',
+        'the next report follows; the unit is `failing`',
+      ],
+      announceMsMax: ['wait for the first report at a start', 'the service starts'],
+      leaveMsMax: ['wait for the last report', 'the unit will count as silent'],
+      suspectsMax: [
+        'changes that are left out in turn to find the refused one',
+        'the oldest is blamed',
+      ],
+      revertAfterMsMin: ['least `revertAfterMs`', '`INPUT_INVALID`'],
+      timerMsMax: ['largest `revertAfterMs`', '`INPUT_INVALID`'],
+      retryRevertedMs: ['time until a suspected change is tried once more', '-'],
+    },
+  },
+  {
     title: 'Deployments',
     source: 'src/client/deployments/limits.ts',
     intro: 'A value above them [approves nothing](deployments.md#how-an-approval-is-stored).',
