@@ -95,7 +95,10 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     undo.push(() => api?.stop())
     follower.start()
     reports.start()
-    undo.push(() => follower.stop(), reports.stop.bind(reports))
+    undo.push(
+      () => follower.stop(),
+      () => reports.stop(),
+    )
     const readers = readersWithin(httpMax)
     const readersMax = readers < fewReaders ? readers : null
     return { url, grpcAddress: api?.address ?? null, readersMax, status, stop }

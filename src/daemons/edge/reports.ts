@@ -32,6 +32,7 @@ export class EdgeReports {
   readonly #relay: ReportRelay
   readonly #stop = new AbortController()
   #timer: NodeJS.Timeout | undefined
+  #ticks = Promise.resolve()
   #failure: CountersignError | null = null
 
   constructor(copy: Copy, present: PresentState, options: ReportsOptions) {
@@ -59,11 +60,21 @@ export class EdgeReports {
   }
 
   start(): void {
-    this.#timer = setInterval(() => void this.#relay.tick(), reportTickMs)
+    this.#timer = setInterval(() => {
+      const before = this.#ticks
+      this.#ticks = this.#relay.tick().then(() => before)
+    }, reportTickMs)
   }
 
-  stop(): void {
+  /** Sends the last news first. A unit that has just left would otherwise be unknown, and hold rollouts. */
+  async stop(): Promise<void> {
     clearInterval(this.#timer)
+    const limit = setTimeout(() => {
+      this.#stop.abort()
+    }, answerMs)
+    await this.#ticks
+    await this.#relay.tick()
+    clearTimeout(limit)
     this.#stop.abort()
   }
 

@@ -109,6 +109,17 @@ await t.test('an edge reports silence, and named readers that do not report', as
   t.match(JSON.stringify(known()[1]), '"unreporting"')
 })
 
+await t.test('an edge that stops sends its last news', async (t) => {
+  const { edge, as, known } = await reporting(t)
+  const below = await edge(as('alice'))
+  await post(below, unitOf('a'))
+  await until(() => known().length === 1)
+  await post(below, unitOf('a', { presence: 'left' }))
+  await below.edge.stop()
+  await until(() => known().length === 0)
+  t.same(known(), [])
+})
+
 await t.test('an edge that cannot report says why', async (t) => {
   const { edge, start, as, older, signed } = await reporting(t)
   for (const [options, message] of [
