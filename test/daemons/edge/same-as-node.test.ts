@@ -2,14 +2,22 @@
 import { deepStrictEqual, ok } from 'node:assert'
 import fc from 'fast-check'
 import t from 'tap'
-import type { Delivery } from '../../../src/approval/index.js'
 import { withDelivery } from '../../../src/daemons/edge/rollouts.js'
 import { View } from '../../../src/daemons/edge/view.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
-import { batchesOf, isFor, type Machine, type Viewer } from '../../../src/state-machine/index.js'
+import type { JsonObject } from '../../../src/signing/index.js'
+import {
+  batchesOf,
+  isFor,
+  type Applied,
+  type Machine,
+  type Viewer,
+} from '../../../src/state-machine/index.js'
 import { casesOf } from '../../support/property-seed.js'
 import { play, scripts, viewers } from '../../support/state-machine/rollout-stories.js'
 import { stagedHarness, units } from '../../support/state-machine/staged-changes.js'
+import { tally } from '../../support/state-machine/tallies.js'
+import { watched } from '../../support/state-machine/watched-changes.js'
 
 const page = { limit: 100 }
 
@@ -17,14 +25,43 @@ const sent = ({ revision, at, changeId, written }: WatchBatch): WatchBatch => ({
   ...{ revision, at, changeId, written },
 })
 
-/** Returns what a receipt would prove that is made now. */
-function provenBy({ reads }: Machine, changeId: string): Delivery | undefined {
-  const rollout = reads.change(changeId)?.rollout
-  return rollout && { changeId, stages: rollout.plan, moves: rollout.moves }
+/** A receipt that is made now proves the change's delivery so far. */
+const take = (view: View, { reads }: Machine, batch: WatchBatch) => {
+  const delivery = reads.delivered(batch.changeId)?.delivery
+  return view.apply(withDelivery(sent(batch), delivery?.stages && delivery))
 }
 
-const take = (view: View, machine: Machine, batch: WatchBatch) =>
-  view.apply(withDelivery(sent(batch), provenBy(machine, batch.changeId)))
+const waiting = { ...watched, bake: { ...watched.bake, reports: { from: ['oncall'] } } }
+const names = fc.subarray(
+  units.slice(0, 6).map(({ unit }) => unit),
+  { maxLength: 2 },
+)
+const selections = fc.record({ cutPpm: fc.constantFrom(0, 50_000, 100_000), units: names })
+const verdicts = fc.oneof(
+  fc.constant(null),
+  fc.record({ verdict: fc.constantFrom('select', 'pass'), selection: selections }),
+  fc.constant({ verdict: 'pass' }),
+)
+/** With `says`, the stages wait for reports, and two nodes may sign a tally after each entry of the script. */
+const stories = fc.record({
+  script: scripts,
+  says: fc.option(fc.infiniteStream(verdicts), { freq: 3 }),
+})
+type Story = typeof stories extends fc.Arbitrary<infer S> ? S : never
+
+function begin({ script, says }: Story) {
+  const harness = says === null ? stagedHarness() : stagedHarness(13, waiting)
+  const tell = (after: (applied: Applied) => void): void => {
+    play(harness, script, (applied) => {
+      after(applied)
+      for (const { changeId } of harness.machine.status().rollouts) {
+        const fields = says?.next().value as JsonObject | null | undefined
+        if (fields) for (const node of [1, 2]) after(tally(harness, node, changeId, fields))
+      }
+    })
+  }
+  return { harness, machine: harness.machine, tell }
+}
 
 const caughtUp = (view: View, ...args: Parameters<View['catchUp']>): readonly WatchBatch[] =>
   [...view.catchUp(...args)].flat().map(sent)
@@ -38,14 +75,15 @@ function listed(view: View, viewer: Viewer | undefined) {
 
 await t.test('property: an edge and one below it give what a node gives', (t) => {
   let stagedReads = 0
+  let selected = 0
   fc.assert(
-    fc.property(scripts, (script) => {
-      const harness = stagedHarness()
-      const { machine } = harness
+    fc.property(stories, (story) => {
+      const { harness, machine, tell } = begin(story)
       const upper = new View([])
       for (const batch of machine.writtenSince(0, '/', 'every-stage')) take(upper, machine, batch)
       const middle = harness.index
-      play(harness, script, ({ events }) => {
+      tell(({ events }) => {
+        selected += events.filter(({ kind }) => kind === 'selected').length
         const batches = batchesOf(events)
         if (batches.length === 0) return
         const news = batches.map((batch) => take(upper, machine, batch))
@@ -77,16 +115,16 @@ await t.test('property: an edge and one below it give what a node gives', (t) =>
     { numRuns: casesOf(60) },
   )
   t.ok(stagedReads > 0, 'the stories have reads during a rollout')
+  t.ok(selected > 0, 'and selections')
   t.end()
 })
 
 await t.test('property: after missed steps, a reader gets a change once and never early', (t) => {
   let missed = 0
   fc.assert(
-    fc.property(scripts, fc.infiniteStream(fc.boolean()), (script, isOlder) => {
-      const harness = stagedHarness()
-      const { machine } = harness
-      play(harness, script, () => undefined)
+    fc.property(stories, fc.infiniteStream(fc.boolean()), (story, isOlder) => {
+      const { machine, tell } = begin(story)
+      tell(() => undefined)
       const view = new View([])
       for (const batch of machine.writtenSince(0, '/', 'every-stage')) {
         if (isFor(batch, undefined) || isOlder.next().value !== true) take(view, machine, batch)
@@ -111,33 +149,5 @@ await t.test('property: after missed steps, a reader gets a change once and neve
     { numRuns: casesOf(40) },
   )
   t.ok(missed > 0, 'the stories have missed steps')
-  t.end()
-})
-
-await t.test('a share that waits for reports reaches the selected units', (t) => {
-  const changeId = 'ab'.repeat(16)
-  const proven: Delivery = {
-    changeId,
-    stages: [50, 100].map((share) => ({ share, bake: '1m' })),
-    moves: [{ index: 10 }, { index: 16 }],
-    selections: [
-      { index: 12, cutPpm: 0, units: ['shop-1'] },
-      { index: 14, cutPpm: 0, units: ['shop-1', 'shop-2'] },
-    ],
-  }
-  const content = { kind: 'value', value: 1 } as const
-  const written = [
-    { path: '/a', modRevision: 10, previousModRevision: 0, createRevision: 10, content },
-  ]
-  const view = new View([])
-  const having = [10, 12, 14, 16].map((revision) => {
-    view.apply(withDelivery({ revision, at: 0, changeId, written }, proven))
-    return units.filter((unit) => view.get('/a', unit) !== undefined).length
-  })
-  t.same(having, [0, 1, 2, units.length])
-  const revisions = units
-    .slice(0, 3)
-    .map((unit) => caughtUp(view, 0, '/', unit).map((one) => one.revision))
-  t.same(revisions, [[16], [12], [14]])
   t.end()
 })

@@ -7,12 +7,13 @@ import type { Reader, Stage } from '../../../src/approval/index.js'
 import { connect } from '../../../src/client/index.js'
 import { keys } from '../../../src/daemons/edge/records.js'
 import type { WatchBatch } from '../../../src/node/ports/index.js'
-import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { encodeCanonical, type Json, type JsonObject } from '../../../src/signing/index.js'
 import { EdgeStore, systemDisk } from '../../../src/storage/index.js'
 import { until } from '../../support/in-process-cluster.js'
 import { repositoryRoot } from '../../support/repository.js'
 import { minute } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
+import * as tallies from '../../support/state-machine/tallies.js'
 import { edgeBelow, newHarness, upstream, type EdgeHarness, type Upstream } from './upstream.js'
 
 const ring = (value: string) => [{ name: 'ring', value }]
@@ -165,6 +166,40 @@ await t.test(
     t.same(await watched(on, below, readers[0]), revisionsAt(on, undefined))
   },
 )
+
+await t.test('a chain of edges gives a share to the units that the nodes select', async (t) => {
+  const harness = new ReceiptHarness(tallies.withDetectors(), 13)
+  harness.tick(minute)
+  const changeId = harness.activated({ '/prod/a': 2 }, { stages: tallies.stages })
+  harness.tick(1000)
+  const on = await upstream(t, harness)
+  const folder = t.testdir()
+  const upper = await edgeBelow(t, harness, { join: [on.address], directory: `${folder}/upper` })
+  const place = { join: [upper.edge.grpcAddress ?? ''], directory: `${folder}/lower` }
+  const say = (fields: JsonObject): void => {
+    for (const node of [1, 2]) tallies.tally(harness, node, changeId, fields)
+  }
+  /** Starts the lower edge anew each time, so that the earlier steps come from its folder. */
+  const having = async (): Promise<readonly boolean[]> => {
+    harness.certify()
+    on.cluster.deliver()
+    const lower = await edgeBelow(t, harness, place)
+    const batches = [...harness.machine.writtenSince(0, '/', 'every-stage')]
+    await hasReached(lower, batches.at(-1)?.revision ?? 0)
+    const values = await valuesAt(lower)
+    await lower.edge.stop()
+    return values.map((value) => value === 2)
+  }
+  t.same(await having(), [false, false, false, false])
+  say(tallies.selecting(['shop-1']))
+  t.same(await having(), [false, true, false, false])
+  harness.tick(10 * minute)
+  say({ ...tallies.selecting(['shop-2']), verdict: 'pass' })
+  harness.tick(1000)
+  t.same(await having(), [false, true, true, false])
+  await hasReached(upper, on.write('/prod/end', 1))
+  for (const reader of readers) t.same(await watched(on, upper, reader), revisionsAt(on, reader))
+})
 
 await t.test('an upstream cannot begin a stage by its own word', async (t) => {
   const { on, harness, begin } = await staging(t)
