@@ -107,6 +107,9 @@ function* latestRolledBack({ state }: ReadContext): Generator<Hex16> {
   }
 }
 
+/** Units that begin to report long after a rollback say nothing about when they recovered from it. */
+const unaskedRecoveryMsMax = 60 * 60 * 1000
+
 function wantedVerdicts(
   context: ReadContext,
   change: ChangeRow,
@@ -114,8 +117,10 @@ function wantedVerdicts(
 ): DeliveredChange['wants'] {
   const { state } = context
   if (change.state === 'ROLLED_BACK') {
-    const isKnown = hasFeature(state.governance, 'unitReports')
-    return isKnown && change.recovery === undefined ? ['recovered'] : []
+    const isRecent = state.logTime - (change.closed?.at ?? 0) <= unaskedRecoveryMsMax
+    const isWatched =
+      reports !== undefined || (isRecent && hasFeature(state.governance, 'unitReports'))
+    return isWatched && change.recovery === undefined ? ['recovered'] : []
   }
   if (!isRollingOut(change) || reports === undefined) return []
   if (change.rollout.paused !== undefined || checkSameEpoch(state, change) !== null) return []

@@ -83,7 +83,7 @@ export function awaitedReports(context: ReadContext, change: Staged): Refusal | 
   const detectors = votersWithDetector(context.state).length
   const why =
     detectors < need
-      ? `That takes the detectors of ${need} voters, and only ${detectors} have one. Add them with \`countersign person add\`, or roll the change back.`
+      ? `That takes detectors on ${need} voters, and the cluster has ${detectors}. Add them with \`countersign person add\`, or roll the change back.`
       : `${have} of the ${need} nodes needed have seen enough units apply it.`
   return refusal('HELD', `It waits for reports of units. ${why}`, {
     waitsFor: 'reports',

@@ -5,9 +5,11 @@ import { Proofs } from '../../../src/client/proofs.js'
 import { ProvenCursor } from '../../../src/client/watch.js'
 import { encodeCanonical, verifyStrict, type JsonObject } from '../../../src/signing/index.js'
 import { batchesOf, isFor, LogReplay, restoreMachine } from '../../../src/state-machine/index.js'
+import { setBack, year } from '../../support/state-machine/clock-jumps.js'
 import { json, minute, outcome, second } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { approved } from '../../support/state-machine/required-rollouts.js'
+import { revoking } from '../../support/state-machine/safeguards.js'
 import {
   selecting,
   stages,
@@ -107,6 +109,40 @@ await t.test('tallies count while automation is off, and not during a pause', as
   t.equal(outcome(say(1, selecting(['shop-2']))), 'TRANSITION_NOT_ALLOWED')
   t.same(harness.machine.reads.delivered(changeId)?.wants, [])
 })
+
+await t.test(
+  'a pass from while log time was ahead does not count once it is set back',
+  async (t) => {
+    const { harness, changeId, say, stage } = started()
+    const right = harness.now
+    for (const node of [1, 2]) say(node, selecting(['shop-1']))
+    harness.tick(year)
+    say(1)
+    setBack(harness, right)
+    harness.tick(5 * minute)
+    say(2)
+    harness.tick(second)
+    t.equal(stage(), 0)
+    t.match(harness.change(changeId).rollout?.tallies, { length: 1, 0: { node: 'node-2' } })
+    say(1)
+    harness.tick(second)
+    t.equal(stage(), 1)
+  },
+)
+
+await t.test(
+  'only the detectors of voters count, and the hold says if they are too few',
+  async (t) => {
+    const { harness, changeId, say, having } = started()
+    say(1, selecting(['shop-1']))
+    const revoked = { ...revoking(harness, 'detector-1'), ...revoking(harness, 'detector-3') }
+    approved(harness, { set: revoked })
+    t.equal(outcome(say(3, selecting(['shop-1']))), 'KEY_REVOKED')
+    say(2, selecting(['shop-1']))
+    t.same(having(), [])
+    t.match(harness.change(changeId).explanation.blocked, [{ message: /the cluster has 1\./ }])
+  },
+)
 
 await t.test('each reader gets it once: live, after a restart, and with proof', async (t) => {
   const { harness, changeId, say } = started()
