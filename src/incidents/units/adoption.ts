@@ -3,6 +3,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { Reach, type DeliveredChange } from './reach.js'
+import { unitKeyOf } from './registry.js'
 import { standingsOf, stragglerOf, type History, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
 import { countsOf, lackOf, reportersOf } from './verdicts.js'
@@ -29,12 +30,13 @@ export function* adoptionOf(
   const { delivery, rolledBackAt } = reach.change
   const standings = yield* standingsOf(reach, units)
   const readers = standings.filter(({ state }) => state !== 'elsewhere')
-  const counts = countsOf(readers)
+  const shown = withoutRepeats(readers)
+  const counts = countsOf(shown)
   const byState = groupedBy(
-    readers.flatMap((one) => stragglerOf(one) ?? []),
+    shown.flatMap((one) => stragglerOf(one) ?? []),
     ({ state }) => state,
   )
-  const reporting = readers.length - (byState.get('unreporting')?.length ?? 0)
+  const reporting = shown.length - (byState.get('unreporting')?.length ?? 0)
   const isRollingOut =
     rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
   const waitsFor = isRollingOut ? waitOf(reach.change, readers, options) : null
@@ -49,6 +51,18 @@ export function* adoptionOf(
     isComplete: options.isViewComplete && !isRollingOut && isEverywhere,
     ...(waitsFor !== null && { waitsFor }),
   }
+}
+
+/** The registry lists a unit with a problem once for each signer that reports it. */
+function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
+  const seen = new Set<string>()
+  return readers.filter(({ unit, state }) => {
+    if (unit.problem === undefined) return true
+    const key = `${state} ${unitKeyOf(unit.person, unit)}`
+    if (seen.has(key)) return false
+    seen.add(key)
+    return true
+  })
 }
 
 function waitOf(

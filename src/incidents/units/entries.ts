@@ -50,11 +50,19 @@ export function standing(entries: readonly Entry[], standsIn: StandsIn): readonl
   const kept: Entry[] = []
   for (const entry of entries.toSorted(bestFirst)) {
     const replaces = (better: Entry): boolean =>
-      (better.signer === entry.signer || standsIn(better.signer, entry.signer, personOf(entry))) &&
+      maySpeakFor(better.signer, entry, standsIn) &&
       (better.state !== 'left' || explainsAbsence(better, entry))
     if (!kept.some(replaces)) kept.push(entry)
   }
   return kept
+}
+
+/** Any key can claim to be a relay. So a third signer never replaces a problem that a live unit reports. */
+function maySpeakFor(signer: Id, entry: Entry, standsIn: StandsIn): boolean {
+  if (signer === entry.signer) return true
+  const person = personOf(entry)
+  if (signer !== person && entry.state === 'alive' && problemOf(entry) !== undefined) return false
+  return standsIn(signer, entry.signer, person)
 }
 
 /** Leaving explains why another relay misses the unit. It does not explain the end of another run, or of a later one. */

@@ -33,6 +33,12 @@ await t.test('it names ten stragglers of a state, and counts all', (t) => {
   t.end()
 })
 
+await t.test('a failing unit that two relays report counts once', (t) => {
+  const units = ['edge-a', 'edge-b'].map((signer) => unit('a', { signer, ...problem('failing', 10) }))
+  t.match(adoption(plainChange(10), units), { units: 1, failed: 1 })
+  t.end()
+})
+
 await t.test('when it is complete', (t) => {
   const done = [unit('a', applied)]
   t.ok(adoption(plainChange(10), done).isComplete)

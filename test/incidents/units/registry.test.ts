@@ -105,6 +105,14 @@ await t.test('only a relay that stands in for another hides its silence', (t) =>
   t.end()
 })
 
+await t.test('no relay hides a problem that a live unit reports in another way', (t) => {
+  const { own, relayed, statesAt } = setup({ standsIn: () => true })
+  own(0, { problem: { kind: 'failing', revision: 5 } })
+  relayed('liar', 100, [unit({ person: 'shop', revision: 9 })])
+  t.same(statesAt(100), ['well', 'failing'])
+  t.end()
+})
+
 await t.test('a replay and a wrong clock change nothing', (t) => {
   const { registry } = setup()
   const take = (at: number, revision: number) =>
