@@ -92,7 +92,12 @@ function problemOf(entry: Entry): KnownUnit['problem'] {
   const { state, relay, problem, death, report, heardAt, everyMs } = entry
   if (state === 'silent' && relay === null) {
     // A crash loop that ends in silence began with its first death.
-    return { revision: report.revision, since: heardAt + everyMs, ...death?.problem, kind: 'silent' }
+    return {
+      revision: report.revision,
+      since: heardAt + everyMs,
+      ...death?.problem,
+      kind: 'silent',
+    }
   }
   return problem ?? death?.problem
 }

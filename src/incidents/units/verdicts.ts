@@ -104,12 +104,18 @@ function isTelling(
   const isLost = ({ unit }: Standing): boolean =>
     unit.problem?.kind === 'silent' || unit.problem?.kind === 'died'
   const lost = blamed.filter(isLost)
-  const since = firstHarmOf(lost)
+  const since = lost.reduce((first, { unit }) => Math.min(first, missedAt(unit)), Infinity)
   const others = own.filter(({ at }) => at === undefined)
   // A unit that has not been heard since then may be about to pass its own limit of silence.
   const alike = others.filter((one) => isLost(one) || one.unit.heardAt < since)
   const isCommon = alike.length > 0 && 2 * alike.length * reached >= lost.length * others.length
   return (standing) => !isCommon || !isLost(standing)
+}
+
+/** One report may be lost by chance, so a silent unit is missed from its second missing report on. */
+function missedAt({ problem, heardAt }: KnownUnit): Ms {
+  if (problem?.kind !== 'silent') return problem?.since ?? Infinity
+  return problem.since + Math.max(0, problem.since - heardAt)
 }
 
 export function firstHarmOf(failed: readonly Standing[]): Ms {

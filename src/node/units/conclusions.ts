@@ -41,17 +41,21 @@ export interface Situation {
 const waitForAllMs = 60_000
 /** The recovery from an older rollback is not followed. */
 const followRecoveryMs = 60 * 60 * 1000
+/** The longest time for which a node doubts that silence is the fault of a change. */
+const silenceWaitMsMax = 30_000
 const anyReporter = { from: [], applied: 100 }
 
 export class Conclusions {
   /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
   readonly #good = new Map<Hex16, { readonly step: number; readonly sinceMs: Ms }>()
   readonly #harmedAt = new Map<Hex16, Ms>()
+  /** From when silence counts against each change. Infinity while it is no failure. */
+  readonly #silenceCountsAt = new Map<Hex16, Ms>()
 
   /** Forgets all other changes. */
   keep(changes: readonly RecentChange[]): void {
     const ids = new Set(changes.map(({ changeId }) => changeId))
-    for (const memory of [this.#good, this.#harmedAt]) {
+    for (const memory of [this.#good, this.#harmedAt, this.#silenceCountsAt]) {
       for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
     }
   }
@@ -76,6 +80,8 @@ export class Conclusions {
         Math.min(this.#harmedAt.get(changeId) ?? nowMs, firstHarmOf(blamed)),
       )
     } else if (!isRecovering) this.#harmedAt.delete(changeId)
+    const isAnySilent = blamed.some(({ state }) => state === 'silent')
+    if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
     const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
     // Most changes only bake, and need no look at the healthy units.
     if (!isRecovering && (reports === undefined || (!isRollingOut && blamed.length === 0))) {
@@ -89,9 +95,24 @@ export class Conclusions {
     const failure = failureOf(reporters, criteria)
     if (failure !== null) {
       this.#good.delete(changeId)
-      return { kind: 'failure', failure }
+      return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
     }
+    if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
     return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
+  }
+
+  /**
+   * When a network fails or returns, units do not fall silent or come back at the same moment. So silence must last half
+   * as long again if it was no failure at first, or if a relay reports it and hides when the others were last heard.
+   */
+  #isCertain(changeId: Hex16, { failed, restsOnSilence }: Failure, nowMs: Ms): boolean {
+    const known = this.#silenceCountsAt.get(changeId)
+    const isRelayed = failed.some(({ unit }) => unit.signer !== unit.person)
+    if (!restsOnSilence || (known === undefined && !isRelayed)) return true
+    if (known !== undefined && known !== Infinity) return nowMs >= known
+    const waitMs = Math.min(silenceWaitMsMax, (nowMs - firstHarmOf(failed)) / 2)
+    this.#silenceCountsAt.set(changeId, nowMs + waitMs)
+    return false
   }
 
   #recovery(

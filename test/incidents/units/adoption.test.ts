@@ -34,7 +34,9 @@ await t.test('it names ten stragglers of a state, and counts all', (t) => {
 })
 
 await t.test('a failing unit that two relays report counts once', (t) => {
-  const units = ['edge-a', 'edge-b'].map((signer) => unit('a', { signer, ...problem('failing', 10) }))
+  const units = ['edge-a', 'edge-b'].map((signer) =>
+    unit('a', { signer, ...problem('failing', 10) }),
+  )
   t.match(adoption(plainChange(10), units), { units: 1, failed: 1 })
   t.end()
 })

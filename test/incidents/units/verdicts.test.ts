@@ -18,7 +18,7 @@ import {
 
 const applied = { revision: 11 }
 const failing = { ...applied, ...problem('failing', 11) }
-const silent = { ...applied, ...problem('silent', 11, 50_000) }
+const silent = { ...applied, ...problem('silent', 11, 50_000), heardAt: 48_000 }
 const liar = { person: 'liar', ...applied }
 const selected = rollout(naming('a', 'b', ...fleet(30, liar).map((one) => one.unit)))
 
@@ -142,7 +142,7 @@ await t.test('when a change has failed', (t) => {
     [
       'the others are overdue too',
       selected,
-      [unit('a', silent), ...fleet(9, { heardAt: 49_000 })],
+      [unit('a', silent), ...fleet(9, { heardAt: 51_000 })],
       0,
     ],
     ['failing while others are silent', selected, [unit('a', failing), ...fleet(9, silent)], 1],

@@ -4,7 +4,7 @@
  */
 import type { Stage } from '../../../../src/approval/index.js'
 import { atOnce } from '../../../../src/base/steps.js'
-import { UnitRegistry, type HeardReport } from '../../../../src/incidents/index.js'
+import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/node/ports/index.js'
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
@@ -22,7 +22,7 @@ import {
 export const stepMs = 250
 const nodeIds = ['node-1', 'node-2', 'node-3']
 const detectorOf = (node: string): string => node.replace('node', 'detector')
-const reporters = ['cart', 'liar', 'shop']
+const reporters = ['cart', 'edge', 'liar', 'shop']
 
 class ObservedHarness extends StateMachineHarness {
   readonly listeners = new Set<AppliedListener>()
@@ -51,7 +51,13 @@ export class SimCluster {
     groups: [group('detectors', nodeIds.map(detectorOf)), group('reporters', reporters)],
     prod: {
       bake: { for: '15m', reports: { from: ['reporters'], applied: 90 } },
-      rollback: { plan: 'inverse', by: [{ count: 2, group: 'detectors' }, { count: 1, group: 'operators' }] },
+      rollback: {
+        plan: 'inverse',
+        by: [
+          { count: 2, group: 'detectors' },
+          { count: 1, group: 'operators' },
+        ],
+      },
     },
   })
   readonly #random: SeededRandom

@@ -2,8 +2,7 @@
 import { positionOf, type Reader, type UnitReport } from '../../../../src/approval/index.js'
 import type { SeededRandom } from '../../../support/random.js'
 
-export const harms = ['none', 'refused', 'failing', 'hangs', 'crashes'] as const
-export type Harm = (typeof harms)[number]
+export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'
 
 /** `crowds` puts invented units first, `borrows` uses honest units' names, and `accuses` reports failures. */
 export const lies = ['none', 'crowds', 'borrows', 'accuses'] as const

@@ -4,6 +4,7 @@ import { Reach } from '../../../../src/incidents/index.js'
 import type { DeliveredChange } from '../../../../src/state-machine/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
+import { SimEdge } from './sim-edge.js'
 import { canary, everyMs, inventedUnits, SimUnit, type Harm, type Lie } from './sim-units.js'
 
 export interface Scenario {
@@ -12,6 +13,8 @@ export interface Scenario {
   readonly lie: Lie
   /** If set, no honest report arrives during much of the first stage. */
   readonly hasOutage?: boolean
+  /** If set, the honest units report through an edge. */
+  readonly hasEdge?: boolean
 }
 
 const bake = '10s'
@@ -34,6 +37,7 @@ class Run {
   readonly #scenario: Scenario
   readonly #random: SeededRandom
   readonly #cluster: SimCluster
+  readonly #edge = new SimEdge()
   readonly #changeId: string
   readonly #stages: readonly Stage[]
   readonly #honest: readonly SimUnit[]
@@ -79,6 +83,8 @@ class Run {
         if (random.chance(0.015)) cluster.changeLeader(stepMs * random.int(2, 16))
       }
       for (const unit of this.#units) this.#report(unit, nowMs)
+      const batch = this.#scenario.hasEdge ? this.#edge.step(cluster.clock.wallMs()) : null
+      if (batch !== null) cluster.send(batch)
       await cluster.step()
     }
     this.#checkEnd()
@@ -90,13 +96,9 @@ class Run {
     const report = unit.step(nowMs, { at, rolledBackAt: this.#change?.rollback?.index })
     if (report === null || (person !== 'liar' && this.#isInOutage(nowMs))) return
     const source = `${person} ${reader.unit} ${report.run ?? ''}`
-    this.#cluster.send({
-      person,
-      source,
-      at: this.#cluster.clock.wallMs(),
-      everyMs,
-      units: [report],
-    })
+    const heard = { person, source, at: this.#cluster.clock.wallMs(), everyMs, units: [report] }
+    if (this.#scenario.hasEdge && person !== 'liar') this.#edge.registry.take(heard, heard.at)
+    else this.#cluster.send(heard)
   }
 
   #isInOutage(nowMs: number): boolean {
