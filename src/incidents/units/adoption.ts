@@ -3,7 +3,6 @@ import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { Reach, type DeliveredChange } from './reach.js'
-import { unitKeyOf } from './registry.js'
 import { standingsOf, stragglerOf, type History, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
 import { countsOf, lackOf, reportersOf } from './verdicts.js'
@@ -58,7 +57,7 @@ function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
   const seen = new Set<string>()
   return readers.filter(({ unit, state }) => {
     if (unit.problem === undefined) return true
-    const key = `${state} ${unitKeyOf(unit.person, unit)}`
+    const key = JSON.stringify([state, unit.person, unit.unit, unit.reads])
     if (seen.has(key)) return false
     seen.add(key)
     return true
