@@ -157,6 +157,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
     case 'NOT_OPEN':
     case 'SELF_APPROVAL':
     case 'NOT_APPROVED':
+    case 'NOT_PROMOTED':
       return {}
     default:
       return undefined
