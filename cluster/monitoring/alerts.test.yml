@@ -423,3 +423,24 @@ tests:
       - expr: ALERTS
         eval_time: 30m
         exp_samples: []
+
+  - name: a rollout is held for long, and a paused one is no fault
+    interval: 15s
+    input_series:
+      - series: up{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_raft_leader_known{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_rollouts{job="countersign", instance="a", state="held"}
+        values: 1x130 0x29
+      - series: countersign_rollouts{job="countersign", instance="a", state="paused"}
+        values: 1x160
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples:
+          - labels: '{alertname="CountersignRolloutHeld"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 39m
+        exp_samples: []

@@ -140,11 +140,11 @@ export class UnitRegistry {
     return this.#units.keys()
   }
 
-  /** Returns what a relay says of the unit; undefined if it is forgotten. */
+  /** Returns what a relay says of the unit; undefined if it cannot vouch for it. */
   reportOf(key: string, now: Ms): UnitReport | undefined {
     const kept = standing(this.#units.get(key) ?? [], this.#standsIn)
     const entry = kept.find(({ state }) => state !== 'left') ?? kept[0]
-    if (entry === undefined) return undefined
+    if (entry === undefined || entry.state === 'unknown') return undefined
     const { unit, labels, reads, revision, person, problem } = knownOf(entry)
     const report = { unit, ...(labels !== undefined && { labels }), reads, revision, person }
     if (entry.state === 'left') return { ...report, presence: 'left' }

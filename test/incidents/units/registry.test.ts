@@ -47,6 +47,8 @@ await t.test('time in which no report could arrive is no silence', (t) => {
   limited.own(0)
   limited.registry.missed('shop', 6000)
   t.same(limited.statesAt(7000), ['unknown'], 'its reports were turned away')
+  const [key = ''] = limited.registry.keys()
+  t.equal(limited.registry.reportOf(key, 7000), undefined, 'a relay does not call it well')
 
   const { registry, own, statesAt } = setup()
   own(0, {}, 'node-2')

@@ -1,12 +1,13 @@
 /** Reports from a client to two nodes, through the real ports and on a clock that the test moves. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import t, { type Test } from 'tap'
-import type { ReportBody, UnitReport } from '../../../src/approval/index.js'
+import { limits, reasonOf, type ReportBody, type UnitReport } from '../../../src/approval/index.js'
 import { composeReadToken, composeReport, connect, sign } from '../../../src/client/index.js'
 import type { NodePort, PassedReports } from '../../../src/node/ports/index.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { startApi } from '../../../src/server/grpc/index.js'
 import { NodeReports, ReportIntake, ReportRelay } from '../../../src/server/reports/index.js'
+import { standsInBy } from '../../../src/server/reports/stands-in.js'
 import { envelopeToJson } from '../../../src/signing/index.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
@@ -71,8 +72,10 @@ function twoNodes() {
 }
 
 async function clientOf(t: Test, units: NodeReports, person?: string) {
-  const limits = { stopGraceMs: 10 }
-  const api = await startApi({ node, units, listen: '127.0.0.1:0', tls: 'plaintext', limits })
+  const api = await startApi({
+    ...{ node, units, listen: '127.0.0.1:0', tls: 'plaintext' },
+    limits: { stopGraceMs: 10 },
+  })
   const client = connect({
     ...{ addresses: [api.address], plaintext: true, deadlineMs: 120_000 },
     ...(person !== undefined && { readAs: { clusterId, person, signer: signerOf(person) } }),
@@ -188,4 +191,35 @@ await t.test('an edge batches many units, watches them, and repeats what was los
     signed('bob', { relays: 1, units: [unit('far', { person: 'alice' })] }).envelope,
   )
   t.match(a.units().at(-1), { signer: 'bob', person: 'alice' }, 'another relay keeps its own name')
+})
+
+await t.test('a report may reach each limit, and not exceed it', async (t) => {
+  const { a } = twoNodes()
+  const sender = { reader: { person: 'bob', notCounted: () => null }, isLocal: false }
+  const send = (units: readonly UnitReport[]) => a.intake.plain({ everyMs: 1000, units }, sender)
+  const failing = (why: string) => [unit('u', { problem: { kind: 'failing', revision, why } })]
+  const sized: readonly (readonly [number, (size: number) => readonly UnitReport[]])[] = [
+    [limits.reportUnitsMax, (length) => Array.from({ length }, () => unit('u'))],
+    [limits.readerTextMax, (size) => [unit('u'.repeat(size))]],
+    [limits.reportReadsMax, (length) => [unit('u', { reads: Array.from({ length }, () => '/') })]],
+    [limits.reportWhyBytesMax, (size) => failing('x'.repeat(size))],
+  ]
+  for (const [max, unitsOf] of sized) {
+    await t.resolves(send(unitsOf(max)))
+    await t.rejects(send(unitsOf(max + 1)), { code: 'BODY_INVALID' })
+  }
+  await t.resolves(send(failing(reasonOf('€'.repeat(500)))), 'a long reason is cut to fit')
+})
+
+await t.test('a relay stands in for another only where its reports count as well', (t) => {
+  const entry = (value: unknown) => ({ content: { kind: 'value', value } })
+  const documents = {
+    list: () => [entry({ rules: [{ bake: { reports: { from: ['reporters'] } } }, {}] })],
+    get: () => entry({ members: ['edge-a', 'edge-b'] }),
+  } as unknown as NodePort['present']
+  const standsIn = standsInBy(documents, { wallMs: () => 0 })
+  t.ok(standsIn('edge-b', 'edge-a', 'shop'))
+  t.ok(standsIn('shop', 'edge-a', 'shop'), 'a person knows its own units')
+  t.notOk(standsIn('stranger', 'edge-a', 'shop'))
+  t.end()
 })
