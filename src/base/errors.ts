@@ -278,7 +278,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'This server has no key with which to vouch for a plain report. Sign the report, or send it to a node that has a detector key.',
+      'This server has no key with which to relay a plain report. Sign the report, or send it to a node that has a detector key.',
   },
   REPORT_UNTIMELY: {
     grpc: 'FAILED_PRECONDITION',

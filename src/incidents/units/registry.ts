@@ -140,7 +140,7 @@ export class UnitRegistry {
     return this.#units.keys()
   }
 
-  /** Returns what a relay says of the unit; undefined if it cannot vouch for it. */
+  /** Returns what a relay says of the unit; undefined if it does not know its state. */
   reportOf(key: string, now: Ms): UnitReport | undefined {
     const kept = standing(this.#units.get(key) ?? [], this.#standsIn)
     const entry = kept.find(({ state }) => state !== 'left') ?? kept[0]

@@ -4,9 +4,9 @@
 export const nodeUnitsPerSecond = 25_000
 export const edgeUnitsPerSecond = 200_000
 export const reportCostUnits = 20
-/** Units that one node or edge vouches for. With its unreporting readers they fit the room of one signer. */
-export const vouchedPerPersonMax = 20_000
-export const vouchedMax = 40_000
+/** Units that one node or edge reports for. With its unreporting readers they fit the room of one signer. */
+export const relayedPerPersonMax = 20_000
+export const relayedMax = 40_000
 export const unreportingMax = 10_000
 /** Reports that wait to be passed to one node, or to be verified. */
 export const waitingReportBytesMax = 2 * 1024 * 1024

@@ -26,7 +26,7 @@ export interface NodeReportsOptions {
   readonly peers: PeerReports
   /** Returns the running rollouts and the latest changes. */
   readonly deliveries: () => readonly DeliveredChange[]
-  /** The detector's key, with which this node vouches for plain reports. */
+  /** The detector's key, with which this node relays plain reports. */
   readonly key: Signer | null
 }
 

@@ -1,5 +1,5 @@
 /**
- * Vouches for units: it watches their silence, and reports them in batches that it signs. A node then checks one
+ * Speaks for units: it watches their silence, and reports them in batches that it signs. A node then checks one
  * signature for hundreds of units, and hears a unit only when it changes and once in a cycle.
  */
 import { randomBytes } from 'node:crypto'
@@ -20,7 +20,7 @@ import {
   type Envelope,
   type Json,
 } from '../../signing/index.js'
-import { vouchedMax, vouchedPerPersonMax } from './limits.js'
+import { relayedMax, relayedPerPersonMax } from './limits.js'
 import { Listening } from './listening.js'
 import { NamedReaders } from './unreporting.js'
 
@@ -60,13 +60,13 @@ export class ReportRelay {
     this.#options = options
     this.readers = new NamedReaders(wallMs)
     this.#listening = new Listening(wallMs, {
-      unitsPerSignerMax: vouchedPerPersonMax,
-      unitsMax: vouchedMax,
+      unitsPerSignerMax: relayedPerPersonMax,
+      unitsMax: relayedMax,
       changed: (key) => this.#changed.add(key),
     })
   }
 
-  /** The number of units that it vouches for. */
+  /** The number of units that it reports for. */
   get size(): number {
     return this.#listening.registry.size
   }
@@ -75,7 +75,7 @@ export class ReportRelay {
   plain(report: PlainReport, person: Id | null): Taken {
     const signer = this.#options.signer()
     if (signer === null) {
-      const message = 'This server has no registered key with which to vouch for a plain report.'
+      const message = 'This server has no registered key with which to relay a plain report.'
       throw new CountersignError('REPORT_UNSIGNED', message)
     }
     const heard = { ...report, person: person ?? signer.person }

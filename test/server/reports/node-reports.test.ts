@@ -131,37 +131,34 @@ await t.test('a report that proves nothing is refused, and says why', async (t) 
   t.equal(a.intake.refused.get('BODY_INVALID'), 3)
 })
 
-await t.test(
-  'a node vouches for what curl sends, and shows readers that do not report',
-  async (t) => {
-    const { a, b, clock, until, signed } = twoNodes()
-    const server = createStatusServer({ node, units: a, listen: '' })
-    t.teardown(() => server.close())
-    const signer = signerOf('bob')
-    const token = composeReadToken({ clusterId, person: 'bob', signer })
-    const headers = {
-      'content-type': 'application/x-www-form-urlencoded',
-      authorization: `Bearer ${token}`,
-    }
-    const post = async (payload: string) =>
-      (await server.inject({ method: 'POST', url: '/reports', headers, payload })).statusCode
-    t.equal(await post(JSON.stringify({ everyMs: 60_000, units: [unit('curl')] })), 204)
-    const own = signed('carol', { at: clock.wallMs(), everyMs: 60_000 })
-    t.equal(await post(JSON.stringify(envelopeToJson(own.envelope))), 204)
-    t.equal(await post('unit=curl'), 400)
-    for (const name of ['old', 'curl']) await server.inject(`/config/prod/a?unit=${name}`)
-    await until(() => b.units().length === 3)
-    const shown = b.units().map((one) => `${one.unit} ${one.signer} ${one.person} ${one.presence}`)
-    t.same(shown.sort(), [
-      'curl alice bob reporting',
-      'old alice alice unreporting',
-      'u carol carol reporting',
-    ])
-    const adoption = await server.inject(`/changes/${changeId}/adoption`)
-    t.match(adoption.json(), { applied: 2, states: { unreporting: 1 } })
-    t.match((await server.inject('/metrics')).body, 'countersign_units{state="well"} 2')
-  },
-)
+await t.test('a node relays what curl sends, and shows readers that do not report', async (t) => {
+  const { a, b, clock, until, signed } = twoNodes()
+  const server = createStatusServer({ node, units: a, listen: '' })
+  t.teardown(() => server.close())
+  const signer = signerOf('bob')
+  const token = composeReadToken({ clusterId, person: 'bob', signer })
+  const headers = {
+    'content-type': 'application/x-www-form-urlencoded',
+    authorization: `Bearer ${token}`,
+  }
+  const post = async (payload: string) =>
+    (await server.inject({ method: 'POST', url: '/reports', headers, payload })).statusCode
+  t.equal(await post(JSON.stringify({ everyMs: 60_000, units: [unit('curl')] })), 204)
+  const own = signed('carol', { at: clock.wallMs(), everyMs: 60_000 })
+  t.equal(await post(JSON.stringify(envelopeToJson(own.envelope))), 204)
+  t.equal(await post('unit=curl'), 400)
+  for (const name of ['old', 'curl']) await server.inject(`/config/prod/a?unit=${name}`)
+  await until(() => b.units().length === 3)
+  const shown = b.units().map((one) => `${one.unit} ${one.signer} ${one.person} ${one.presence}`)
+  t.same(shown.sort(), [
+    'curl alice bob reporting',
+    'old alice alice unreporting',
+    'u carol carol reporting',
+  ])
+  const adoption = await server.inject(`/changes/${changeId}/adoption`)
+  t.match(adoption.json(), { applied: 2, states: { unreporting: 1 } })
+  t.match((await server.inject('/metrics')).body, 'countersign_units{state="well"} 2')
+})
 
 await t.test('an edge batches many units, watches them, and repeats what was lost', async (t) => {
   const { a, clock, until, signed } = twoNodes()
