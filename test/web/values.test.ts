@@ -1,6 +1,7 @@
 /** Browsing the configuration, and proposing from it. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
+import { featureLevelMax } from '../../src/approval/index.js'
 import { generateIdentity, openSealed } from '../../src/client/index.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
@@ -112,7 +113,7 @@ await t.test('the stages that the rules require are filled in, and shown', async
     { share: 10, bake: '5m' },
     { share: 100, bake: '15m' },
   ]
-  const harness = new StateMachineHarness()
+  const harness = new StateMachineHarness({ genesis: { featureLevel: featureLevelMax } })
   const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] }
   const rules = [{ id: 'staged', paths: ['/prod/**'], stages, rollback }]
   write(harness, { '/prod/pool': 10 })

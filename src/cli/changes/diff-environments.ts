@@ -9,6 +9,9 @@ import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 
+/** Nobody reads more, and searching 100,000 values for secrets takes many seconds. */
+const shownMax = 1000
+
 /** Without `other`, the rules name the other side. */
 export async function diffEnvironments(
   session: Session,
@@ -22,7 +25,7 @@ export async function diffEnvironments(
     two === undefined ? environmentsOf(await readPolicies(client), one) : { to: one, from: two }
   output.progress('reading both sides ...')
   const { differences, same, sealed, revision } = await compareEnvironments(client, { from, to })
-  const shown = maskSecrets(differences)
+  const shown = maskSecrets(output.json ? differences : differences.slice(0, shownMax))
   const total = differences.length + same
   if (total + sealed.length === 0) output.warn('neither side has values that you may read')
   output.result({ to, from, revision, same, differences: plainJson(shown), sealed }, () => [
@@ -32,6 +35,9 @@ export async function diffEnvironments(
     ...diffLines(shown, output.style),
     ...(sealed.length === 0 ? [] : [`sealed, so not compared: ${namesOf(sealed)}`]),
     `${differences.length} of ${total} paths differ`,
+    ...(shown.length < differences.length
+      ? [`Only the first ${shownMax} are shown. Name narrower prefixes, or add --json.`]
+      : []),
   ])
 }
 

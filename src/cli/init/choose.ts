@@ -206,7 +206,7 @@ export function reportingSteps(
     `Give ${key} to your units and edges, and start them before the first change:`,
     `  countersign agent ... --unit NAME --as ${reporterId} --key ${key}`,
     `  countersign edge ... --as ${reporterId} --key ${key}`,
-    'Whoever has this key can hold a rollout or have it rolled back. For the libraries,',
+    'Anybody who has this key can hold a rollout or have it rolled back. For the libraries,',
     'see docs/rollouts.md#set-it-up',
   ]
 }

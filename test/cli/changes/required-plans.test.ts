@@ -184,3 +184,23 @@ await t.test('environments are compared, and values are promoted', async (t) => 
     t.match(ran.stderr, message)
   }
 })
+
+await t.test('a person gets the first 1,000 differences, and --json all', async (t) => {
+  const { lone, workingDirectory } = await clusterWith(t, { stages: usual })
+  const entry = {
+    content: { kind: 'value', value: 1 },
+    createRevision: 1,
+    modRevision: 1,
+    changeId: '',
+  } as const
+  const many = Array.from({ length: 1001 }, (_, n) => ({ ...entry, path: `/a/${n}` }))
+  const list = (prefix: string) =>
+    Promise.resolve({ value: prefix === '/a/' ? many : [], revision: 1 })
+  const options = { workingDirectory, client: { ...lone, list } }
+  const { stdout } = await run(['diff', '/a/', '/b/'], options)
+  t.equal(stdout.match(/^- \/a\//gm)?.length, 1000)
+  t.match(stdout, '1001 of 1001 paths differ\nOnly the first 1000')
+  t.match((await run(['diff', '/a/', '/b/', '--json'], options)).json.result, {
+    differences: { length: 1001 },
+  })
+})
