@@ -18,6 +18,8 @@ import { Conclusions, type Situation, type Tally } from './conclusions.js'
 import { RecentChanges, type RecentChange } from './recent-changes.js'
 
 const checkEveryMs = 500
+/** A check looks at every unit, so with more than these it runs in every second round. */
+const manyUnits = 2000
 const resendAfterMs = 2000
 /** This stays below what the leader takes from one node, and leaves room for detections. */
 const talliesInRoundMax = 2
@@ -64,6 +66,7 @@ export class UnitResponder {
   readonly #closed = new Set<Hex16>()
   #heardIndex = 0
   #isChecking = false
+  #skipsRound = false
   #subscription: Subscription | null = null
   #cancel: () => void = () => undefined
 
@@ -81,7 +84,9 @@ export class UnitResponder {
       for (const event of events) this.#applied(event)
     })
     this.#cancel = inRounds(clock, checkEveryMs, () => {
-      if (this.#isChecking) return
+      const isSkipped = this.#isChecking || this.#skipsRound
+      this.#skipsRound = !isSkipped && this.#options.units.units().length > manyUnits
+      if (isSkipped) return
       this.#isChecking = true
       void turns.run(this.#untilStopped(this.#check())).finally(() => {
         this.#isChecking = false
