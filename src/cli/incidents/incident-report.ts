@@ -1,3 +1,4 @@
+import { unitReportsTrigger } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   adoptionText,
@@ -94,7 +95,7 @@ function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
 function evidenceLines({ detection, evidence }: ReadDetection): string[] {
   const { node, trigger, person, sources, from } = detection
   const { why, blamed } = evidence
-  const origin = sources.length === 0 ? '' : ` from ${sources.map(escapeLine).join(', ')}`
+  const origin = trigger === unitReportsTrigger ? '' : ` from ${sources.map(escapeLine).join(', ')}`
   return [
     `${escapeLine(node)}: ${triggerText(trigger)}${origin} (signed by ${escapeLine(person)})`,
     ...(why === '' ? [] : [`  ${escapeLine(why)}`]),
