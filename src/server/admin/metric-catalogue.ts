@@ -327,7 +327,7 @@ export const metricCatalogue = {
   ),
   units: gauge(
     'countersign_units',
-    'Units that this node knows. `state` is well, refused, failing, reverted, silent, died, unknown or unreporting.',
+    'Units that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
     ['state'],
   ),
   unitStragglers: gauge(
