@@ -8,6 +8,9 @@ import type { Settings } from './shop.js'
 /** The rules of the two prefixes differ only in `stages`. */
 export const prefixes = { staged: '/prod/staged/', atOnce: '/prod/at-once/' } as const
 
+/** Twenty units that start together can keep a small machine from the nodes for a while. */
+const deadlineMs = 120_000
+
 const watched = {
   bake: { for: '15m', overlap: 'allow', reports: { from: ['shop'], applied: 100 } },
   rollback: {
@@ -41,7 +44,7 @@ export async function run(
   harness: ProcessCluster,
   ...words: readonly string[]
 ): Promise<Readonly<Record<string, unknown>>> {
-  const outcome = await harness.countersign(...words)
+  const outcome = await harness.countersign(...words, '--timeout', `${deadlineMs / 1000}s`)
   if (outcome.ok) return outcome.result
   throw new Error(`countersign ${words[0] ?? ''}: ${outcome.error.code}: ${outcome.error.message}`)
 }
@@ -78,9 +81,10 @@ async function approve(
   const changeId = String(proposed['changeId'])
   for (const person of ['bob', 'carol']) {
     const signer = await harness.signerOf(person)
-    const { value: change } = await client.getChange(changeId, { asker: person })
+    const { value: change } = await client.getChange(changeId, { asker: person, deadlineMs })
     const head = { clusterId: cluster.file.clusterId, person, keyId: signer.keyId }
-    await client.decide(sign(composeDecision({ ...head, decision: 'approve', change }), signer))
+    const approval = sign(composeDecision({ ...head, decision: 'approve', change }), signer)
+    await client.decide(approval, { deadlineMs })
   }
   return changeId
 }
