@@ -43,11 +43,15 @@ const waitForAllMs = 60_000
 const followRecoveryMs = 60 * 60 * 1000
 /** The longest time for which a node doubts that silence is the fault of a change. */
 const silenceWaitMsMax = 30_000
+/** The selected units may only seem gone: after a network failure, a restarted node hears them one by one. */
+const selectAgainAfterMs = 5000
 const anyReporter = { from: [], applied: 100 }
 
 export class Conclusions {
   /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
   readonly #good = new Map<Hex16, { readonly step: number; readonly sinceMs: Ms }>()
+  /** Since when the current stage of each change has had no unit. */
+  readonly #emptySince = new Map<Hex16, Ms>()
   readonly #harmedAt = new Map<Hex16, Ms>()
   /** From when silence counts against each change. Infinity while it is no failure. */
   readonly #silenceCountsAt = new Map<Hex16, Ms>()
@@ -55,7 +59,7 @@ export class Conclusions {
   /** Forgets all other changes. */
   keep(changes: readonly RecentChange[]): void {
     const ids = new Set(changes.map(({ changeId }) => changeId))
-    for (const memory of [this.#good, this.#harmedAt, this.#silenceCountsAt]) {
+    for (const memory of [this.#good, this.#emptySince, this.#harmedAt, this.#silenceCountsAt]) {
       for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
     }
   }
@@ -63,6 +67,7 @@ export class Conclusions {
   /** The time of a stage counts only while this node has been able to watch it. */
   interrupt(): void {
     this.#good.clear()
+    this.#emptySince.clear()
   }
 
   *about(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
@@ -142,10 +147,15 @@ export class Conclusions {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
+    const isEmpty = reporters.every((own) => unitsOfStage(own, delivery).length === 0)
+    const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
+    if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
+    else this.#emptySince.delete(changeId)
     if (lackOf(reporters, criteria) !== null || !watch.every(isSignalGood)) {
       this.#good.delete(changeId)
-      const isEmpty = reporters.every((own) => unitsOfStage(own, delivery).length === 0)
       if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
+      const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
+      if (hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
       const selection = yield* selectionOf(reach, reporters, stage.share)
       return (
         selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }

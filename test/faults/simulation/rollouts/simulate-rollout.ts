@@ -1,6 +1,7 @@
 /** Runs one staged change under faults that its seed chooses, and returns the invariants that it broke. */
 import { durationMs, positionOf, type Stage } from '../../../../src/approval/index.js'
 import { Reach } from '../../../../src/incidents/index.js'
+import { silenceMsOf } from '../../../../src/incidents/units/registry.js'
 import type { DeliveredChange } from '../../../../src/state-machine/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
@@ -134,7 +135,10 @@ class Run {
     this.#expect(this.#stage.begunMs <= latestMs, 'a stage ended before its time')
     this.#expect(hasEvidence, 'no honest unit had run the change for the time of a stage')
     this.#expect(this.#scenario.harm === 'none', 'a harmful change passed a stage')
-    this.#expect(!this.#isInOutage(nowMs), 'a stage passed without honest reports')
+    // An edge speaks for a unit until it finds it silent.
+    const noticeMs = this.#scenario.hasEdge ? silenceMsOf(everyMs) + everyMs : 0
+    const isUnheard = this.#isInOutage(nowMs) && this.#isInOutage(nowMs - noticeMs)
+    this.#expect(!isUnheard, 'a stage passed without honest reports')
     this.#stage = { begunMs: nowMs, tallies: 0 }
   }
 
