@@ -129,7 +129,6 @@ export {
   deliveredAt,
   havingOf,
   isReached,
-  isReachedAt,
   positionOf,
   unitReportsTrigger,
   type Delivery,

@@ -57,17 +57,6 @@ export function isReached(
     .some((stage) => ('share' in stage ? percent < stage.share : hasAll(reader, stage.labels)))
 }
 
-/** Reports whether this stage is the first to include the reader. */
-export function isReachedAt(
-  stages: readonly Stage[],
-  stage: number,
-  changeId: Hex16,
-  reader: Reader | undefined,
-): boolean {
-  if (!isReached(stages, stage, changeId, reader)) return false
-  return stage === 0 || !isReached(stages, stage - 1, changeId, reader)
-}
-
 const ppmPerPercent = 10_000
 
 /**

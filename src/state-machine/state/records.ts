@@ -285,7 +285,7 @@ export interface DetectionRow {
   readonly result: Accepted
 }
 
-/** `tally/<changeId>@<node>@<verdict>`: a node's latest tally (feature level 13). The audit log has the signed bytes. */
+/** `tally/<changeId>@<node>@<verdict>`: a node's latest tally (feature level 13). The audit log has its bytes. */
 export interface TallyRow extends Omit<
   TallyBody,
   'v' | 'clusterId' | 'notAfter' | 'contentDigest'
