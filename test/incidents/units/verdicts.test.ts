@@ -95,7 +95,7 @@ await t.test('what a share stage lacks', (t) => {
     if (expected === null) t.equal(lack(selected, units), null, name)
     else t.match(lack(selected, units), expected, name)
   }
-  t.match(lack(selected, [unit('a', applied)], 100_001), /0 of 1/, 'not heard lately')
+  t.match(lack(selected, [unit('a', applied)], 100_001), /0 of 1/, 'not heard recently')
   t.end()
 })
 
