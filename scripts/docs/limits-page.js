@@ -637,8 +637,8 @@ const sections = [
     rows: {
       usualReportEveryMs: ['default time between heartbeats', '-'],
       heartbeatMsMin: [
-        'least time limit of a report, and of `health` in the library',
-        'the next report follows; the unit is `failing`',
+        'least time for a node to take a report, and for `health` in the library',
+        'another node is tried; the unit is `failing`',
       ],
       announceMsMax: ['wait for the first report at a start', 'the service starts'],
       leaveMsMax: ['wait for the last report', 'the unit will count as silent'],

@@ -25,6 +25,7 @@ import { failureText } from './failure-line.js'
 
 export interface InstallerOptions extends InstallOptions {
   readonly session: Session
+  /** Not the client of the watch, because a report that times out closes its connection. `stop` closes it. */
   readonly client: CountersignClient
   readonly reader: Reader
   /** Without a key the agent does not report. */
@@ -95,6 +96,7 @@ export class Installer {
     await this.#kept
     const hasLeft = !this.#options.isOnce || this.#uptake.problem === undefined
     await this.#reporter?.stop({ hasLeft })
+    this.#options.client.close()
   }
 
   #isUnit(): boolean {

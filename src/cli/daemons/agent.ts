@@ -44,7 +44,7 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       const plan = reload && planned !== undefined ? { ...writing, reload: planned } : writing
-      const { clusterId } = await session.cluster()
+      const { clusterId, caNow: ca } = await session.cluster()
       const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
       const run: InstallOptions['run'] = (reload) => runReload(reload, environment.variables)
       if (memory.loss !== null) {
@@ -68,7 +68,8 @@ export function define(command: Command, open: OpenSession): void {
       }
       const isOnce = once === true
       const key = await reportKey(session)
-      const unit = { client, key, isOnce, reader: reader.reader ?? { unit: consumer } }
+      const aside = await environment.connect({ addresses: client.addresses, ca })
+      const unit = { client: aside, key, isOnce, reader: reader.reader ?? { unit: consumer } }
       const installer = new Installer({ plan, memory, run, session, ...unit })
       if (isOnce) {
         await installer.start(configuration, outage === null).finally(() => installer.stop())

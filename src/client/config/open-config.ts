@@ -104,17 +104,18 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
   belongsTo.push(...(trust?.restores ?? []).filter(isDrillName))
   const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
   const kept = (await cache?.read()) ?? null
+  const where = { ...place, ...(place.ca === undefined && { plaintext: true }) }
   const dial = (notCounted: NonNullable<ReadAs['notCounted']>): CountersignClient =>
     connect({
-      ...place,
-      ...(place.ca === undefined && { plaintext: true }),
+      ...where,
       // A stale first read is fine, because a watch follows. Edges serve local reads only.
       local: true,
       ...(trust && { trust }),
       ...(reader && { reader }),
       ...(key && { readAs: { ...key, notCounted } }),
     })
-  const source = new ConfigSource({ options, prefix, reader, key, cache, kept, dial })
+  const aside = connect(where)
+  const source = new ConfigSource({ options, prefix, reader, key, cache, kept, dial, aside })
   try {
     await source.start()
     return source.config
@@ -146,6 +147,8 @@ interface Parts {
   readonly cache: CacheFile | null
   readonly kept: CachedValues | null
   readonly dial: (notCounted: (why: string) => void) => CountersignClient
+  /** For reports and for asking whether the cluster is there. A call that times out closes its connection. */
+  readonly aside: CountersignClient
 }
 
 class ConfigSource implements Source {
@@ -180,7 +183,7 @@ class ConfigSource implements Source {
       wayBack:
         revertAfterMs === undefined
           ? undefined
-          : { afterMs: revertAfterMs, reach: reachOf(client) },
+          : { afterMs: revertAfterMs, reach: reachOf(parts.aside) },
     })
     this.config = new HeldConfig(prefix, this.#uptake.running, this.#secrets)
     this.config.followedBy(this)
@@ -216,6 +219,7 @@ class ConfigSource implements Source {
     await Promise.all([this.#follower.stop(), this.#uptake.stop()])
     await this.#reporter?.stop({ hasLeft: this.#uptake.problem === undefined })
     this.#client.close()
+    this.#parts.aside.close()
   }
 
   status(): ReturnType<Source['status']> {
@@ -232,6 +236,7 @@ class ConfigSource implements Source {
     await Promise.all([this.#follower.stop(), this.#uptake.stop()])
     await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft: true })])
     this.#client.close()
+    this.#parts.aside.close()
   }
 
   #newReporter(): Reporter | undefined {
@@ -239,7 +244,7 @@ class ConfigSource implements Source {
     const { report = false, health } = options
     if (report === false || reader === undefined) return undefined
     return new Reporter({
-      ...{ client: this.#client, reader, reads: [prefix], key },
+      ...{ client: this.#parts.aside, reader, reads: [prefix], key },
       everyMs: report === true ? undefined : report.everyMs,
       health: health && { ask: health },
       hide: (why) => this.#secrets.hiddenIn(why),

@@ -1,6 +1,6 @@
 /** Limits and timeouts of a unit. docs/limits.md says what happens when they are exceeded. */
 export const usualReportEveryMs = 2_000
-/** A health check and a report may take as long as a heartbeat, and at least this long. */
+/** A health check, and a node that gets a report, may take as long as a heartbeat, and at least this long. */
 export const heartbeatMsMin = 1_000
 /** How long a start waits for its first report, once it has its values. */
 export const announceMsMax = 250

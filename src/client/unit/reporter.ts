@@ -122,7 +122,8 @@ export class Reporter {
 
   async #run(): Promise<void> {
     const { signal } = this.#stop
-    const deadlineMs = Math.max(this.#everyMs, heartbeatMsMin)
+    // The client gives each node a third of this, so a node that hangs costs one heartbeat.
+    const deadlineMs = 3 * Math.max(this.#everyMs, heartbeatMsMin)
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       this.#wake = new AbortController()
       const due = this.#clock.pause(this.#everyMs, this.#wake.signal)
