@@ -38,7 +38,7 @@ export const outages: readonly Outage[] = [
     { release: 2 },
     { new_router: true },
   ),
-  outage('cut-off', 'Cloudflare 2022-06', 'a network rule cuts the way back', {
+  outage('cut-off', 'Cloudflare 2022-06', 'a network rule cuts units off from the cluster', {
     firewall_deny: ['0.0.0.0/0'],
   }),
   outage('extra-field', 'CrowdStrike 2024-07', 'one field too many passes the validator', {

@@ -192,16 +192,16 @@ export class HeldConfig implements Config, FollowerEvents {
   }
 
   stale(error: CountersignError): void {
-    this.#notify('stale', error)
+    void this.#notify('stale', error)
   }
 
   fresh(): void {
-    this.#notify('fresh', this.status)
+    void this.#notify('fresh', this.status)
   }
 
   problem(error: CountersignError): void {
     if (this.#listeners.problem.size === 0) this.#unheard.set(error.code, error)
-    this.#notify('problem', error)
+    void this.#notify('problem', error)
   }
 
   #notify<E extends keyof ConfigEvents>(

@@ -134,10 +134,10 @@ const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number
   ],
   [
     'reporting',
-    '1 while this edge has a key with which to vouch for units, and its latest batch was taken.',
+    '1 while this edge has a key with which to sign for units, and its latest batch was taken.',
     (at) => Number(at.reports.problem === null),
   ],
-  ['units', 'Units that this edge vouches for.', (at) => at.reports.units],
+  ['units', 'Units that this edge signs for.', (at) => at.reports.units],
   [
     'reports_refused',
     'Reports that this edge has refused since the start.',

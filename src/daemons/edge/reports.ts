@@ -14,13 +14,13 @@ export interface ReportsOptions extends Pick<CopyOptions, 'readAs' | 'wallMs'> {
 }
 
 export interface ReportsStatus {
-  /** The person in whose name the edge vouches for units, or null without a key. */
+  /** The person in whose name the edge signs for units, or null without a key. */
   readonly as: Id | null
-  /** The number of units that it vouches for. */
+  /** The number of units that it signs for. */
   readonly units: number
   /** The number of reports that it has refused since the start. */
   readonly refused: number
-  /** Why it cannot vouch, or why its latest batch was not taken. Null if all is well. */
+  /** Why it cannot sign, or why its latest batch was not taken. Null if there is no problem. */
   readonly problem: { readonly code: ErrorCode; readonly message: string } | null
 }
 

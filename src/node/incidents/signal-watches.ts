@@ -272,7 +272,7 @@ export class CanaryWatch {
     return this.#signals.roundsOf(facts.name, source, 0).filter(({ at }) => at <= change.at)
   }
 
-  /** The units of a later stage are not known while the nodes select them, so each selection begins anew. */
+  /** The units of a later stage are not known while the nodes select them, so each selection begins a new comparison. */
   #begin(
     { change, facts, source, move }: ComparisonInput,
     before: Rounds,

@@ -40,7 +40,7 @@ async function reporting(t: Test) {
   }
   return {
     ...{ older, as, start },
-    async edge(options: Partial<EdgeOptions> = {}): Promise<EdgeHarness> {
+    edge: async (options: Partial<EdgeOptions> = {}): Promise<EdgeHarness> => {
       const below = await start(options)
       await until(() => below.edge.status().ready)
       return below
@@ -52,7 +52,7 @@ async function reporting(t: Test) {
         passedMs += 250
         return holds()
       }),
-    signed(person: string, unit: string) {
+    signed: (person: string, unit: string) => {
       const signer = signerOf(person)
       const head = { clusterId, person, keyId: signer.keyId, source: 'ab'.repeat(16), at: wallMs() }
       const report = composeReport({ ...head, everyMs: 2000, units: [unitOf(unit)] })
@@ -77,7 +77,7 @@ async function post({ edge }: EdgeHarness, unit: UnitReport): Promise<unknown> {
 const metricsOf = async ({ edge }: EdgeHarness): Promise<string> =>
   (await fetch(`${edge.url}/metrics`)).text()
 
-await t.test('each edge of a chain vouches for its own units, in its own name', async (t) => {
+await t.test('each edge of a chain signs for its own units, in its own name', async (t) => {
   const { edge, as, known, signed } = await reporting(t)
   const upper = await edge(as('alice'))
   const keyless = await edge({ join: [upper.edge.grpcAddress ?? ''] })

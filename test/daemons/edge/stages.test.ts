@@ -46,12 +46,12 @@ async function staging(t: Test) {
     on,
     harness,
     publish,
-    begin(): { readonly changeId: string; readonly revision: number } {
+    begin: (): { readonly changeId: string; readonly revision: number } => {
       const changeId = harness.activated({ '/prod/a': 2 }, { stages })
       harness.tick(1000)
       return { changeId, revision: publish() }
     },
-    nextStage(): number {
+    nextStage: (): number => {
       harness.tick(2 * minute)
       return publish()
     },
@@ -179,7 +179,7 @@ await t.test('a chain of edges gives a share to the units that the nodes select'
   const say = (fields: JsonObject): void => {
     for (const node of [1, 2]) tallies.tally(harness, node, changeId, fields)
   }
-  /** Starts the lower edge anew each time, so that the earlier steps come from its folder. */
+  /** Starts the lower edge again each time, so that the earlier steps come from its folder. */
   const having = async (): Promise<readonly boolean[]> => {
     harness.certify()
     on.cluster.deliver()

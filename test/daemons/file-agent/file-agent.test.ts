@@ -425,7 +425,8 @@ await t.test('it goes back from a change after which the cluster is lost', async
     yield batchOf(1)
     await until(({ problem }) => problem?.kind === 'failing')
   }
-  await agent({ ...client, ...{ list: standing('cut').list }, status, watch }, '--as', 'alice')
+  const list: typeof client.list = (...words) => standing('cut').list(...words)
+  await agent({ ...client, list, status, watch }, '--as', 'alice')
   t.same(seen, ['a = 1\n'])
   t.equal(reports.at(-1)?.problem?.why, 'the health command failed with exit code 7')
 })
