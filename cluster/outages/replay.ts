@@ -60,6 +60,8 @@ export class Replay {
   }
 
   async outage({ changes }: Outage): Promise<Replayed> {
+    // A unit that is cut off undoes all changes of its last two heartbeats, so the previous one must be older.
+    await delay(3 * this.#everyMs)
     this.#fleet.forgetHarm()
     let changeId = ''
     for (const settings of changes) {

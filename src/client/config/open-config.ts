@@ -210,8 +210,16 @@ class ConfigSource implements Source {
     }
     await this.#follower.start(startWithinMs)
     if (this.#follower.isFresh) await this.#reporter?.announced()
-    const refusal = await uptake.start({ isReached: this.#follower.isFresh })
+    const isReached = this.#follower.isFresh || (await this.#isReachedInTime())
+    const refusal = await uptake.start({ isReached })
     if (refusal !== null) throw refusal
+  }
+
+  /** A first attempt that fails, as on a busy host, is no reason to go back from a change that is on trial. */
+  async #isReachedInTime(): Promise<boolean> {
+    const { options, kept, aside } = this.#parts
+    if (options.revertAfterMs === undefined || (kept?.trials ?? []).length === 0) return false
+    return reachOf(aside)(options.revertAfterMs, new AbortController().signal)
   }
 
   /** Ends a start that has failed. The unit does not say that it has left, so that its refusal stays known. */
