@@ -64,7 +64,6 @@ export const slowFiles = [
   'test/server/grpc/server.test.ts',
   'test/server/http/config-routes.test.ts',
   'test/server/reading/lists.test.ts',
-  'test/server/reports/node-reports.test.ts',
   'test/signing/verify.test.ts',
   'test/state-machine/audit/log-replay.test.ts',
   'test/state-machine/clock.test.ts',
