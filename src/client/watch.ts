@@ -34,7 +34,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   const cursor: Cursor =
     proofs === null
       ? new PlainCursor(plan.afterRevision)
-      : new ProvenCursor(plan.afterRevision, plan.prefix, proofs, plan.everyStage)
+      : new ProvenCursor(plan.afterRevision, plan.prefix, proofs)
   const backoff = backoffOf(attempts)
   const signal =
     plan.signal === undefined ? plan.closed : AbortSignal.any([plan.closed, plan.signal])
@@ -156,7 +156,6 @@ async function* messages(
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
     ...(plan.reader !== undefined && { reader: plan.reader }),
-    ...(plan.everyStage === true && { everyStage: true }),
   })
   const call = client.makeServerStreamRequest(method.path, asIs, asIs, toBuffer(request))
   // The iterator reports errors. This listener swallows those that come after it has ended.
@@ -262,16 +261,12 @@ export class ProvenCursor implements Cursor {
   #start: number
   /** The latest delivered revision of each path. */
   readonly #delivered = new Map<Path, number>()
-  /** The latest delivered batch of each path. Null unless the watch gets a write again with each stage. */
-  readonly #deliveredWith: Map<Path, number> | null
 
   constructor(
     afterRevision: number | undefined,
     prefix: string,
     proofs: Pick<Proofs, 'checkBatch'>,
-    everyStage = false,
   ) {
-    this.#deliveredWith = everyStage ? new Map() : null
     this.complete = afterRevision
     this.#start = afterRevision ?? 0
     this.#prefix = prefix
@@ -301,10 +296,7 @@ export class ProvenCursor implements Cursor {
       this.complete = this.#latest(gap.path)
       return unproven(`it left out revision ${gap.revision} of ${gap.path}`)
     }
-    for (const { path, modRevision } of written) {
-      this.#delivered.set(path, modRevision)
-      this.#deliveredWith?.set(path, revision)
-    }
+    for (const { path, modRevision } of written) this.#delivered.set(path, modRevision)
     return true
   }
 
@@ -312,14 +304,11 @@ export class ProvenCursor implements Cursor {
     this.complete = revision
     this.#start = revision
     this.#delivered.clear()
-    this.#deliveredWith?.clear()
   }
 
   #knows({ path, modRevision }: WrittenPath, revision: number): boolean {
     const latest = this.#delivered.get(path)
-    if (latest === undefined) return revision <= this.#start
-    const isNextStep = revision > (this.#deliveredWith?.get(path) ?? Infinity)
-    return latest === modRevision ? !isNextStep : latest > modRevision
+    return latest === undefined ? revision <= this.#start : latest >= modRevision
   }
 
   /** Returns a write that the reader should have received before or with this batch. */

@@ -195,7 +195,6 @@ function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
     case 'risk':
     case 'check':
     case 'detect':
-    case 'tally':
     case 'ack':
       return { kind: 'ok', message: signed }
     case 'approve':

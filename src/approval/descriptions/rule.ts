@@ -1,5 +1,5 @@
 /** The wording of each field of a rule. policies.ts decides which two rules are compared. */
-import type { Line, Rule, RuleCheck, RuleOrigin, RuleTier, Window } from '../documents/types.js'
+import type { Line, Rule, RuleCheck, RuleOrigin, Window } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
 import { linesAt } from '../rules/quorum.js'
 import type { Duration, Id } from '../types.js'
@@ -16,7 +16,6 @@ import {
   type Sides,
   type Wording,
 } from './compare-fields.js'
-import { overlap, promote, reports, stagesAt } from './rollouts.js'
 import {
   clause,
   counted,
@@ -72,9 +71,8 @@ const risk: Field<'risk'> = (before, after, rules) => {
       const said = needClause(group, old, now)
       return countBy(rules.after, group) < countBy(rules.before, group) ? said : unmarked(said)
     })
-    return nested<RuleTier>({
+    return nested<{ readonly need: readonly Line[] }>({
       need: (...values) => prefixed(prefix, lines(...values)),
-      stages: (...values) => prefixed(prefix, stagesAt(name, rules)(...values)),
     })
   }
   const wording = {
@@ -210,7 +208,7 @@ const bake: Field<'bake'> = (before, after, rules) => {
           )
         : clause(`no longer watches ${signals(...removed)}`, 'monitoring'),
   )
-  return compareFields({ for: time, watch, reports, overlap }, before, after)
+  return compareFields({ for: time, watch }, before, after)
 }
 
 /** A rollback writes without new approvals, so granting one is a weakening too, though a smaller one than losing it. */
@@ -344,8 +342,6 @@ export function ruleWording(context: DescriptionContext, others: readonly Rule[]
         after === undefined ? [] : [clause('an emergency that is not ratified is rolled back')],
     }),
     weakeningDelay,
-    promote,
-    stages: (before, after, rules) => stagesAt('low', rules)(before, after, rules),
     bake,
     rollback,
     note: quoted('its note'),

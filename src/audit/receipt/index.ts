@@ -34,4 +34,3 @@ export {
   type RestoredEntry,
   type RestoredStateProof,
 } from './restored-state.js'
-export { deliveryIn } from './delivery.js'

@@ -57,12 +57,11 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
-import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 
-export interface DecideOptions extends WaitOptions {
+export interface DecideOptions {
   readonly comment?: string
   readonly reason?: string
   readonly code?: readonly string[]
@@ -82,9 +81,8 @@ export function defineDecision(
     .option(flag, meaning)
     .option(...codeOption)
     .action(async (changes: readonly string[], options: DecideOptions) => {
-      await thenWait(open(), options, (session) => decide(session, word, changes, options))
+      await decide(open(), word, changes, options)
     })
-  if (word === 'approve' || word === 'activate') command.option(...waitOption())
 }
 
 interface Decider {
@@ -100,7 +98,7 @@ export async function decide(
   word: DecisionWord,
   texts: readonly string[],
   options: DecideOptions,
-): Promise<readonly Awaited[]> {
+): Promise<void> {
   const { signer } = await session.signer()
   const author = await session.author()
   const client = await session.client()
@@ -139,10 +137,12 @@ export async function decide(
     outcomes.push({ found, result })
   }
   const [only] = outcomes
-  if (only === undefined || outcomes.length > 1) reportDecisions(session, outcomes)
-  else if (only.result instanceof CountersignError) throw only.result
-  else await reportOne(decider, only.found, only.result)
-  return ids.map((changeId) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }))
+  if (only === undefined || outcomes.length > 1) {
+    reportDecisions(session, outcomes)
+    return
+  }
+  if (only.result instanceof CountersignError) throw only.result
+  await reportOne(decider, only.found, only.result)
 }
 
 async function signOne(

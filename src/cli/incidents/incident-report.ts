@@ -1,28 +1,13 @@
-import { unitReportsTrigger } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  adoptionText,
-  measuredText,
-  plainWords,
-  recoveredText,
-  stragglerStateText,
-  triggerText,
-} from '../../client/review/index.js'
-import {
-  sparkline,
-  type Adoption,
-  type Evidence,
-  type EvidenceSource,
-  type Straggler,
-} from '../../incidents/index.js'
+import { plainWords } from '../../client/review/index.js'
+import { sparkline, type Evidence, type EvidenceSource } from '../../incidents/index.js'
 import {
   describeTimeline,
   type DetectionView,
   type IncidentView,
 } from '../../state-machine/index.js'
-import { incidentStateText, relativeText } from './incident-state.js'
+import { incidentStateText, relativeText, tookText } from './incident-state.js'
 import { fact } from '../present/review.js'
-import { stragglerLines } from '../present/stragglers.js'
 import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -33,24 +18,25 @@ interface ReadDetection {
   readonly evidence: Evidence
 }
 
-type ShownIncident = IncidentView & { readonly adoption?: Adoption }
-
 export function incidentLines(
-  incident: ShownIncident,
+  incident: IncidentView,
   detections: readonly ReadDetection[],
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string[] {
   const { changeId, title, state, omitted } = incident
   const began = incident.firstBadAt ?? incident.detectedAt
-  const missing = stragglerLines(incident.adoption?.stragglers ?? [])
   return [
     style.bold(escapeLine(title)),
     ...fact('change', changeId),
     ...fact('state', incidentStateText(state, style)),
     ...fact('began', `${timeText(began)} (${distanceText(began, nowMs)})`),
-    ...progressFacts(incident).flatMap(([name, text]) => fact(name.toLowerCase(), text)),
+    ...(incident.timeToDetectMs === undefined
+      ? []
+      : fact('detected', `after ${tookText(incident.timeToDetectMs)}`)),
+    ...(incident.timeToRestoreMs === undefined
+      ? []
+      : fact('rolled back', `after ${tookText(incident.timeToRestoreMs)}`)),
     ...obstacleLines(incident),
-    ...(missing.length === 0 ? [] : ['', ...missing]),
     '',
     ...table(
       ['TIME', 'AFTER', 'INDEX', 'EVENT'],
@@ -63,23 +49,6 @@ export function incidentLines(
     ...detections.flatMap((one) => ['', ...evidenceLines(one)]),
     ...auditLines(incident),
   ]
-}
-
-/** Says how long each step took, if that was measured, and what the units run now. The texts are escaped. */
-function progressFacts(incident: ShownIncident): (readonly [name: string, text: string])[] {
-  const { state, endedAt, timeToDetectMs, timeToRestoreMs, awaitsRecovery, adoption } = incident
-  const after = (ms: number | undefined): string | undefined => {
-    const length = measuredText(ms)
-    return length === undefined ? undefined : `after ${length}`
-  }
-  const at = state === 'rolled-back' && endedAt !== undefined ? timeText(endedAt) : undefined
-  const facts = [
-    ['Detected', after(timeToDetectMs)],
-    ['Rolled back', after(timeToRestoreMs) ?? at],
-    ['Recovered', awaitsRecovery === true ? 'not yet' : recoveredText(incident)],
-    ['Units', adoption && adoptionText(adoption, timeText)],
-  ] as const
-  return facts.flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))
 }
 
 function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
@@ -95,12 +64,10 @@ function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
 function evidenceLines({ detection, evidence }: ReadDetection): string[] {
   const { node, trigger, person, sources, from } = detection
   const { why, blamed } = evidence
-  const origin = trigger === unitReportsTrigger ? '' : ` from ${sources.map(escapeLine).join(', ')}`
   return [
-    `${escapeLine(node)}: ${triggerText(trigger)}${origin} (signed by ${escapeLine(person)})`,
+    `${escapeLine(node)}: ${escapeLine(trigger)} from ${sources.map(escapeLine).join(', ')} (signed by ${escapeLine(person)})`,
     ...(why === '' ? [] : [`  ${escapeLine(why)}`]),
     ...(blamed === '' ? [] : [`  why this change: ${escapeLine(blamed)}`]),
-    ...stragglerLines(evidence.stragglers),
     ...evidence.sources.flatMap(({ id, samples }) =>
       samples.length === 0
         ? []
@@ -134,17 +101,15 @@ function auditLines({ changeId, leaves, state }: IncidentView): string[] {
  * Renders an incident as a self-contained HTML file, for postmortems and for people without access to the cluster. All
  * data from the cluster is escaped.
  */
-export function incidentPage(
-  incident: ShownIncident,
-  detections: readonly ReadDetection[],
-): string {
-  const { changeId, title, state, endedAt } = incident
+export function incidentPage(incident: IncidentView, detections: readonly ReadDetection[]): string {
+  const { changeId, title, state, timeToDetectMs, timeToRestoreMs, endedAt } = incident
   const began = incident.firstBadAt ?? incident.detectedAt
   const facts = [
     ['Change', changeId],
     ['State', state],
     ['Began', timeText(began)],
-    ...progressFacts(incident),
+    ['Detected after', tookText(timeToDetectMs)],
+    ['Rolled back after', tookText(timeToRestoreMs)],
   ] as const
   const steps = describeTimeline(incident).map(({ at, index, text }) => [
     ...[timeText(at), relativeText(at, began)],
@@ -159,8 +124,7 @@ export function incidentPage(
 <title>${escaped(title)}</title>
 <style>${css}</style>
 <h1>${escaped(title)}</h1>
-<dl>${facts.map(([name, value]) => `<dt>${name}<dd>${asHtml(value)}`).join('')}</dl>
-${stragglerTable(incident.adoption?.stragglers ?? [])}
+<dl>${facts.map(([name, value]) => `<dt>${name}<dd>${escaped(value)}`).join('')}</dl>
 <h2>Timeline</h2>
 <table><tr><th>Time<th>After<th>Log index<th>Event
 ${steps.map((cells) => `<tr>${cells.map((cell) => `<td>${escaped(cell)}`).join('')}`).join('\n')}
@@ -182,21 +146,10 @@ function detectionPart({ detection, evidence }: ReadDetection, marks: Marks): st
     .filter(({ samples }) => samples.length > 1)
     .map((source) => plot(source, evidence.unit, marks))
   return [
-    `<h3>${escaped(`${triggerText(detection.trigger)} on ${detection.node}`)}</h3>`,
+    `<h3>${escaped(`${detection.trigger} on ${detection.node}`)}</h3>`,
     `<p>${escaped(evidence.why)}`,
-    stragglerTable(evidence.stragglers),
     ...plots,
   ].join('\n')
-}
-
-function stragglerTable(stragglers: readonly Straggler[]): string {
-  if (stragglers.length === 0) return ''
-  const rows = stragglers.map(({ unit, state, since, person, why = '' }) =>
-    [unit, stragglerStateText(state), timeText(since), person, why]
-      .map((cell) => `<td>${escaped(cell)}`)
-      .join(''),
-  )
-  return `<table><tr><th>Unit<th>State<th>Since<th>Reporter<th>Reason\n<tr>${rows.join('\n<tr>')}\n</table>`
 }
 
 const [width, height, margin] = [720, 160, 24]
@@ -239,10 +192,6 @@ figure{margin:1rem 0}svg{width:100%}polyline{fill:none;stroke:#1a5fb4;stroke-wid
 line{stroke:#c01c28;stroke-dasharray:4}svg text{font-size:12px}td:nth-child(-n+2){white-space:nowrap}`
 
 function escaped(text: string): string {
-  return asHtml(escapeLine(text))
-}
-
-function asHtml(line: string): string {
   const entities = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' } as const
-  return line.replace(/[&<>"']/g, (found) => entities[found as keyof typeof entities])
+  return escapeLine(text).replace(/[&<>"']/g, (found) => entities[found as keyof typeof entities])
 }

@@ -1,5 +1,4 @@
 import type { IncidentState } from '../../state-machine/index.js'
-import { measuredText } from '../../client/review/index.js'
 import type { Style } from '../terminal-text.js'
 import { lengthText } from '../../base/time-text.js'
 
@@ -9,7 +8,8 @@ export function incidentStateText(state: IncidentState, style: Style): string {
 }
 
 export function tookText(ms: number | undefined): string {
-  return measuredText(ms) ?? '-'
+  if (ms === undefined) return '-'
+  return ms < 1000 ? `${ms}ms` : lengthText(Math.round(ms / 1000))
 }
 
 /** Formats the offset from `began`, such as `+25s` or `-1m 3s`. */

@@ -1,17 +1,16 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { featureLevelMax, features } from '../../approval/index.js'
+import { featureLevelMax } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
-import { addChoices, choose, nextSteps, reportingSteps, type Choices } from './choose.js'
+import { addChoices, choose, nextSteps, type Choices } from './choose.js'
 import {
   createCluster,
   exampleGenesisPlan,
   examplePeople,
   genesisKey,
   genesisPlanIn,
-  hasDefaultRollouts,
   hostPort,
   loopbackNodes,
   parseBasePort,
@@ -23,7 +22,6 @@ import {
   warningsOf,
   withDeployments,
   withExampleAccounts,
-  withExampleRollouts,
   type CreatedCluster,
   type GenesisPlan,
   type PlannedNode,
@@ -42,6 +40,7 @@ interface Options extends Choices {
   readonly basePort?: string
   readonly place?: readonly string[]
   readonly alsoName?: readonly string[]
+  readonly featureLevel?: number
   readonly ifMissing?: true
 }
 
@@ -139,7 +138,6 @@ export function define(command: Command, open: OpenSession): void {
             }
           }),
           people: created.genesis.people.map(({ id }) => id),
-          ...definedFields(created, ['reporterKey']),
           warnings,
         },
         () => [
@@ -155,7 +153,7 @@ export function define(command: Command, open: OpenSession): void {
         ],
       )
       for (const warning of warnings) output.warn(warning)
-      output.note(...nextSteps(session, places, created), ...reportingSteps(session, created))
+      output.note(...nextSteps(session, places, created))
     })
 }
 
@@ -238,16 +236,7 @@ async function planInit(
   options: Options,
   given: readonly PlannedNode[] | undefined,
 ): Promise<InitPlan | null> {
-  const { example = false, genesisFile, stages = false, featureLevel = featureLevelMax } = options
-  if (stages && !hasDefaultRollouts(featureLevel)) {
-    throw usage(`--stages needs feature level ${features.unitReports}.`)
-  }
-  if (stages && genesisFile !== undefined) {
-    throw usage(
-      '--stages does not apply to a genesis file.',
-      'Add `stages` and `bake.reports` to its rules: docs/rollouts.md#set-it-up.',
-    )
-  }
+  const { example = false, genesisFile } = options
   if (example && genesisFile !== undefined) {
     throw usage('Use --example or --genesis-file, not both.')
   }
@@ -271,9 +260,6 @@ async function planInit(
   const pipeline = generateSigner()
   peopleKeys.set(pipelineId, pipeline)
   const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
-  const founding = withExampleRollouts(
-    withDeployments(withExampleAccounts(exampleGenesisPlan(keys), featureLevel), pipelineKey),
-    { featureLevel, nodes: places.length, stages },
-  )
-  return { founding, peopleKeys, places }
+  const founding = withExampleAccounts(exampleGenesisPlan(keys), options.featureLevel)
+  return { founding: withDeployments(founding, pipelineKey), peopleKeys, places }
 }

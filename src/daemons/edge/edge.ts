@@ -13,9 +13,8 @@ import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
 import { edgeApiLimits, httpConnectionsMax } from './limits.js'
-import { EdgeReports, type ReportsOptions } from './reports.js'
 
-export interface EdgeOptions extends CopyOptions, ReportsOptions {
+export interface EdgeOptions extends CopyOptions {
   readonly http: { readonly listen: string; readonly callers: ConfigCallers }
   /** Null if the edge has no gRPC port. */
   readonly grpc: {
@@ -51,7 +50,6 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const { replica, follower, clusterId } = copy
   const isReady = (): boolean => copy.status().ready
   const port = new EdgePort({ replica, level, wallMs, clusterId, isReady })
-  const reports = new EdgeReports(copy, port.present, options)
   const undo: (() => unknown)[] = [() => copy.close()]
   const stop = async (): Promise<void> => {
     for (const step of undo.splice(0).reverse()) await step()
@@ -60,7 +58,6 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     const status = (): EdgeStatus => ({
       ...copy.status(),
       watchers: port.watchers,
-      reports: reports.status(),
       certificate:
         grpc === null || grpc.tls === 'plaintext'
           ? null
@@ -75,7 +72,6 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     const server = createEdgeServer({
       source: port,
       access,
-      reports: reports.intake,
       callers: http.callers,
       status,
       unexpected: failed,
@@ -89,16 +85,11 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
         ...grpc,
         source: port,
         callers: access,
-        reports: reports.intake,
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
       }))
     undo.push(() => api?.stop())
     follower.start()
-    reports.start()
-    undo.push(
-      () => follower.stop(),
-      () => reports.stop(),
-    )
+    undo.push(() => follower.stop())
     const readers = readersWithin(httpMax)
     const readersMax = readers < fewReaders ? readers : null
     return { url, grpcAddress: api?.address ?? null, readersMax, status, stop }

@@ -105,8 +105,7 @@ export class Follower {
     // Several activations may share a revision. They are applied together.
     let batches: ProvenBatch[] = []
     const afterRevision = replica.view.revision
-    const events = client.watch({ prefix: '/', afterRevision, everyStage: true, signal })
-    for await (const event of events) {
+    for await (const event of client.watch({ prefix: '/', afterRevision, signal })) {
       if (event.kind === 'batch') {
         batches.push(provenBatch(event))
         if (event.more) continue

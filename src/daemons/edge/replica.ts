@@ -19,7 +19,6 @@ import type { EntryView } from '../../state-machine/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import {
   checkCluster,
-  deliveryIn,
   policyOfNodes,
   signersOf,
   type RestoreDocument,
@@ -52,14 +51,10 @@ import {
   readJson,
   readStep,
   receiptIn,
-  receiptRecords,
-  storedBatches,
   storedCheckpoint,
-  storedReceipt,
   stepRecords,
   type StoredCheckpoint,
 } from './records.js'
-import { withDelivery, type HeldBatch } from './rollouts.js'
 import { View, type Restored } from './view.js'
 
 export interface ProvenBatch extends WatchBatch {
@@ -150,13 +145,13 @@ export class Replica {
     const stored = await store.get(keys.restored)
     const restored = stored && (readJson(stored) as Restored)
     if (restored !== null) view.restore(restored)
-    await dropStagesOfOtherEpochs(store, view.revision)
-    for await (const batch of storedBatches(store)) view.apply(batch)
+    for await (const [, content] of store.below(keys.batches))
+      view.apply(readJson(content) as WatchBatch)
     const steps = []
     for await (const [, content] of store.below(keys.steps)) steps.push(readStep(content))
     const tip = await store.get(keys.tip)
     const confirmed = await store.get(keys.confirmed)
-    const latest = await storedReceipt(store, latestChange(view, restored))
+    const latest = await store.get(keys.receipt(latestChange(view, restored)))
     const founders = policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
     const held = { ...trust, restores: restore === null ? [] : [restore] }
@@ -209,7 +204,7 @@ export class Replica {
   }
 
   receipt(changeId: string): Promise<Uint8Array | null> {
-    return storedReceipt(this.#store, changeId)
+    return this.#store.get(keys.receipt(changeId))
   }
 
   /**
@@ -223,8 +218,7 @@ export class Replica {
   ): Promise<void> {
     return this.#enqueue(async () => {
       const records: EdgeRecord[] = []
-      const held: HeldBatch[] = []
-      for (const [place, { receipt: bytes, ...given }] of batches.entries()) {
+      for (const [place, { receipt: bytes, ...batch }] of batches.entries()) {
         // Yield to readers between verifying a large receipt and processing it.
         if (turns.isSpent(bytes.length)) await turns.next()
         const receipt = receiptIn(bytes)
@@ -233,17 +227,15 @@ export class Replica {
         invariant(signers !== null, 'A verified receipt belongs to another cluster.')
         const certified = certifiedBy(signers, receipt.proof)
         this.#unwritten.push(...stepRecords(await this.#log.take(certified, true, proofs)))
-        const batch = withDelivery(given, deliveryIn(receipt, given.changeId))
-        held.push(batch)
         records.push(batchRecord(batch, place))
         // A change that was rolled back has a newer receipt, which proves both the activation and the rollback.
         if (batch.revision >= this.view.revision || (await this.receipt(batch.changeId)) === null) {
-          records.push(...receiptRecords(batch, bytes))
+          records.push({ key: keys.receipt(batch.changeId), content: bytes })
         }
         if (this.#log.tip === certified) this.#signers = signers
       }
       await this.#write(records)
-      const news = held.map((batch) => this.view.apply(batch))
+      const news = batches.map(({ receipt: _receipt, ...batch }) => this.view.apply(batch))
       notify(news.filter(({ written }) => written.length > 0))
       await this.#confirm()
     })
@@ -355,27 +347,10 @@ export class Replica {
 
 async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
-  for (const prefix of [
-    keys.batches,
-    keys.staged,
-    keys.receipts,
-    keys.stagedReceipts,
-    keys.steps,
-  ]) {
+  for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
     for await (const [key] of store.below(prefix)) before.push({ key, content: null })
   }
   return before
-}
-
-/** A build that does not know stages leaves their records behind when it switches to another epoch. */
-async function dropStagesOfOtherEpochs(store: EdgeStore, revision: number): Promise<void> {
-  const left: EdgeRecord[] = []
-  for await (const [key] of store.below(keys.staged)) {
-    const [, at = '', , changeId = ''] = key.split('/')
-    if (beginningOf(Number(at)) === beginningOf(revision)) continue
-    left.push({ key, content: null }, { key: keys.stagedReceipt(changeId), content: null })
-  }
-  if (left.length > 0) await store.write(left)
 }
 
 /** Returns the name of the stored copy's restore. A copy of a practice restore (drill) is deleted unless named. */

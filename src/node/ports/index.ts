@@ -43,13 +43,11 @@ export type {
   KnownMembers,
   LeaderInfo,
   NodeCopy,
-  PassedReports,
   PeerEvents,
   PeerFrame,
   PeerHello,
   PeerLink,
   PeerMember,
-  PeerReports,
   Peers,
   Random,
   SignedRoot,
@@ -85,7 +83,6 @@ export type {
   WebhookFacts,
 } from './status.js'
 
-export type { UnitsPort } from './units.js'
 export type { CheckedClock, NodeHealth } from '../../incidents/index.js'
 
 /** Called with the events of each applied entry, in log order. */

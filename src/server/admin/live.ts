@@ -179,7 +179,7 @@ const latestChanges = 30
 const latestIncidents = 5
 
 interface LiveUpdatesParts {
-  readonly node: Omit<NodeReads, 'seesAllOf'>
+  readonly node: NodeReads
   readonly signals: SignalsPort | undefined
   readonly response: ResponsePort | undefined
   readonly clock: () => ViewClock

@@ -6,9 +6,8 @@ import type { EntryReads } from '../../node/ports/index.js'
 import { configMethods } from '../../wire/index.js'
 import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
-import { joined, serverStream, unary } from './handlers.js'
+import { joined, serverStream, unary, type ServiceContext } from './handlers.js'
 import { listLimitMax } from './limits.js'
-import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
 
 const defaultHistoryLimit = 100
@@ -16,7 +15,7 @@ const defaultHistoryLimit = 100
 type Now = () => EntryReads
 
 export function configService(
-  context: ReportContext & { readonly pageBytesMax: number },
+  context: ServiceContext & { readonly pageBytesMax: number },
   node: ReaderPort,
   watches: Watches,
 ): UntypedServiceImplementation {
@@ -65,9 +64,6 @@ export function configService(
         ...(reader !== undefined && { reader }),
       }
       watches.open(node, call, query, fields.watchReceipts(receipts), lineage)
-      const over = reader && context.reports?.reading(reader, query.prefix, context.reader.person)
-      // grpc-js reports every finished call as cancelled.
-      if (over !== undefined) call.once('cancelled', over)
     }),
     history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)

@@ -4,10 +4,8 @@
  */
 import {
   durationMs,
-  hasFeature,
   later,
   limits,
-  unitReportsTrigger,
   type DetectBody,
   type Hex16,
   type Id,
@@ -254,8 +252,6 @@ export function isAutomationOn({ state }: Pick<ReadContext, 'state'>): boolean {
 }
 
 function sourcesOf({ state }: ReadContext, signal: Id): readonly Id[] {
-  // A signal of the same name must not keep failed units from rolling a change back.
-  if (signal === unitReportsTrigger && hasFeature(state.governance, 'unitReports')) return []
   return state.governance.signals.get(signal)?.sources.map(({ id }) => id) ?? []
 }
 

@@ -155,11 +155,10 @@ function withinBudget(view: ChangeView): ChangeView {
   }
 }
 
-/** The grant and the checks have views of their own, and the rules say whose reports count. */
+/** The grant and the checks are left out because they have views of their own. */
 function shownActivation({
   grant: _grant,
   checks: _checks,
-  reports: _reports,
   ...activation
 }: Activation): Activation {
   return activation

@@ -1,4 +1,4 @@
-import { deliveredAt, isOpen, type Path } from '../../approval/index.js'
+import { isOpen, isReached, type Path } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import type {
@@ -19,8 +19,7 @@ import {
   type WriteRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { deliveryOf, stagedActivationOf, progressOf } from './rollout.js'
-import { tallyViews } from './tallies.js'
+import { stagedActivationOf, progressOf } from './rollout.js'
 
 /** Returns undefined for a change that has no stages or was never active. */
 export function rolloutSummary(
@@ -38,8 +37,7 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   const summary = rolloutSummary(context, change)
   if (summary === undefined || change.rollout === undefined) return plannedView(context, change)
   const { changeId, rollout } = change
-  const { moves, until, paused, wordsFrom, selections = [] } = rollout
-  const tallies = isRollingOut(change) ? tallyViews(context, change) : []
+  const { moves, until, paused, wordsFrom } = rollout
   const word = paused === undefined ? 'pause' : 'resume'
   const asked = isUnfinished(change) ? requestersOf(context, changeId, word, wordsFrom).keys() : []
   return {
@@ -49,8 +47,6 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
     ...(until !== undefined && { until }),
     ...(paused && { paused }),
     asked: [...asked].sort(compareCodeUnits),
-    ...(selections.length > 0 && { selections }),
-    ...(tallies.length > 0 && { tallies }),
   }
 }
 
@@ -102,8 +98,9 @@ export function entryFor(
   if (found === undefined) return entry
   const { change, write } = found
   const rollout = rolloutAt(state, found)
-  const delivery = deliveryOf(stagedActivationOf(state, change), change)
-  const hasIt = viewer === 'tree' || deliveredAt(delivery, viewer) !== undefined
+  const { stages } = stagedActivationOf(state, change)
+  const hasIt =
+    viewer === 'tree' || isReached(stages, stageOf(change.rollout), change.changeId, viewer)
   if (hasIt) return entry && { ...entry, rollout }
   const before = state.writes.get(writeRowId(path, write.previousModRevision))
   if (before === undefined || before.content.kind === 'deleted') return undefined

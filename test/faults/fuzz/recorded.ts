@@ -19,7 +19,6 @@ const logs = [
   'level-10',
   'level-11',
   'level-12',
-  'level-13',
 ]
 
 const lines = logs.flatMap((name) =>
