@@ -79,8 +79,10 @@ const inner = [
   'signing/ssh',
   'audit/receipt',
   ...['client/config', 'client/deployments', 'client/openfeature', 'client/review'],
+  'client/unit',
   ...['node/config', 'node/transport', 'node/tracing'],
   ...['server/access', 'server/admin', 'server/grpc', 'server/http', 'server/reading'],
+  'server/reports',
 ]
 
 const innerDoors = [
@@ -233,7 +235,7 @@ const rulesForAll = [
       path: '^(src|test)/',
       // signing, audit: the demos forge approvals and logs, which the client must not offer.
       pathNot: [
-        '^src/(client|node/config|signing|audit)/index\\.ts$',
+        '^src/(client|client/config|node/config|signing|audit)/index\\.ts$',
         '^src/signing/key-file\\.ts$',
         // Who runs a node that is in the way.
         '^src/storage/lock-holder\\.ts$',

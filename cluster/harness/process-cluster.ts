@@ -53,7 +53,8 @@ export interface NodeView {
   readonly noise: number
 }
 
-const settleWithinMs = 20_000
+/** This limit only ends a wait that hangs, so it is generous enough for a busy machine. */
+const settleWithinMs = 90_000
 const pollMs = 50
 
 export class ProcessCluster {

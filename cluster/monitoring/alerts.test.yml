@@ -397,3 +397,50 @@ tests:
       - expr: ALERTS
         eval_time: 16m
         exp_samples: []
+
+  - name: a unit stays behind, and the reports of another are refused
+    interval: 15s
+    input_series:
+      - series: up{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_raft_leader_known{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_unit_stragglers{job="countersign", instance="a"}
+        values: 1x80 0x79
+      - series: countersign_unit_reports_refused_total{job="countersign", instance="a", code="REPORT_UNTIMELY"}
+        values: 0+1x80 80x79
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - labels: '{alertname="CountersignUnitsBehind"}'
+            value: 1
+          - labels: '{alertname="CountersignUnitReportsRefused"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 30m
+        exp_samples: []
+
+  - name: a rollout is held for long, and a paused one is no fault
+    interval: 15s
+    input_series:
+      - series: up{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_raft_leader_known{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_rollouts{job="countersign", instance="a", state="held"}
+        values: 1x130 0x29
+      - series: countersign_rollouts{job="countersign", instance="a", state="paused"}
+        values: 1x160
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 32m
+        exp_samples:
+          - labels: '{alertname="CountersignRolloutHeld"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 39m
+        exp_samples: []

@@ -331,3 +331,29 @@ groups:
           summary: 'The certificate of the edge {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           description: 'Run countersign certificate renew FILE. The edge reloads it without a restart.'
           runbook_url: 'docs/runbook.md#an-edge-certificate-expires'
+
+      # Every node knows every unit, so one alert is enough.
+      - alert: CountersignUnitsBehind
+        expr: max(countersign_unit_stragglers{job="countersign"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} units do not run the configuration that has reached them'
+          description: 'They have refused it, or have stopped reading. GET /changes/<id>/adoption on a node names them.'
+          runbook_url: 'docs/runbook.md#units-are-behind'
+      - alert: CountersignRolloutHeld
+        expr: max(countersign_rollouts{job="countersign", state="held"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} rollouts do not move on to their next stage'
+          description: 'The stage is due. countersign show CHANGE says what it waits for, such as the reports of units.'
+          runbook_url: 'docs/runbook.md#a-rollout-is-held'
+      - alert: CountersignUnitReportsRefused
+        expr: sum by (code) (rate(countersign_unit_reports_refused_total{job="countersign"}[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Reports of units are refused with {{ $labels.code }}'
+          description: 'The nodes do not know what these units run, and stages that wait for them are held.'
+          runbook_url: 'docs/runbook.md#reports-of-units-are-refused'

@@ -13,7 +13,8 @@ export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'
 export { decodeBody, type SignedBody } from './bodies/decode-body.js'
 export { validateCheckReport } from './bodies/check.js'
-export { decodeReadToken, decodeSamples } from './bodies/unlogged.js'
+export { decodeReadToken, decodeReport, decodeSamples } from './bodies/unlogged.js'
+export { decodePlainReport, reasonOf, textBytesOf } from './bodies/report.js'
 export {
   clockPath,
   featureLevelMax,
@@ -93,11 +94,21 @@ export {
   type RequiredApproval,
 } from './rules/quorum.js'
 export { canSignChecks, requiredChecks } from './rules/checks.js'
+export {
+  asksForStages,
+  isAsCareful,
+  isPlanAllowed,
+  isRolledOut,
+  requiredPlan,
+  stagingRules,
+} from './rules/required-plan.js'
+export { promotionsOf, type Promotion } from './rules/promotion.js'
 export { checkAuthor, authorSetOf } from './rules/author.js'
 
 // Changes of documents, in sentences for people.
 export { describeDocuments, type DocumentEdit } from './descriptions/describe.js'
 export { describeLostPowers, describeNarrowedRollbacks } from './descriptions/lost-powers.js'
+export { planText } from './descriptions/rollouts.js'
 export { keyKindText } from './descriptions/identities.js'
 export type { DescriptionContext, Sentence, Weakening } from './descriptions/sentence.js'
 
@@ -114,7 +125,14 @@ export {
 } from './sealing.js'
 
 // Staged rollouts.
-export { havingOf, isReached, isReachedAt } from './stages.js'
+export {
+  deliveredAt,
+  havingOf,
+  isReached,
+  positionOf,
+  unitReportsTrigger,
+  type Delivery,
+} from './stages.js'
 
 // Paths, globs, ids and durations.
 export {
@@ -135,17 +153,20 @@ export { parseMetricSelector, type MetricSelector } from './documents/signal.js'
 
 // Genesis and the state after a change.
 export { clusterIdOf, decodeGenesis, genesisDocuments } from './genesis.js'
+export { mayBindTogether } from './rules/inspection.js'
 export { checkAfterState } from './rules/satisfiable.js'
 export { findApprovalGaps, type ApprovalGap, type WaitingApprover } from './rules/approval-gaps.js'
 
 // Deadlines, windows, and whether a decision counts.
 export {
+  appliedByDefault,
   grantTermsOf,
   nextOpening,
   windowEnd,
   termsOf,
   type GrantRule,
   type GrantTerms,
+  type ReportTerms,
   type Terms,
   type WhyNoGrant,
 } from './rules/terms.js'

@@ -25,6 +25,12 @@ export const limits = {
   stageShareMax: 100,
   stageLabelsMax: 8,
   stageLabelBytesMax: 64,
+  /** Units that a rollout selects by name, beyond its share. */
+  selectedUnitsMax: 64,
+  /** Of those, the names that one selection adds. */
+  unitsAddedMax: 16,
+  /** Selections in one stage that the tallies of one node complete. */
+  selectionsPerStageMax: 4,
   /** Each of `model`, `promptDigest` and `tool`. */
   provenanceBytesMax: 200,
   /** Accounts in `requestedBy`. */
@@ -118,6 +124,19 @@ export const limits = {
   signalSamplesMax: 100,
   /** Samples in one posted message. */
   postedSamplesMax: 256,
+  /** One report of units. A node decodes it in one turn. */
+  reportBytesMax: 64 * 1024,
+  reportUnitsMax: 500,
+  reportEveryMsMin: 100,
+  reportEveryMsMax: 10 * 60 * 1000,
+  /** Prefixes and paths that one unit reads. */
+  reportReadsMax: 32,
+  reportWhyBytesMax: 500,
+  /** A reader's labels, and the characters of its unit (process or host), of each label's name and value, and of `run`. */
+  readerLabelsMax: 32,
+  readerTextMax: 128,
+  /** All texts of one unit in a report together, so that it always fits into a batch. */
+  reportedUnitBytesMax: 4096,
   /** A voter that was silent for less time may just be restarting. */
   autopilotAfterMsMin: 60 * 1000,
   isolationReasonBytesMax: 500,

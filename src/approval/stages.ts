@@ -4,7 +4,43 @@ import { fieldText } from '../base/refusals/approval-texts.js'
 import { sha256 } from '../signing/index.js'
 import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
-import type { Hex16, Label, ProposeBody, Reader, Stage } from './types.js'
+import type { Hex16, Label, ProposeBody, Reader, Revision, Selection, Stage } from './types.js'
+
+/** The trigger of a detector's report that units have failed. It takes the place of a signal's name. */
+export const unitReportsTrigger = 'unit-reports'
+
+/** How far a change has been delivered. */
+export interface Delivery {
+  readonly changeId: Hex16
+  /** Absent for a change that reaches everybody at once. */
+  readonly stages?: readonly Stage[]
+  /** The log index at which each stage so far began. The first is that of the activation. */
+  readonly moves: readonly { readonly index: Revision }[]
+  /** Set if the rules wait for reports. A share below 100 then reaches only the units that are selected here. */
+  readonly selections?: readonly (Selection & { readonly index: Revision })[]
+}
+
+/** Returns the revision at which the reader got the change, or undefined if it has not. */
+export function deliveredAt(
+  { changeId, stages, moves, selections }: Delivery,
+  reader: Reader | undefined,
+): Revision | undefined {
+  if (stages === undefined) return moves[0]?.index
+  if (selections === undefined || reader === undefined) {
+    return moves.find((_move, stage) => isReached(stages, stage, changeId, reader))?.index
+  }
+  const moved = moves.find((_move, at) => {
+    const stage = stages[at]
+    return stage !== undefined && 'labels' in stage
+      ? hasAll(reader, stage.labels)
+      : at === stages.length - 1
+  })
+  const position = positionOf(changeId, reader.unit)
+  const selected = selections.find(
+    ({ cutPpm, units }) => position < cutPpm || units.includes(reader.unit),
+  )
+  return moved && selected ? Math.min(moved.index, selected.index) : (moved ?? selected)?.index
+}
 
 /** Reports whether the stages 0 to `upTo` include the reader. Only the last stage reaches an anonymous one. */
 export function isReached(
@@ -15,27 +51,22 @@ export function isReached(
 ): boolean {
   if (upTo >= stages.length - 1) return true
   if (reader === undefined) return false
-  const bucket = bucketOf(changeId, reader.unit)
+  const percent = positionOf(changeId, reader.unit) / ppmPerPercent
   return stages
     .slice(0, upTo + 1)
-    .some((stage) => ('share' in stage ? bucket < stage.share : hasAll(reader, stage.labels)))
+    .some((stage) => ('share' in stage ? percent < stage.share : hasAll(reader, stage.labels)))
 }
 
-/** Reports whether this stage is the first to include the reader. */
-export function isReachedAt(
-  stages: readonly Stage[],
-  stage: number,
-  changeId: Hex16,
-  reader: Reader | undefined,
-): boolean {
-  if (!isReached(stages, stage, changeId, reader)) return false
-  return stage === 0 || !isReached(stages, stage - 1, changeId, reader)
-}
+const ppmPerPercent = 10_000
 
-/** Returns the unit's bucket, 0 to 99. It depends on the change, so that no unit is always first. */
-function bucketOf(changeId: Hex16, unit: string): number {
+/**
+ * Returns the unit's position in a rollout, 0 to 999,999. A share of s percent has the positions below s × 10,000. It
+ * depends on the change, so that no unit is always first.
+ */
+export function positionOf(changeId: Hex16, unit: string): number {
   const digest = sha256(new TextEncoder().encode(`${changeId}${unit}`))
-  return new DataView(digest.buffer, digest.byteOffset).getUint32(0) % 100
+  const hash = new DataView(digest.buffer, digest.byteOffset).getUint32(0)
+  return (hash % 100) * ppmPerPercent + (Math.floor(hash / 100) % ppmPerPercent)
 }
 
 function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
@@ -49,18 +80,16 @@ function hasAll({ labels = [] }: Reader, required: readonly Label[]): boolean {
  * selects by a label that the metrics lack, unless another stage has reached the unit.
  */
 export function havingOf(
-  stages: readonly Stage[],
-  upTo: number,
-  changeId: Hex16,
+  delivery: Delivery,
   readerOf: (unit: string) => Reader | undefined,
 ): (unit: string) => boolean | undefined {
   const known = new Map<string, boolean | undefined>()
-  const names = stages
-    .slice(0, upTo + 1)
+  const names = (delivery.stages ?? [])
+    .slice(0, delivery.moves.length)
     .flatMap((stage) => ('labels' in stage ? stage.labels.map(({ name }) => name) : []))
   const evaluate = (unit: string): boolean | undefined => {
     const reader = readerOf(unit) ?? { unit }
-    if (isReached(stages, upTo, changeId, reader)) return true
+    if (deliveredAt(delivery, reader) !== undefined) return true
     const says = (name: string): boolean => reader.labels?.some((one) => one.name === name) === true
     return names.every(says) ? false : undefined
   }
@@ -78,11 +107,15 @@ export function checkStages({
   if (kind !== 'config') {
     return invalid('stages', fieldText.stagesOnlyForConfig({ kind }))
   }
+  return checkShares(stages, 'stages')
+}
+
+export function checkShares(stages: readonly Stage[], at: string): Refusal | null {
   const shares = stages.flatMap((stage) => ('share' in stage ? [stage.share] : []))
   const last = stages.at(-1)
   if (last === undefined || !('share' in last) || last.share !== limits.stageShareMax) {
-    return invalid('stages', 'must end with a stage of share 100: everybody gets the change')
+    return invalid(at, 'must end with a stage of share 100: everybody gets the change')
   }
-  const rises = shares.every((share, at) => at === 0 || share > (shares[at - 1] ?? 0))
-  return rises ? null : invalid('stages', fieldText.sharesMustRise)
+  const rises = shares.every((share, i) => i === 0 || share > (shares[i - 1] ?? 0))
+  return rises ? null : invalid(at, fieldText.sharesMustRise)
 }

@@ -68,6 +68,17 @@ export interface Reader {
   readonly labels?: readonly Label[]
 }
 
+/**
+ * The units that a share stage has selected, if its rules wait for reports. A share alone would select none of a few
+ * units, or too many. Each selection includes the earlier ones.
+ */
+export interface Selection {
+  /** Units whose position in this rollout is below this. It never exceeds the signed share. */
+  readonly cutPpm: number
+  /** Further units, sorted. They stand in for a reporter that has none below the cut. */
+  readonly units: readonly string[]
+}
+
 export interface ProposeBody extends Head {
   readonly changeId: Hex16
   readonly revision: number
@@ -267,6 +278,86 @@ export interface SamplesBody {
     readonly at: Ms
     readonly value: number
   }[]
+}
+
+/**
+ * `refused`: the unit keeps its last good values. `failing`: it has applied the values and is unhealthy. `reverted`: it
+ * lost the cluster after applying them, and went back by itself. An edge that watches the unit adds `silent`, and `died`
+ * for a unit that started again without having left.
+ */
+export type UnitProblemKind = 'refused' | 'failing' | 'reverted' | 'silent' | 'died'
+
+export interface UnitProblem {
+  readonly kind: UnitProblemKind
+  /** For `refused` and `reverted`, the first revision that it does not have. Otherwise its revision when this began. */
+  readonly revision: Revision
+  readonly why?: string
+  /** How long it has lasted, if the receiver cannot know. Silence counts from the first missing report. */
+  readonly forMs?: number
+}
+
+/** What one unit says of itself. */
+export interface UnitReport extends Reader {
+  /** The prefixes and paths that it reads, as a watch names them. */
+  readonly reads: readonly string[]
+  /** It runs with everything that was delivered to it up to this revision. */
+  readonly revision: Revision
+  /** Random, and new at each start of the unit, so that a crash between two reports shows. */
+  readonly run?: string
+  readonly problem?: UnitProblem
+  /** `left`: it has shut down in good order. `unreporting`: it only reads, and its node or edge speaks for it. */
+  readonly presence?: 'left' | 'unreporting'
+  /** The person whom a node or an edge has authenticated as the sender. Absent if that is the signer. */
+  readonly person?: Id
+}
+
+/** Type `report`: what units have applied. It never goes into the log. */
+export interface ReportBody {
+  readonly v: 1
+  readonly clusterId: Hex32
+  readonly person: Id
+  readonly keyId: Hex32
+  /** Random, and new at each start of the signing process. */
+  readonly source: Hex16
+  /** The signer's clock. It rises with each report of a source. */
+  readonly at: Ms
+  /** The source reports at least this often. */
+  readonly everyMs: number
+  /**
+   * Set by a node or an edge that reports for others: how many units it has in all. It sends only some each time, and
+   * its own silence says nothing about them.
+   */
+  readonly relays?: number
+  readonly units: readonly UnitReport[]
+}
+
+/** A report without a signature. The node or edge that receives it signs for its units. */
+export type PlainReport = Pick<ReportBody, 'everyMs' | 'units'>
+
+export interface UnitCounts {
+  /** The reporting units that the change has reached. */
+  readonly reached: number
+  readonly applied: number
+  readonly failed: number
+}
+
+/** Type `tally`: one node's summary of the units' reports about a change, signed by its detector. */
+export interface TallyBody extends Head {
+  readonly changeId: Hex16
+  readonly contentDigest: Hex32
+  /** Counted from 0; 0 for a change without stages. */
+  readonly stage: number
+  /**
+   * `select`: this stage should reach `selection`. `pass`: this stage has its evidence, and `selection` is for the next.
+   * `recovered`: after the rollback, the units have the old values again.
+   */
+  readonly verdict: 'select' | 'pass' | 'recovered'
+  readonly selection?: Selection
+  readonly counts: UnitCounts
+  /** Since when the verdict holds, on the detector's clock. */
+  readonly since: Ms
+  /** For `recovered`: when the first unit failed with the change, on the same clock. Absent if none did. */
+  readonly harmedAt?: Ms
 }
 
 /** A node's signed clock reading, from which log time is derived. It has `node` where other bodies have `person`. */

@@ -36,6 +36,8 @@ export const exitCodes = {
   14: 'the change of a deployment is stale',
   15: 'a deployment is not decided yet',
   16: 'the approval of a deployment was revoked',
+  17: 'the change that was waited for was rolled back',
+  18: 'the change or rollback that was waited for has not reached all units',
   70: 'internal error',
   130: 'cancelled',
 } as const
@@ -270,6 +272,38 @@ export const errorTable = {
     sentence:
       'This service may not post samples to this source. Add it to `posters` of the source, or post as a service that is listed there.',
   },
+  REPORT_UNSIGNED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'This server has no key with which to relay a plain report. Sign the report, or send it to a node that has a detector key.',
+  },
+  REPORT_UNTIMELY: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The time of the report is too far from that of the server. Check the clock of the machine that signed it.',
+  },
+  REPORT_REPLAYED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'This source has sent a later report. Give each process its own `source`, and let `at` rise.',
+  },
+  TOO_MANY_UNITS: {
+    grpc: 'RESOURCE_EXHAUSTED',
+    http: 429,
+    exit: 7,
+    retryable: false,
+    sentence:
+      'The server has no room for more units of this signer. Give units names that last, and report `left` when one ends.',
+  },
   NOT_A_CHECKER: {
     grpc: 'PERMISSION_DENIED',
     http: 403,
@@ -467,6 +501,22 @@ export const errorTable = {
     retryable: false,
     sentence:
       'A check that the rules require has failed. Read why with `countersign show`, then revise the change or have the check run again.',
+  },
+  STAGES_REQUIRED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The rules require a more careful rollout. Propose or revise the change with the stages that the message names.',
+  },
+  NOT_PROMOTED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The rules require that the value has stood under another prefix first. Set it there, and wait for that time.',
   },
   OVERLAPS_BAKE: {
     grpc: 'FAILED_PRECONDITION',
@@ -1283,6 +1333,22 @@ export const errorTable = {
     sentence:
       'The approval is older than the age limit. Ask the cluster with `countersign gate` whether it still holds.',
   },
+  CHANGE_ROLLED_BACK: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 17,
+    retryable: false,
+    sentence:
+      'The change that `--wait` followed was rolled back. See why with `countersign incident show`.',
+  },
+  NOT_LIVE: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 18,
+    retryable: true,
+    sentence:
+      'The time of `--wait` is over, and no unit reports or some do not run the values. See which with `countersign show`.',
+  },
   RELOAD_FAILED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
@@ -1298,6 +1364,22 @@ export const errorTable = {
     retryable: false,
     sentence:
       'A value does not have the type that a service expects, so the service uses its default. Correct the value, or the default in the service.',
+  },
+  VALUES_REFUSED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'The `validate` function of a service has refused new values. The service keeps its last good ones, or cannot start if it has none. Roll the change back, or correct the value.',
+  },
+  VALUES_REVERTED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'A service lost the cluster right after it applied a change, and went back to the values before it. Check whether the change cuts the connection; if so, roll it back.',
   },
   CACHE_FAILED: {
     grpc: 'UNAVAILABLE',

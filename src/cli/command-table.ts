@@ -354,8 +354,8 @@ const reading: CommandRows = {
     load: () => import('./changes/show.js'),
   },
   diff: {
-    summary: 'show the diff of a change, computed from the signed bytes',
-    examples: ['diff b634'],
+    summary: 'show the diff of a change, or of two environments',
+    examples: ['diff b634', 'diff /prod/ /staging/'],
     load: () => import('./changes/diff.js'),
   },
   get: {

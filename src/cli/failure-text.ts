@@ -75,6 +75,8 @@ const hiddenDetails: ReadonlySet<string> = new Set([
   ...['settings', 'knownGood', 'compared', 'same', 'differences'],
   // For several decisions, the message names those that failed.
   'changes',
+  // The message of `--wait` names the units.
+  'adoption',
 ])
 
 /** Lists up to eight short details that the message does not already contain. */
@@ -155,6 +157,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
     case 'NOT_OPEN':
     case 'SELF_APPROVAL':
     case 'NOT_APPROVED':
+    case 'NOT_PROMOTED':
       return {}
     default:
       return undefined

@@ -191,6 +191,8 @@ Exit codes:
   14   a deployment is stale
   15   a deployment is not decided yet
   16   a deployment was revoked
+  17   --wait: the change was rolled back
+  18   --wait: not all units run it in time
   70   internal error
   130  cancelled
 

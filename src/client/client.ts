@@ -244,6 +244,16 @@ export function connect(options: ConnectOptions): CountersignClient {
       // Not treated as a write, because the node ignores repeated samples.
       call(signalsMethods.post, envelope, { target: { address }, isWrite: false }, callOptions),
 
+    async report(report, callOptions) {
+      // Not treated as a write, because a repeated report changes nothing.
+      await call(configMethods.report, report, { target: 'any', isWrite: false }, callOptions)
+    },
+    async adoption({ changeIds = [], paths = [] }, readOptions = {}) {
+      const request = { changeIds, paths, local: readOptions.local ?? false }
+      const { adoptions, revision } = await read(configMethods.adoption, request, readOptions)
+      return { value: adoptions, revision }
+    },
+
     addresses,
 
     close() {

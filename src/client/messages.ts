@@ -24,6 +24,7 @@ import type {
   Path,
   PathRevision,
   ProposeBody,
+  ReportBody,
   Revision,
   SamplesBody,
   Seen,
@@ -315,6 +316,13 @@ export function composeSamples(
 ): Composed<SamplesBody> {
   const { clusterId, person, keyId, samples } = input
   return composed('samples', { v: 1, clusterId, person, keyId, samples }, [])
+}
+
+/** Composes what units have applied, for `report`. `at` must rise with each report of a `source`. */
+export function composeReport(input: Omit<ReportBody, 'v'>): Composed<ReportBody> {
+  const { clusterId, person, keyId, source, at, everyMs, relays, units } = input
+  const body = { clusterId, person, keyId, source, at, everyMs, units }
+  return composed('report', { v: 1, ...body, ...definedFields({ relays }) }, [])
 }
 
 /** Signs exactly `composed.bytes`. Throws KEY_USE when the body names another key. */

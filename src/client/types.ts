@@ -8,6 +8,7 @@
  */
 import type { ChangeState, Hex16, Ms, Path, Reader, Revision } from '../approval/index.js'
 import type { CountersignError } from '../base/errors.js'
+import type { Adoption } from '../incidents/index.js'
 import type { AsyncSigner } from '../signing/index.js'
 import type {
   ChangeSummary,
@@ -27,6 +28,7 @@ import type { Envelope, Json } from '../signing/index.js'
 import type {
   GetCheckpointResponse,
   ListSignalsResponse,
+  ReportRequest,
   SampleOutcome,
   StatusView,
 } from '../wire/index.js'
@@ -197,6 +199,11 @@ export interface WatchOptions {
   readonly consumer?: string
   /** Overrides the client's reader. If neither is set, `consumer` is the unit. */
   readonly reader?: Reader
+  /**
+   * For a cache that serves other readers: a staged change arrives at its activation, and again with each later step of
+   * its rollout, whomever that reaches. An older node or edge sends only the last stage.
+   */
+  readonly everyStage?: boolean
   readonly signal?: AbortSignal
 }
 
@@ -359,6 +366,19 @@ export interface CountersignClient {
     message: SignedMessage,
     options?: CallOptions,
   ): Promise<readonly SampleOutcome[]>
+  /**
+   * Tells any one node or edge what units have applied (docs/rollouts.md#reports-of-units). The report is either signed
+   * (`composeReport`), or plain and sent with the client's read token. Needs no leader.
+   */
+  report(report: ReportRequest, options?: CallOptions): Promise<void>
+  /**
+   * Returns how many units run each change, as one node knows it. A path stands for the change that last wrote it.
+   * Changes that were never active are left out.
+   */
+  adoption(
+    of: { readonly changeIds?: readonly Hex16[]; readonly paths?: readonly Path[] },
+    options?: ReadOptions,
+  ): Promise<Read<readonly Adoption[]>>
   /** The configured addresses. Call `status` on each to see the whole cluster. */
   readonly addresses: readonly string[]
 

@@ -34,7 +34,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
   const cursor: Cursor =
     proofs === null
       ? new PlainCursor(plan.afterRevision)
-      : new ProvenCursor(plan.afterRevision, plan.prefix, proofs)
+      : new ProvenCursor(plan.afterRevision, plan.prefix, proofs, plan.everyStage)
   const backoff = backoffOf(attempts)
   const signal =
     plan.signal === undefined ? plan.closed : AbortSignal.any([plan.closed, plan.signal])
@@ -156,6 +156,7 @@ async function* messages(
     ...(plan.proofs?.requiresLineage === true && { lineage: true }),
     ...(plan.consumer !== undefined && { consumer: plan.consumer }),
     ...(plan.reader !== undefined && { reader: plan.reader }),
+    ...(plan.everyStage === true && { everyStage: true }),
   })
   const call = client.makeServerStreamRequest(method.path, asIs, asIs, toBuffer(request))
   // The iterator reports errors. This listener swallows those that come after it has ended.
@@ -261,12 +262,16 @@ export class ProvenCursor implements Cursor {
   #start: number
   /** The latest delivered revision of each path. */
   readonly #delivered = new Map<Path, number>()
+  /** The latest delivered batch of each path. Null unless the watch gets a write again with each stage. */
+  readonly #deliveredWith: Map<Path, number> | null
 
   constructor(
     afterRevision: number | undefined,
     prefix: string,
     proofs: Pick<Proofs, 'checkBatch'>,
+    everyStage = false,
   ) {
+    this.#deliveredWith = everyStage ? new Map() : null
     this.complete = afterRevision
     this.#start = afterRevision ?? 0
     this.#prefix = prefix
@@ -296,7 +301,10 @@ export class ProvenCursor implements Cursor {
       this.complete = this.#latest(gap.path)
       return unproven(`it left out revision ${gap.revision} of ${gap.path}`)
     }
-    for (const { path, modRevision } of written) this.#delivered.set(path, modRevision)
+    for (const { path, modRevision } of written) {
+      this.#delivered.set(path, modRevision)
+      this.#deliveredWith?.set(path, revision)
+    }
     return true
   }
 
@@ -304,11 +312,14 @@ export class ProvenCursor implements Cursor {
     this.complete = revision
     this.#start = revision
     this.#delivered.clear()
+    this.#deliveredWith?.clear()
   }
 
   #knows({ path, modRevision }: WrittenPath, revision: number): boolean {
     const latest = this.#delivered.get(path)
-    return latest === undefined ? revision <= this.#start : latest >= modRevision
+    if (latest === undefined) return revision <= this.#start
+    const isNextStep = revision > (this.#deliveredWith?.get(path) ?? Infinity)
+    return latest === modRevision ? !isNextStep : latest > modRevision
   }
 
   /** Returns a write that the reader should have received before or with this batch. */

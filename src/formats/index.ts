@@ -1,6 +1,6 @@
 /** Readers for the files that people write or export: documents, settings, dates and time series. */
 export { Fields } from './documents/fields.js'
-export { windowsInUtc } from './documents/policy-windows.js'
+export { policyAsSigned } from './documents/policy-spelling.js'
 export { readDocument } from './documents/read-document.js'
 export { readSchemaFile, type SchemaFile } from './documents/read-schema.js'
 export { documentBytesMax, readBytes, readJsonBytes, readTextFile } from './documents/read-text.js'

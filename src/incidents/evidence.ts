@@ -1,8 +1,10 @@
 /** Reads the evidence that a detector signs with its statement about a change, and draws its samples as text. */
+import type { UnitProblemKind } from '../approval/index.js'
 import { upperMedianOf } from '../base/numbers.js'
 import { listOf, membersOf, textOf } from '../base/unknown-json.js'
 import type { Json } from '../signing/index.js'
 import type { Sample } from './statistics.js'
+import type { Straggler } from './units/types.js'
 
 export interface Evidence {
   /** One sentence about what the detector saw. */
@@ -11,6 +13,8 @@ export interface Evidence {
   readonly blamed: string
   readonly unit: string
   readonly sources: readonly EvidenceSource[]
+  /** Some of the units that failed, if their reports are the trigger. */
+  readonly stragglers: readonly Straggler[]
 }
 
 export interface EvidenceSource {
@@ -19,10 +23,11 @@ export interface EvidenceSource {
 }
 
 const samplesMax = 1000
+const stragglersMax = 20
 
 /** Reads evidence leniently. Its form was never validated, so parts that do not fit are omitted. */
 export function readEvidence(json: Json | undefined): Evidence {
-  const { why, blamed, unit, sources } = membersOf(json)
+  const { why, blamed, unit, sources, stragglers } = membersOf(json)
   return {
     why: textOf(why),
     blamed: textOf(blamed),
@@ -31,8 +36,26 @@ export function readEvidence(json: Json | undefined): Evidence {
       const { id, samples } = membersOf(source)
       return { id: textOf(id), samples: listOf(samples).slice(-samplesMax).flatMap(sampleOf) }
     }),
+    stragglers: listOf(stragglers).slice(0, stragglersMax).flatMap(failedUnitOf),
   }
 }
+
+const problemKinds: readonly UnitProblemKind[] = [
+  'refused',
+  'failing',
+  'reverted',
+  'silent',
+  'died',
+]
+
+function failedUnitOf(json: unknown): readonly Straggler[] {
+  const { unit, person, state: given, revision, since, why } = membersOf(json)
+  const state = problemKinds.find((kind) => kind === given)
+  if (state === undefined || typeof revision !== 'number' || !isMoment(since)) return []
+  return [{ unit: textOf(unit), person: textOf(person), state, revision, since, why: textOf(why) }]
+}
+
+const isMoment = (ms: unknown): ms is number => typeof ms === 'number' && Math.abs(ms) <= 8.64e15
 
 function sampleOf(pair: unknown): EvidenceSource['samples'] {
   const [at, value] = listOf(pair)

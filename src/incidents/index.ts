@@ -19,6 +19,26 @@ export {
   type SignalAlert,
   type SignalState,
 } from './signal-alert.js'
+export type * from './units/types.js'
+export { adoptionOf, firstOf, type AdoptionOptions } from './units/adoption.js'
+export { Reach, type DeliveredChange } from './units/reach.js'
+export { selectionOf } from './units/selection.js'
+export type { StandsIn } from './units/entries.js'
+export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
+export { relayCycleMs, reportClockSkewMsMax } from './units/registry-limits.js'
+export { countsAgainst, standingsOf, stragglerOf, type History } from './units/standing.js'
+export {
+  countsOf,
+  failureOf,
+  firstHarmOf,
+  lackOf,
+  recoveryOf,
+  reportersOf,
+  unitsOfStage,
+  type Criteria,
+  type Failure,
+  type Reporters,
+} from './units/verdicts.js'
 export { compareSides, type Comparison } from './compare-sides.js'
 export { UnitComparison, type Round, type UnitsVerdict } from './unit-comparison.js'
 

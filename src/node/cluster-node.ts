@@ -25,6 +25,8 @@ import type {
   LeaderInfo,
   NodePort,
   NodeStatus,
+  PassedReports,
+  PeerReports,
   Statement,
   Subscription,
 } from './ports/index.js'
@@ -52,6 +54,7 @@ export class ClusterNode implements NodePort {
   readonly #startedAt: number
   readonly #clocks: ClockWatch
   #endRounds: () => void = () => undefined
+  #reportsListener: (from: NodeId, passed: PassedReports) => void = () => undefined
   #isStopping = false
   #stopped: Promise<void> | null = null
 
@@ -169,6 +172,9 @@ export class ClusterNode implements NodePort {
         identities: this.identities,
         consumers: this.#consumers,
         relay: this.#relay,
+        reportsReceived: (from, passed) => {
+          this.#reportsListener(from, passed)
+        },
         startedAt: () => this.#startedAtMs(),
         transferRequested: (to) => this.transferLeadership(to),
       }),
@@ -201,6 +207,17 @@ export class ClusterNode implements NodePort {
   /** Relays a statement signed by one of this node's services to the leader. Delivery is not guaranteed. */
   pass(statement: Statement): void {
     this.#relay.pass(statement)
+  }
+
+  get peerReports(): PeerReports {
+    const { peers } = this.#options
+    return {
+      ids: () => peers.links().map(({ id }) => id),
+      send: (to, passed) => peers.sendReports(to, passed),
+      listen: (listener) => {
+        this.#reportsListener = listener
+      },
+    }
   }
 
   onApplied(listener: AppliedListener): Subscription {

@@ -5,12 +5,13 @@
 export { AnalysisThread } from './analysis/analysis-thread.js'
 export { Diverged } from './certification/divergence.js'
 export { configuredWitnesses, type WitnessLink } from './certification/witness-link.js'
-export { systemClock } from './clock.js'
+export { inRounds, systemClock } from './clock.js'
 export { ClusterNode } from './cluster-node.js'
 export { startOwnClock, type ClockAnchorStore } from './engine/jump-guarded-clock.js'
 export { Healer } from './incidents/healer.js'
 export { readServiceKey } from './incidents/own-service.js'
 export { Responder } from './incidents/responder.js'
+export { UnitResponder } from './units/unit-responder.js'
 export {
   findSelf,
   knownMembers,

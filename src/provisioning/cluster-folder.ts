@@ -3,6 +3,7 @@
  *
  * - cluster.json, genesis.json, ca.pem: the files that a client needs.
  * - ca.key.pem: the CA's private key.
+ * - reporter.key.pem: the key with which units and edges report, if a rule waits for their reports.
  * - people/<person>.key.pem: people's keys, only in the example cluster.
  * - nodes/<id>/: each node's configuration, keys and data. These may be placed elsewhere, such as on volumes.
  * - enrolments/<id>.enrolment.json: replaces the folder of a node that made its own keys.
@@ -34,6 +35,7 @@ import {
   writeFileSynced,
   type Draft,
 } from '../base/durable-files.js'
+import { lacksReporter, reporterId, withReporter } from './default-rollouts.js'
 import { enrolmentFileOf, writeEnrolment } from './enrolment.js'
 import {
   analyserId,
@@ -67,6 +69,8 @@ export interface CreatedCluster {
   readonly clusterId: string
   readonly genesis: Genesis
   readonly directory: string
+  /** The key file of the service `reporter`, if one was created. */
+  readonly reporterKey?: string
   /** A node that made its own keys has an `enrolment`, and an empty `folder`. */
   readonly nodes: readonly {
     readonly id: string
@@ -74,6 +78,9 @@ export interface CreatedCluster {
     readonly enrolment?: string
   }[]
 }
+
+/** It is not in people/, where a second key would make the founder name themselves in every command. */
+const reporterKeyFile = `${reporterId}.key.pem`
 
 export async function createCluster(request: CreateClusterRequest): Promise<CreatedCluster> {
   await refuseExisting([request.directory, ...request.elsewhere.values()])
@@ -86,10 +93,13 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
     const detector = hasOwnDetectors ? null : generateSigner()
     return { place, handed: null, keys: { ...newNodeKeys(), analyser, detector } }
   })
+  const reporter = lacksReporter(request.founding) ? generateSigner() : null
   const genesis = makeGenesis(
     withDetectors(
       withAnalyser(
-        request.founding,
+        reporter === null
+          ? request.founding
+          : withReporter(request.founding, genesisKey(reporterId, reporter, ['propose'])),
         nodes.flatMap(({ keys: { analyser } }) =>
           analyser === null || hasOwnAnalysers
             ? []
@@ -144,6 +154,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
         configuration: nodeFile(node.place, request.listen),
       })
     }
+    if (reporter !== null) await writeKeyFile(path.join(main.at, reporterKeyFile), reporter)
     await writeClusterFolder(main.at, { request, authority, genesisBytes: bytes, clusterId })
     request.progress('moving the files into place')
     // The main folder is renamed last, so that cluster.json appears only when everything is in place.
@@ -163,6 +174,7 @@ export async function createCluster(request: CreateClusterRequest): Promise<Crea
     clusterId,
     genesis: decoded.genesis,
     directory: request.directory,
+    ...(reporter !== null && { reporterKey: path.join(request.directory, reporterKeyFile) }),
     nodes: nodes.map(({ place: { id }, handed }) =>
       handed === null
         ? { id, folder: request.elsewhere.get(id) ?? path.join(request.directory, 'nodes', id) }

@@ -11,7 +11,7 @@ import {
   type Json,
   type KeyDescription,
 } from '../signing/index.js'
-import { Fields, readDocument, readTextFile, windowsInUtc } from '../formats/index.js'
+import { Fields, readDocument, readTextFile, policyAsSigned } from '../formats/index.js'
 import { badInput } from '../base/failures.js'
 import { withAccounts } from './accounts.js'
 import { decodeKeyRequest, descriptionIn, type KeyRequest } from './key-request.js'
@@ -151,7 +151,10 @@ async function documents(
     const given = fields.any(name)
     const document =
       typeof given === 'string' ? await readDocument(path.resolve(folder, given)) : given
-    found.push({ name, document: what === 'policies' ? windowsInUtc(document ?? null) : document })
+    found.push({
+      name,
+      document: what === 'policies' ? policyAsSigned(document ?? null) : document,
+    })
   }
   return found
 }

@@ -111,3 +111,10 @@ export {
 } from './restore/restore-file.js'
 export { notedSource, noteSource } from './restore/restore-source.js'
 export { refuseUnnamed } from './restore/verify-source.js'
+export {
+  hasDefaultRollouts,
+  noRollbackFields,
+  reporterId,
+  rolloutFields,
+  withExampleRollouts,
+} from './default-rollouts.js'

@@ -200,14 +200,11 @@ function bakesBeside(
   return baking.flatMap((change): readonly Finding[] => {
     const { same: [same] = [], nested: [nested] = [] } = overlaps.get(change) ?? {}
     if (same !== undefined) {
-      return [
-        bakeFinding(
-          change,
-          same,
-          'wrote this path',
-          'This change waits for the end of that bake, unless it is an emergency.',
-        ),
-      ]
+      const advice =
+        change.overlap === 'allow'
+          ? 'This change waits only for the stages of that one, and then ends its pre-approved rollback.'
+          : 'This change waits for the end of that bake, unless it is an emergency.'
+      return [bakeFinding(change, same, 'wrote this path', advice)]
     }
     if (nested !== undefined)
       return [bakeFinding(change, nested, 'wrote a parent or child of this path', wait)]

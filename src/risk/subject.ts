@@ -36,6 +36,8 @@ export interface BakingChange {
   readonly paths: readonly string[]
   /** The end of the bake, by the log's clock. Absent until that clock first advances after the activation. */
   readonly until?: number
+  /** Set if later changes to its paths wait only for its stages. */
+  readonly overlap?: 'allow'
 }
 
 /** The outcome of an activated change. `open` means that it is not known yet. */

@@ -3,7 +3,7 @@ import { CountersignError } from '../base/errors.js'
 
 export const order = [
   // Background work stops first, so that nothing new begins.
-  ...['certificates', 'scrub', 'replacedNodes', 'detector', 'signals', 'notifier'],
+  ...['certificates', 'scrub', 'replacedNodes', 'detector', 'units', 'signals', 'notifier'],
   // Leadership is transferred while clients are still served.
   ...['drain', 'status', 'client', 'api'],
   // The node also closes its stores. The parts that it uses stop after it.

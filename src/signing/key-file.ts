@@ -78,11 +78,16 @@ export async function writeKeyFile(
 }
 
 /** Throws KEY_FILE if other users can access the file, or if it holds no usable Ed25519 key. */
-export async function readKeyFile(
+export async function readKeyFile(path: string, passphrase: Passphrase = {}): Promise<Signer> {
+  return signerIn(path, await readPrivate(path), passphrase)
+}
+
+/** Opens the text of a key file. `path` names it in errors. Throws KEY_FILE. */
+export async function signerIn(
   path: string,
+  pem: string,
   { passphrase, otherwise = [] }: Passphrase = {},
 ): Promise<Signer> {
-  const pem = await readPrivate(path)
   const passphrases = passphrase === undefined ? [] : [passphrase, ...otherwise]
   if (pem.includes(openSshHeader)) return openSshSigner(path, pem, passphrase)
   const privateKey = await parsePem(path, pem, passphrases)

@@ -115,18 +115,21 @@ function activate(context: ApplyContext, change: ChangeRow, mode: Activation['mo
     ...(rollback.kind === 'granted' && { grant: rollback.grant }),
     ...(checks.length > 0 && { checks }),
     ...(stages && { stages }),
+    ...(terms.reports && { reports: terms.reports }),
   }
   const id = storeActivation(context, activation)
   if (state.isAudited) storeRules(context, rules, digest)
-  const { bakeMs } = terms
+  const { bakeMs, overlap } = terms
   // With several stages, the bake starts only when the last stage is reached.
   const isForAll = stages === undefined || stages.length === 1
   const untilOf = (ms: number) => (context.isTick ? { until: later(logTime, ms) } : {})
   const withinMs = change.kind === 'emergency' ? ratifyWithinMs(rules) : undefined
   transition(context, change, 'ACTIVE', {
     activation: id,
-    ...(bakeMs > 0 && { bake: { forMs: bakeMs, ...(isForAll && untilOf(bakeMs)) } }),
-    ...(stages && { rollout: rolloutOf(context, stages) }),
+    ...(bakeMs > 0 && {
+      bake: { forMs: bakeMs, ...(overlap && { overlap }), ...(isForAll && untilOf(bakeMs)) },
+    }),
+    ...(stages && { rollout: rolloutOf(context, stages, activation) }),
     ...(withinMs !== undefined && { review: { withinMs, ...untilOf(withinMs) } }),
   })
   context.events.push({ kind: 'activated', activation, written })

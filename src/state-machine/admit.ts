@@ -195,6 +195,7 @@ function decodeMessage(envelope: Envelope, level: number): DecodedMessage {
     case 'risk':
     case 'check':
     case 'detect':
+    case 'tally':
     case 'ack':
       return { kind: 'ok', message: signed }
     case 'approve':

@@ -19,6 +19,7 @@ import {
   type Id,
   type MatchedPolicies,
   type Ms,
+  type Path,
   type ProposeBody,
   type Revision,
   type Terms,
@@ -120,13 +121,30 @@ export class ChangeReader {
   private readonly knownTerms = new Map<Hex32, { policiesVersion: number; terms: Terms }>()
   /** Most changes fall under the same few rules, so they share a result. The key is {@link bindingKey}. */
   private shared = { policiesVersion: -1, byName: new Map<string, BindingRules>() }
+  private readonly versions = new Map<Path, number>()
 
   constructor(state: State, constants: ClusterConstants) {
     this.state = state
     this.constants = constants
-    state.changes.listen((changeId, _before, after) => {
+    state.changes.listen((changeId, before, after) => {
       if (after === undefined || !isInProgress(after)) this.kept.delete(changeId)
+      const written = [before, after].find((row) => row?.activation !== undefined)
+      for (const [prefix, version] of this.versions) {
+        if (written?.paths.some((path) => path.startsWith(prefix))) {
+          this.versions.set(prefix, version + 1)
+        }
+      }
     })
+  }
+
+  /**
+   * Returns a number that grows whenever a change that wrote under the prefix is activated or updated, and when a
+   * dropped transaction takes that back. It differs between nodes, so it serves only to invalidate caches.
+   */
+  versionUnder(prefix: Path): number {
+    const version = this.versions.get(prefix) ?? 0
+    this.versions.set(prefix, version)
+    return version
   }
 
   /** Returns the current revision. */

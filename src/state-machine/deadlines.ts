@@ -1,11 +1,13 @@
 /** When a Tick (an entry that advances log time) is due. The leader writes only these, and followers check it does. */
 import {
+  durationMs,
   featureLevelPath,
   kindWritten,
   later,
   nextOpening,
   windowEnd,
   type Ms,
+  type RulePromotion,
 } from '../approval/index.js'
 import { definedFields } from '../base/defined-fields.js'
 import type { ReadContext } from './apply-context.js'
@@ -14,8 +16,10 @@ import { reviewEndOf } from './emergency.js'
 import { bakedUntil, deadlineOf, earliestActivation, frozenUntil } from './guard.js'
 import { replacementsDue } from './healing/autopilot.js'
 import { blamedUntil } from './incidents/detect.js'
+import { promotedAt } from './promotion.js'
 import type { TimedPending } from './reads/views.js'
 import { nextStageAt } from './stages/next-stage.js'
+import { exemptUntil } from './stages/required.js'
 import { bakeOf } from './stages/rollout.js'
 import { isRollingOut } from './state/change-index.js'
 import type { ChangeRow } from './state/records.js'
@@ -25,12 +29,16 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const { changeIndex, stageIndex, governance, logTime, changes } = context.state
   const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
   const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
-  // A paused rollout waits only for people.
+  // A paused rollout waits only for people, and one that is due and lacks reports only for tallies.
   const rollingOut = [...stageIndex.rollingOut]
     .map((id) => changes.get(id))
     .filter(isRollingOut)
     .filter((change) => nextStageAt(context, change) !== undefined)
-  const stages = rollingOut.flatMap((change) => nextStageAt(context, change) ?? [])
+  const stages = rollingOut.flatMap((change) => {
+    const at = nextStageAt(context, change)
+    // The last pass may arrive after the stage's time is over. The Tick is then due at once.
+    return at === logTime && change.rollout.selections !== undefined ? logTime + 1 : (at ?? [])
+  })
   const replacements = replacementsDue(context.state)
   const waits = [reviews, rollingOut, replacements].some(({ length }) => length > 0)
   const pending = startsWait || changeIndex.open.size > 0 || waits
@@ -38,11 +46,15 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const consider = (at: Ms | undefined): void => {
     if (at !== undefined && at > logTime && (next === undefined || at < next)) next = at
   }
+  const promotions = [...governance.policies()].flatMap(({ document }) =>
+    document.rules.flatMap(({ promote }) => promote ?? []),
+  )
   for (const changeId of changeIndex.open) {
     const change = changes.get(changeId)
     if (change === undefined) continue
     consider(deadlineOf(change))
     if (change.state === 'APPROVED') consider(mayActivateAt(context, change))
+    for (const ms of standingTimesOf(context, change, promotions)) consider(refreshAt(logTime, ms))
     for (const at of turningPointsOf(context, change)) consider(at)
   }
   for (const change of rollingOut) {
@@ -70,8 +82,7 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
   const { rules, terms } = context.reader.binding(change)
   const window = windowEnd(rules, logTime) ?? nextOpening(rules, logTime) ?? undefined
   const waitMs = shortestComingWaitMs(context, change)
-  const refresh =
-    waitMs === undefined ? undefined : later(logTime, Math.max(lagMsMin, Math.ceil(waitMs / 10)))
+  const refresh = waitMs === undefined ? undefined : refreshAt(logTime, waitMs)
   if (isRollingOut(change)) {
     return [window, refresh, change.rollout.until, blamedUntil(context, change.changeId)]
   }
@@ -81,10 +92,31 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
     ...[window, refresh, context.reader.body(change).schedule?.notBefore],
     waitsForReport ? riskTimeoutOf(context, change) : undefined,
     baked === 'unknown' ? undefined : baked,
+    exemptUntil(context, change),
   ]
 }
 
 const lagMsMin = 5 * 60 * 1000
+
+function refreshAt(logTime: Ms, waitMs: number): Ms {
+  return later(logTime, Math.max(lagMsMin, Math.ceil(waitMs / 10)))
+}
+
+/**
+ * Returns how long the change's values must stand before they are promoted, if that counts from the log time of its
+ * activation. Like the waits of {@link shortestComingWaitMs}, these limit the lag. A bake starts at a Tick instead.
+ */
+function standingTimesOf(
+  { reader }: ReadContext,
+  change: ChangeRow,
+  promotions: readonly RulePromotion[],
+): readonly number[] {
+  if (reader.binding(change).terms.bakeMs > 0) return []
+  return promotions
+    .filter(({ from }) => change.paths.some((path) => path.startsWith(from)))
+    .map(({ stood }) => durationMs(stood))
+    .filter((ms) => ms > 0)
+}
 
 /**
  * Returns the shortest wait that a command about this change could start and that gives people time to object: a
@@ -137,7 +169,7 @@ function raiseWaitsFor(context: ReadContext): Ms | undefined {
 export function mayActivateAt(context: ReadContext, change: ChangeRow): Ms | undefined {
   if (change.useFrom === undefined) return undefined
   const baked = bakedUntil(context, change)
-  if (baked === 'unknown') return undefined
+  if (baked === 'unknown' || !promotedAt(context, change).isKnown) return undefined
   const from = Math.max(frozenUntil(context, change) ?? 0, baked ?? 0, context.state.logTime)
   return earliestActivation(context, change, change.useFrom, from)
 }

@@ -4,6 +4,7 @@ import type {
   ChangeState,
   CheckOutcome,
   DecisionWord,
+  Delivery,
   GrantTerms,
   Hex16,
   Hex32,
@@ -12,10 +13,14 @@ import type {
   NodeAction,
   Outcome,
   Path,
+  ReportTerms,
   Revision,
   RuleCheck,
+  Selection,
   Stage,
+  TallyBody,
   Tier,
+  UnitCounts,
 } from '../approval/index.js'
 import type { Json } from '../signing/index.js'
 
@@ -88,6 +93,8 @@ export interface Activation {
   readonly node?: Id
   /** The signed stages of the rollout. Absent if all readers get the change at once. */
   readonly stages?: readonly Stage[]
+  /** Whose reports count as evidence for this change. Absent if its rules ask for none. */
+  readonly reports?: ReportTerms
 }
 
 export type HealingMode = 'isolated' | 'released' | 'replaced'
@@ -135,8 +142,32 @@ export type MachineEvent =
       /** The stage's number. Stage 0 began with the activation. */
       readonly stage: number
       readonly stages: readonly Stage[]
+      readonly delivery: Delivery
       /** The activation's writes, without the paths that an emergency change has overwritten since. */
       readonly written: readonly WrittenPath[]
+    }
+  /** A node's detector has summed up the reports of units about a change. */
+  | ({ readonly kind: 'tallied'; readonly node: Id } & Pick<
+      TallyBody,
+      'changeId' | 'stage' | 'verdict' | 'counts' | 'person'
+    >)
+  /** A majority of the voters has selected more units for the current stage. They get its values. */
+  | {
+      readonly kind: 'selected'
+      readonly changeId: Hex16
+      readonly index: Revision
+      readonly at: Ms
+      readonly stage: number
+      readonly selection: Selection
+      readonly delivery: Delivery
+      readonly written: readonly WrittenPath[]
+    }
+  /** A majority of the voters has seen the units run the old values again, and well. */
+  | {
+      readonly kind: 'recovered'
+      readonly changeId: Hex16
+      readonly by: readonly Id[]
+      readonly counts: UnitCounts
     }
   /** No further stage begins until people resume the rollout. */
   | {

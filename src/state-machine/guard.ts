@@ -15,6 +15,8 @@ import { evaluateApprovals, missingOf, riskTimeoutOf } from './counted-approvals
 import type { ChangeRow } from './state/records.js'
 import type { ReadContext } from './apply-context.js'
 import { checkStaged, checkTarget } from './rollback/plan.js'
+import { promotedAt, promotionObstacle } from './promotion.js'
+import { stagesObstacle } from './stages/required.js'
 import { isRollingOut } from './state/change-index.js'
 
 /** Returns an obstacle, or null if the change can be activated at this index. */
@@ -24,13 +26,15 @@ export function firstObstacle(context: ReadContext, change: ChangeRow): Refusal 
     ? null
     : (timeObstacle(context, change) ??
       dependencyObstacle(context, change) ??
-      bakeObstacle(context, change))
+      bakeObstacle(context, change) ??
+      promotionObstacle(context, change))
   return (
     waits ??
     deadlineObstacle(context, change) ??
     approvalObstacle(context, change) ??
     baseObstacle(context, change) ??
     afterStateObstacle(context, change) ??
+    stagesObstacle(context, change) ??
     failedCheckObstacle(context, change) ??
     pendingCheckObstacle(context, change)
   )
@@ -40,7 +44,7 @@ export function allObstacles(context: ReadContext, change: ChangeRow): readonly 
   const timed = [riskObstacle, timingObstacle, freezeObstacle, dependencyObstacle, bakeObstacle]
   const possible = [
     ...[approvalObstacle, baseObstacle, afterStateObstacle],
-    ...[failedCheckObstacle, pendingCheckObstacle],
+    ...[stagesObstacle, promotionObstacle, failedCheckObstacle, pendingCheckObstacle],
     ...(setsClock(change) ? [] : timed),
     deadlineObstacle,
   ]
@@ -53,8 +57,8 @@ export function allObstacles(context: ReadContext, change: ChangeRow): readonly 
 }
 
 /**
- * Returns the earliest known time at which the delay, schedule, windows and risk timeout allow activation. The `use`
- * deadline counts from it. Undefined if the windows never overlap.
+ * Returns the earliest known time at which the delay, schedule, windows, promotion and risk timeout allow activation.
+ * The `use` deadline counts from it. Undefined if the windows never overlap.
  */
 export function earliestActivation(
   context: ReadContext,
@@ -70,7 +74,8 @@ export function earliestActivation(
     ? from
     : later(change.openFrom ?? from, context.constants.riskTimeoutMs)
   const notBefore = context.reader.body(change).schedule?.notBefore ?? from
-  const earliest = Math.max(later(from, delay), notBefore, riskUntil, notBeforeAnyway)
+  const promoted = promotedAt(context, change).at
+  const earliest = Math.max(later(from, delay), notBefore, riskUntil, promoted, notBeforeAnyway)
   return nextOpening(rules, earliest) ?? undefined
 }
 

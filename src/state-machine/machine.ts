@@ -56,12 +56,13 @@ import { checkMessageLimits } from './message-limits.js'
 import { countNoise } from './noise-alarm.js'
 import { createReads, type MachineReads } from './reads/reads.js'
 import { firstResultOf, repeatedResult } from './replay-protection.js'
+import { checkTally } from './stages/take-tally.js'
 import { checkState, stateFrom, stateIn } from './state/restore.js'
 import type { State } from './state/state.js'
 import { checkActive, submit } from './submit.js'
-import type { MachineStatus, Membership, TimedPending, Viewer } from './reads/views.js'
+import type { MachineStatus, Membership, TimedPending } from './reads/views.js'
 import { catchUp, type CatchUpStep } from './reads/catch-up.js'
-import type { WrittenBatch } from './reads/watch.js'
+import type { Audience, WrittenBatch } from './reads/watch.js'
 
 export interface Applied {
   /** Null for a no-op, and for an entry that has no caller to answer. */
@@ -76,8 +77,8 @@ export interface Applied {
 
 export type Check =
   /**
-   * Refuse without appending: the message is not authenticated (checks 1 to 6), its key or person is inactive, or it
-   * exceeds a limit.
+   * Refuse without appending: the message is not authenticated (checks 1 to 6), its key or person is inactive, it
+   * exceeds a limit, or it is a tally that would not count.
    */
   | { readonly kind: 'noise'; readonly refusal: Refusal }
   /** The same message was already applied. This is its first result. */
@@ -114,9 +115,9 @@ export interface Machine {
    * Returns the writes under `prefix` after `revision`, in log order: the same batches that a live watch got from the
    * events. Without `viewer`, the reader is anonymous.
    */
-  writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch>
+  writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch>
   /** Like {@link writtenSince}, in small steps between which entries may be applied. */
-  catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep>
+  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep>
   timedPending(): TimedPending
   status(): MachineStatus
   /** Returns the same object until a change under `/sys/nodes/` is activated. */
@@ -262,7 +263,13 @@ class ReplicatedMachine implements Machine {
         if (first !== undefined) return { kind: 'known', result: repeatedResult(first) }
         const fault = checkActive(admitted) ?? checkMessageLimits(this.state, admitted)
         if (fault !== null) return { kind: 'noise', refusal: fault }
-        return this.checkBuilds(admitted.message, command, verify, builds)
+        const { message } = admitted
+        if (message.word === 'tally') {
+          const { constants, state, reader } = this
+          const found = checkTally({ constants, state, reader }, admitted, message.body)
+          if (found.kind === 'refused') return { kind: 'noise', refusal: found.refusal }
+        }
+        return this.checkBuilds(message, command, verify, builds)
       }
     }
   }
@@ -283,11 +290,11 @@ class ReplicatedMachine implements Machine {
     )
   }
 
-  *writtenSince(revision: Revision, prefix: Path, viewer?: Viewer): Iterable<WrittenBatch> {
+  *writtenSince(revision: Revision, prefix: Path, viewer?: Audience): Iterable<WrittenBatch> {
     for (const step of this.catchUp(revision, prefix, viewer)) yield* step
   }
 
-  catchUp(revision: Revision, prefix: Path, viewer?: Viewer): IterableIterator<CatchUpStep> {
+  catchUp(revision: Revision, prefix: Path, viewer?: Audience): IterableIterator<CatchUpStep> {
     return catchUp({ current: () => this.state, prefix, viewer }, revision)
   }
 

@@ -21,6 +21,8 @@ import { dayMs, dayOf, revisionRowId, type Accepted, type ChangeRow } from './st
 import { refuse, type Refused } from './refused.js'
 import { checkSealedValues, checkValues } from './check-values.js'
 import { checkPlan, checkStaged, checkTarget } from './rollback/plan.js'
+import { checkPromotion } from './promotion.js'
+import { checkRequiredStages } from './stages/required.js'
 
 /** Runs checks 9 to 15, then the effect. A refused proposal writes nothing here. */
 export function propose(
@@ -46,7 +48,9 @@ export function propose(
     checkSealedValues(context, body) ??
     checkValues(context, body.ops, () => admitted.parts) ??
     checkPlan(context, body, admitted.parts) ??
-    checkStaged(context, body, binding)
+    checkRequiredStages(context, body, binding, 'low') ??
+    checkStaged(context, body, binding) ??
+    checkPromotion(context, body, binding, admitted.parts)
   if (refused !== null) return refuse(refused)
   const origin = checkProven(context, body, admitted.parts)
   if (origin?.kind === 'refused') return origin

@@ -32,6 +32,9 @@ export function firstResultOf(state: State, admitted: Admitted): FirstResult | u
     const row = state.checks.get(checkRowId(message.body))
     return row?.messageDigest === messageDigest ? row.result : undefined
   }
+  if (message.word === 'tally') {
+    return state.tallyIndex.of(changeId).find((row) => row.messageDigest === messageDigest)?.result
+  }
   if (message.word === 'detect') {
     const rows = state.detectionIndex.of(changeId)
     return rows.find((row) => row.messageDigest === messageDigest)?.result
@@ -82,8 +85,8 @@ export function remember(
 /** A message can be replayed after time is set back if it has no sequence number and leaves no other trace. */
 function canBeReplayed(state: State, { body }: Message, result: FirstResult): boolean {
   if (!hasFeature(state.governance, 'clockReset') || 'seq' in body) return false
-  // Only the latest reports about nodes stay in the state.
-  return result.kind === 'refused' || 'node' in body
+  // Only the latest tallies, and the latest reports about nodes, stay in the state.
+  return result.kind === 'refused' || 'node' in body || 'verdict' in body
 }
 
 /**

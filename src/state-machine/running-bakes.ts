@@ -3,6 +3,7 @@
  * it is needed for each open change after each batch of entries.
  */
 import { isOpen, type Hex16, type Ms, type Path } from '../approval/index.js'
+import { isUnfinished } from './state/change-index.js'
 import { lastWriter } from './state/config-tree.js'
 import type { ChangeRow } from './state/records.js'
 import type { State } from './state/state.js'
@@ -50,8 +51,9 @@ function lastWriters(state: State, paths: readonly Path[]): readonly RunningBake
 
 function bakesOf({ changes }: State, written: readonly RunningBake[]): readonly RunningBake[] {
   return written.flatMap(({ change, path }) => {
-    const bake = changes.get(change)?.bake
-    if (bake === undefined) return []
+    const row = changes.get(change)
+    const bake = row?.bake
+    if (bake === undefined || (bake.overlap === 'allow' && !isUnfinished(row))) return []
     return { change, path, ...(bake.until !== undefined && { until: bake.until }) }
   })
 }

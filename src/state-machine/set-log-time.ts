@@ -58,6 +58,7 @@ function recountNodes({ state, constants }: ApplyContext, now: Ms): void {
   // The age of these reports is unknown, so they are expired. Detectors repeat those that still hold.
   const over = Math.max(0, now - durationMs(constants.genesis.agreementWindow) - 1)
   update(state.detections, (row) => (row.at > now ? { ...row, at: over } : row))
+  update(state.tallies, (row) => (row.at > now ? { ...row, at: over } : row))
   update(state.nodeReports, (row) => (row.at > now ? { ...row, at: over } : row))
   recountServices(state, now)
 }

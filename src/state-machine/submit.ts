@@ -25,6 +25,7 @@ import { firstResultOf, lastSeqOf, remember, repeatedResult } from './replay-pro
 import { attachRisk } from './risk/attach.js'
 import { requestRollback } from './rollback/roll-back.js'
 import { pauseOrResume } from './stages/next-stage.js'
+import { takeTally } from './stages/take-tally.js'
 import type { State } from './state/state.js'
 
 export function submit(context: ApplyContext, admitted: Admitted): CommandResult {
@@ -65,6 +66,8 @@ function dispatch(context: ApplyContext, admitted: Admitted): Accepted | Refused
       return 'node' in message.body
         ? checkNode(context, admitted, message.body)
         : detect(context, admitted, message.body)
+    case 'tally':
+      return takeTally(context, admitted, message.body)
     case 'ack':
       return acknowledge(context, admitted, message.body)
   }
@@ -100,6 +103,7 @@ const usesOf: Readonly<Record<Message['word'], readonly KeyUse[]>> = {
   risk: ['analyse'],
   check: ['check'],
   detect: ['detect'],
+  tally: ['detect'],
   ack: [],
 }
 

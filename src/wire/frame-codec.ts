@@ -37,6 +37,11 @@ export type Frame =
       readonly envelope: Envelope
       readonly detached: readonly Uint8Array[]
     }
+  | {
+      readonly kind: 'reports'
+      readonly envelopes: readonly Envelope[]
+      readonly missed: readonly string[]
+    }
   | { readonly kind: 'vitals'; readonly report: VitalsReport }
   /** Another process dials from `address` and claims to be the receiver's node. */
   | { readonly kind: 'rollCall'; readonly address: string; readonly runId: string }
@@ -167,6 +172,14 @@ export function decodeFrame(bytes: Uint8Array): Frame {
         detached: (detached ?? []).map(ownBytes),
       }
     }
+    case 'reports': {
+      const { envelopes, missed } = wire.reports
+      return {
+        kind: 'reports',
+        envelopes: (envelopes ?? []).map((one) => envelopeFromWire(one, 'The report')),
+        missed: missed ?? [],
+      }
+    }
     case 'consumers': {
       const consumers = wire.consumers.consumers ?? []
       return {
@@ -216,6 +229,10 @@ function frameToWire(frame: Frame): WireFrame {
       const { envelope, detached } = frame
       return { statement: { envelope: envelopeToWire(envelope), detached: [...detached] } }
     }
+    case 'reports':
+      return {
+        reports: { envelopes: frame.envelopes.map(envelopeToWire), missed: [...frame.missed] },
+      }
     case 'vitals':
       return { vitals: vitalsToWire(frame.report) }
     case 'rollCall':

@@ -80,6 +80,7 @@ export {
 export type { Codec, Method } from './api/message.js'
 export { isChangeState } from './api/values.js'
 export { configMethods, type WatchResponse } from './api/config.js'
+export type { ReportRequest } from './api/reports.js'
 export {
   changesMethods,
   type Accepted,

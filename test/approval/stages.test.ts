@@ -1,7 +1,7 @@
 /** Plans of stages, and whom they reach. */
 import fc from 'fast-check'
 import t from 'tap'
-import { isReached, isReachedAt, type Reader, type Stage } from '../../src/approval/index.js'
+import { deliveredAt, isReached, type Reader, type Stage } from '../../src/approval/index.js'
 import { checkStages } from '../../src/approval/stages.js'
 
 const europe = [{ name: 'region', value: 'eu' }]
@@ -49,8 +49,8 @@ await t.test('property: exactly one stage reaches a reader, and it stays reached
       const reached = stages.map((_, at) => isReached(stages, at, id, who))
       const first = reached.indexOf(true)
       t.ok(first >= 0 && reached.slice(first).every(Boolean))
-      const at = stages.flatMap((_, stage) => (isReachedAt(stages, stage, id, who) ? [stage] : []))
-      t.strictSame(at, [first])
+      const moves = stages.map((_, index) => ({ index }))
+      t.equal(deliveredAt({ changeId: id, stages, moves }, who), first)
       if (who === undefined) t.equal(first, stages.length - 1, 'nobody in particular comes last')
     }),
   )

@@ -12,6 +12,7 @@ const options = {
   audit: { type: 'boolean' },
   risk: { type: 'boolean' },
   edge: { type: 'boolean' },
+  units: { type: 'boolean' },
   admission: { type: 'boolean' },
   agent: { type: 'boolean' },
   'fan-out': { type: 'boolean' },

@@ -114,6 +114,8 @@ export async function loneMachine(
     checkpoint: () => Promise.reject(new CountersignError('NOT_CERTIFIED', 'nobody cosigns here')),
     signals: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node collects here')),
     postSamples: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node collects here')),
+    report: () => Promise.reject(new CountersignError('UNREACHABLE', 'no node listens here')),
+    adoption: () => Promise.resolve({ value: [], revision: revision() }),
     notAfter: () => Promise.resolve(notAfterBy(Date.now(), machine.logTime)),
     status: () => Promise.reject(new CountersignError('UNREACHABLE', 'a lone machine is no node')),
     close: () => undefined,

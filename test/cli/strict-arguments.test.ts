@@ -33,7 +33,8 @@ addSharedOptions(program)
 const here = { workingDirectory: t.testdir() }
 
 /** Two different values that the option takes. */
-const valuesOf = ({ argChoices = ['1', '2'] }: Option) => argChoices.slice(0, 2)
+const valuesOf = ({ argChoices, flags }: Option) =>
+  argChoices?.slice(0, 2) ?? (flags.endsWith('<time>') ? ['1s', '2s'] : ['1', '2'])
 const flagOf = (option: Option) => `--${option.name()}`
 
 async function refusal(...argv: readonly string[]): Promise<string> {

@@ -17,6 +17,7 @@ import { recordLevelNine } from './record-level-9.js'
 import { recordLevelTen, recordRefusedAtNine } from './record-level-10.js'
 import { recordAcknowledged, recordLevelEleven } from './record-level-11.js'
 import { recordLevelTwelve } from './record-level-12.js'
+import { recordLevelThirteen } from './record-level-13.js'
 
 const logs = {
   'level-1': recordLevelOne,
@@ -34,6 +35,7 @@ const logs = {
   'level-11': recordLevelEleven,
   'acknowledged-at-11': recordAcknowledged,
   'level-12': recordLevelTwelve,
+  'level-13': recordLevelThirteen,
   'refused-at-9': recordRefusedAtNine,
 } as const
 

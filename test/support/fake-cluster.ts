@@ -2,7 +2,7 @@
  * Nodes without consensus: several NodePorts over one real state machine. The test names the leader, and can script
  * what a node does with its next commands.
  */
-import type { Command, CommandResult } from '../../src/state-machine/index.js'
+import type { Audience, Command, CommandResult } from '../../src/state-machine/index.js'
 import { CountersignError } from '../../src/base/errors.js'
 import { logIndex, term } from '../../src/raft/index.js'
 import { verifyStrict, type Json } from '../../src/signing/index.js'
@@ -24,7 +24,7 @@ import { StateMachineHarness, type HarnessOptions } from './state-machine/harnes
 
 interface Watcher {
   readonly prefix: string
-  readonly reader: WatchRequest['reader']
+  readonly reader: Audience | undefined
   readonly next: (batch: WatchBatch) => void
   delivered: number
   isLive: boolean
@@ -108,7 +108,8 @@ export class FakeCluster {
       })
     }
     const watcher = {
-      ...{ prefix: request.prefix, reader: request.reader },
+      prefix: request.prefix,
+      reader: request.everyStage === true ? ('every-stage' as const) : request.reader,
       next,
       ...{ delivered: after, isLive: false },
     }

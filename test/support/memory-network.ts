@@ -115,6 +115,12 @@ export class MemoryNetwork {
           events.frame(nodeId, { kind: 'statement', envelope, detached })
         })
       },
+      sendReports: (to, passed) => {
+        this.#deliver(nodeId, to, ({ events }) => {
+          events.frame(nodeId, { kind: 'reports', ...passed })
+        })
+        return true
+      },
       links: () => others().map((id) => this.#link(id)),
       stop: () => {
         this.cut(nodeId)

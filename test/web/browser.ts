@@ -102,7 +102,8 @@ export async function visit(
     // The browser requests the icon at each new address, and may abort that at any time.
     if (isLeaving || request.url().endsWith('/icon.svg')) return
     const isList = /\/(changes|search|waiting|rollbacks|deployments|values)\?/.test(request.url())
-    if (!isList) ofThisView.add(request)
+    // A value's page stops asking who runs one change when the next one writes the value.
+    if (!isList && !request.url().endsWith('/adoption')) ofThisView.add(request)
   })
   page.on('requestfailed', (request) => {
     const isAborted = request.failure()?.errorText === 'net::ERR_ABORTED'

@@ -1,6 +1,7 @@
 /** Browsing the configuration, and proposing from it. */
 import type { Page } from 'playwright-core'
 import t, { type Test } from 'tap'
+import { featureLevelMax } from '../../src/approval/index.js'
 import { generateIdentity, openSealed } from '../../src/client/index.js'
 import { shortCode, type Json } from '../../src/signing/index.js'
 import { AuditHarness } from '../support/state-machine/audit-harness.js'
@@ -105,6 +106,24 @@ await t.test('folders, pages, search, and the history of a value', async (t) => 
     complaints.filter((text) => !text.startsWith('failed: ')),
     [],
   )
+})
+
+await t.test('the stages that the rules require are filled in, and shown', async (t) => {
+  const stages = [
+    { share: 10, bake: '5m' },
+    { share: 100, bake: '15m' },
+  ]
+  const harness = new StateMachineHarness({ genesis: { featureLevel: featureLevelMax } })
+  const rollback = { plan: 'inverse', by: [{ count: 1, group: 'operators' }] }
+  const rules = [{ id: 'staged', paths: ['/prod/**'], stages, rollback }]
+  write(harness, { '/prod/pool': 10 })
+  write(harness, { '/sys/policies/staged': { format: 1, rules } })
+  const { page } = await signedIn(t, harness, '/propose?path=/prod/pool')
+  await page.getByLabel('New value').fill('40')
+  await page.getByLabel('Title').fill('More connections')
+  await preview(page)
+  await page.getByText('First 10 % of the units for 5m').waitFor()
+  t.same((await propose(page, harness)).rollout?.plan, stages)
 })
 
 await t.test('what is signed is what the preview showed', async (t) => {

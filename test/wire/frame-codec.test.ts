@@ -121,6 +121,11 @@ const frame: fc.Arbitrary<Frame> = fc.oneof(
       }),
     }),
   }),
+  record({
+    kind: kind('reports'),
+    envelopes: fc.array(envelope, { maxLength: 3 }),
+    missed: fc.array(fc.string(), { maxLength: 3 }),
+  }),
   record({ kind: kind('statement'), envelope, detached: fc.array(payload, { maxLength: 3 }) }),
   record({
     kind: kind('hello'),

@@ -44,7 +44,7 @@ type Result struct {
 	State string
 }
 
-// Propose signs and sends a new change.
+// Propose signs and sends a new change. Without stages in Fields, it gets those that its rules require at low risk.
 func (c *Client) Propose(ctx context.Context, signer *Signer, proposal Proposal) (Result, error) {
 	m := &message{method: "Changes/Propose", word: "propose"}
 	ops, err := m.opsOf(proposal)
@@ -84,6 +84,14 @@ func (c *Client) Propose(ctx context.Context, signer *Signer, proposal Proposal)
 		m.body["asserts"] = sortedByPath(append(m.body.objects("asserts"), object{"path": epochPath, "modRevision": epoch}))
 	}
 	if err := m.attach("rationaleDigest", proposal.Reason); err != nil {
+		return Result{}, err
+	}
+	result, err := c.submit(ctx, signer, m)
+	refusal, isRefusal := err.(*Error)
+	if !isRefusal || refusal.Code != "STAGES_REQUIRED" || m.body["stages"] != nil || m.body.text("kind") != "config" {
+		return result, err
+	}
+	if err := m.add(map[string]any{"stages": refusal.Details["stages"]}); err != nil {
 		return Result{}, err
 	}
 	return c.submit(ctx, signer, m)

@@ -39,6 +39,8 @@ type Config struct {
 	ReadAs *Signer
 	// Reader is the name of this process in staged rollouts. Without one, new values arrive with the last stage.
 	Reader string
+	// Labels describe the Reader, for stages that select by label.
+	Labels map[string]string
 	// OnResume is told why a watch goes on with another node.
 	OnResume func(error)
 }
@@ -96,6 +98,11 @@ func New(config Config) (*Client, error) {
 	}
 	if config.Reader != "" {
 		c.reader = &pb.Reader{Unit: config.Reader}
+		for _, name := range sortedNames(config.Labels) {
+			c.reader.Labels = append(c.reader.Labels, &pb.Label{Name: name, Value: config.Labels[name]})
+		}
+	} else if len(config.Labels) > 0 {
+		return nil, refuse("INPUT_INVALID", "Labels needs Reader.")
 	}
 	c.leader.Store(config.Addresses[0])
 	c.closed, c.close = context.WithCancel(context.Background())

@@ -86,6 +86,38 @@ func (c *cluster) firstWrite(client *Client, prefix string, after uint64) (write
 
 func setting(path string, value any) Proposal { return Proposal{Set: map[string]any{path: value}} }
 
+func TestClusterAUnitReportsWhatItHasApplied(t *testing.T) {
+	c := newCluster(t)
+	changeID := c.activated(setting("/prod/reported/a", 1))
+	unit := connect(t, func(config *Config) {
+		config.ReadAs, config.Reader, config.Labels = c.alice, "shop-1", map[string]string{"zone": "b", "region": "eu"}
+	})
+	revision := must(unit.Get(c.ctx, "/prod/reported/a")).ModRevision
+	until := func(expected string) {
+		for found := ""; found != expected; time.Sleep(50 * time.Millisecond) {
+			var response pb.AdoptionResponse
+			if err := c.call(c.ctx, "Config/Adoption", &pb.AdoptionRequest{ChangeIds: []string{changeID}}, &response); err != nil {
+				t.Fatalf("found %q instead of %q: %v", found, expected, err)
+			}
+			adoption := response.Adoptions[0]
+			stragglers := mapped(adoption.Stragglers, func(each *pb.Straggler) string { return each.State + ": " + each.Why })
+			found = fmt.Sprintf("%d of %d %v", adoption.Applied, adoption.Units, stragglers)
+		}
+	}
+	reporter := must(unit.NewReporter(ReportConfig{Reads: []string{"/prod/reported/"}, Every: 10 * time.Second}))
+	reporter.Refused(revision, "x"+strings.Repeat("é", 300))
+	until("0 of 1 [refused: x" + strings.Repeat("é", 249) + "]")
+	reporter.Applied(revision)
+	reporter.Failing("no database")
+	until("0 of 1 [failing: no database]")
+	reporter.Healthy()
+	until("1 of 1 []")
+	reporter.Close()
+	until("0 of 0 []")
+	_, err := c.NewReporter(ReportConfig{Reads: []string{"/prod/"}})
+	equal(t, "without a unit", CodeOf(err), "INPUT_INVALID")
+}
+
 func TestClusterValuesOfEveryKindArriveAsTheyWereProposed(t *testing.T) {
 	c, long := newCluster(t), strings.Repeat("x", 50_000)
 	changeID := c.activated(Proposal{Set: map[string]any{
@@ -132,6 +164,16 @@ func TestClusterAnApprovalCoversOnlyWhatWasReviewed(t *testing.T) {
 	second := c.proposed(revised)
 	equal(t, "an old review", codeOf(c.Approve(c.ctx, c.bob, first, "")), "WRONG_REVISION")
 	equal(t, "the new one", must(c.Approve(c.ctx, c.carol, second, "Fine")), Result{first.ChangeID, 2, "OPEN"})
+}
+
+func TestClusterRequiredStagesAreFilledIn(t *testing.T) {
+	c, staged := newCluster(t), setting("/prod/staged", 1)
+	stages := []object{{"share": 10, "bake": "5m"}, {"share": 100, "bake": "15m"}}
+	rule := object{"id": "staged", "paths": []string{"/prod/staged"}, "stages": stages}
+	c.activated(setting("/sys/policies/staged", object{"format": 1, "rules": []object{rule}}))
+	equal(t, "stages", len(parsed[object](c.proposed(staged).Proposal).list("stages")), 2)
+	staged.Title, staged.Fields = "Bold", object{"stages": stages[1:]}
+	equal(t, "a bold plan", codeOf(c.Propose(c.ctx, c.alice, staged)), "STAGES_REQUIRED")
 }
 
 func TestClusterReasonsAndRejections(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // refused: it may change what a message means, so nothing with one is approved or called valid.
 
 const (
-	featureLevelMax = 12
+	featureLevelMax = 13
 	// A cluster that was founded at this level has never made a receipt without its lineage.
 	levelOfLineage = 11
 
@@ -169,14 +169,19 @@ func fieldsFit(proposal object) bool {
 }
 
 func stagesFit(proposal object) bool {
-	stages := proposal.objects("stages")
+	return !proposal.has("stages") || proposal.text("kind") == "config" && reachesAll(proposal)
+}
+
+// reachesAll reports whether the shares of the stages, if there are any, rise to 100.
+func reachesAll(holder object) bool {
+	stages := holder.objects("stages")
 	var shares []uint64
 	for _, stage := range stages {
 		if stage.has("share") {
 			shares = append(shares, stage.number("share"))
 		}
 	}
-	return len(stages) == 0 || proposal.text("kind") == "config" && stages[len(stages)-1].number("share") == 100 && rises(shares)
+	return len(stages) == 0 || stages[len(stages)-1].number("share") == 100 && rises(shares)
 }
 
 func originFits(proposal object) bool {
@@ -196,6 +201,18 @@ var (
 			return durationMs(window.text("from")) < to && to <= durationMs("24h")
 		},
 	)
+	tierForm   = record(fields{"need?": lines, "stages?": listOf(stage, 2, 8)}, func(tier object) bool { return len(tier) > 0 }, reachesAll)
+	prefixForm = textThat(func(prefix string) bool {
+		return strings.HasSuffix(prefix, "/") && path(strings.TrimSuffix(prefix, "/")) && !strings.HasPrefix(prefix, "/sys/")
+	})
+	promotionForm = record(fields{"from": prefixForm, "to": prefixForm, "stood": duration}, func(promotion object) bool {
+		from, to := promotion.text("from"), promotion.text("to")
+		return !strings.HasPrefix(from, to) && !strings.HasPrefix(to, from)
+	})
+	bakeForm = record(fields{
+		"for": duration, "watch?": ids, "overlap?": oneOf("allow"),
+		"reports?": record(fields{"from": ids, "applied?": integer(1, 100)}),
+	})
 	ruleFields = fields{
 		"id":        id,
 		"kind?":     oneOf("ordinary", "rollback", "emergency"),
@@ -207,14 +224,16 @@ var (
 		"checks?":   uniqueListOf(record(fields{"name": id, "by": uniqueListOf(id, 1, 4, "")}), 1, 8, "name"),
 		"distinct?": oneOf("rule", "global"),
 		"risk?": record(
-			fields{"medium?": record(fields{"need": lines}), "high?": record(fields{"need": lines})},
+			fields{"medium?": tierForm, "high?": tierForm},
 			func(risk object) bool { return len(risk) > 0 },
 		),
 		"windows?":        listOf(window, 1, 16),
 		"open?":           duration,
 		"use?":            duration,
 		"weakeningDelay?": duration,
-		"bake?":           record(fields{"for": duration, "watch?": ids}),
+		"bake?":           bakeForm,
+		"stages?":         listOf(stage, 2, 8),
+		"promote?":        promotionForm,
 		"rollback?":       either(record(fields{"plan": oneOf("none")}), record(fields{"plan": oneOf("inverse"), "by": lines, "freeze?": duration})),
 		"ttl?":            duration,
 		"ratify?":         record(fields{"need": lines, "within": duration, "else": oneOf("inverse")}),
@@ -227,7 +246,9 @@ var (
 func ruleFitsItsKind(rule object) bool {
 	isSystem := func(glob string) bool { return strings.HasPrefix(glob+"/", "/sys/") }
 	isOrdinary := !rule.has("kind") || rule.text("kind") == "ordinary"
-	if rule.has("checks") && (!isOrdinary || every(rule.texts("paths"), isSystem)) {
+	risk := rule.object("risk")
+	isForValues := rule.hasAny("checks", "stages", "promote") || risk.object("medium").has("stages") || risk.object("high").has("stages")
+	if !reachesAll(rule) || isForValues && (!isOrdinary || every(rule.texts("paths"), isSystem)) {
 		return false
 	}
 	if rule.text("kind") != "emergency" {

@@ -34,13 +34,18 @@ func isPassing(err error) bool {
 // call finds the leader, and sends the same bytes again until a node answers
 // (docs/protocol.md#retries). When ctx ends, it returns the last failure, which wraps ctx.Err().
 func (c *Client) call(ctx context.Context, method string, request, response proto.Message) error {
+	return c.callEach(ctx, attemptTimeout, method, request, response)
+}
+
+// callEach gives each node this long to answer.
+func (c *Client) callEach(ctx context.Context, each time.Duration, method string, request, response proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, c.config.Timeout)
 	defer cancel()
 	address, next := c.leader.Load().(string), c.inTurn()
 	deadline, _ := ctx.Deadline()
 	hasNoEffect := true
 	for failures := 0; ; failures++ {
-		trailer, err := c.attempt(ctx, address, method, request, response)
+		trailer, err := c.attempt(ctx, each, address, method, request, response)
 		if err == nil {
 			c.leader.Store(address)
 		}
@@ -62,7 +67,7 @@ func (c *Client) call(ctx context.Context, method string, request, response prot
 	}
 }
 
-func (c *Client) attempt(ctx context.Context, address, method string, request, response proto.Message) (trailer metadata.MD, err error) {
+func (c *Client) attempt(ctx context.Context, within time.Duration, address, method string, request, response proto.Message) (trailer metadata.MD, err error) {
 	conn, err := c.connection(address)
 	if err != nil {
 		return nil, err
@@ -70,7 +75,7 @@ func (c *Client) attempt(ctx context.Context, address, method string, request, r
 	if ctx, err = c.withReadToken(ctx); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	if err := conn.Invoke(ctx, "/countersign.v1."+method, request, response, grpc.Trailer(&trailer)); err != nil {
 		return trailer, errorOf(err, trailer, address)

@@ -1,4 +1,4 @@
-/** Decodes signed bodies, and defines the shapes of all but the proposal (propose.ts) and a check's result (check.ts). */
+/** Decodes signed bodies, and defines the shapes of all that have no file of their own. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
@@ -36,11 +36,13 @@ import type {
   Seen,
   StageBody,
   StampBody,
+  TallyBody,
 } from '../types.js'
 import { checkResultBody } from './check.js'
 import { laterDetection, laterProposeField, laterVersion, laterWord } from './features.js'
 import { checkKind } from '../documents/registry.js'
 import { head, proposeBody } from './propose.js'
+import { tallyBody } from './tally.js'
 
 const seen = object<Seen>({ size: required(integer()), root: required(hex32) })
 
@@ -167,6 +169,7 @@ export type SignedBody =
   | { readonly word: 'risk'; readonly body: RiskBody }
   | { readonly word: 'check'; readonly body: CheckBody }
   | { readonly word: 'detect'; readonly body: DetectBody | NodeDetectBody }
+  | { readonly word: 'tally'; readonly body: TallyBody }
   | { readonly word: 'ack'; readonly body: AckBody }
   | { readonly word: 'stamp'; readonly body: StampBody }
 
@@ -187,6 +190,7 @@ export const bodyForms: Partial<Record<PayloadWord, Check>> = {
   risk: riskBody,
   check: checkResultBody,
   detect: detectBody,
+  tally: tallyBody,
   ack: ackBody,
   stamp: stampBody,
 }

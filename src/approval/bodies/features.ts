@@ -14,7 +14,7 @@ export const featureLevelPath = '/sys/cluster/featureLevel'
 /** A write to this path resets log time (the cluster's agreed clock) to the earlier time that it holds. */
 export const clockPath = '/sys/cluster/clock'
 
-export const featureLevelMax = 12
+export const featureLevelMax = 13
 
 /** The level that introduces each feature. A released level never changes. */
 export const features = {
@@ -62,6 +62,10 @@ export const features = {
   checks: 12,
   /** Schemas take `pattern`, `format` and `multipleOf`. */
   schemaPatterns: 12,
+  /** Rules require stages, or that a value was active under another prefix first. */
+  requiredStages: 13,
+  /** Units report what they have applied. A stage waits for that, and their failures roll a change back. */
+  unitReports: 13,
 } as const
 
 export type Feature = keyof typeof features
@@ -96,6 +100,7 @@ const levelOfWord: Partial<Record<PayloadWord, number>> = {
   ratify: features.emergencies,
   stage: features.stages,
   check: features.checks,
+  tally: features.unitReports,
 }
 
 const levelOfKind: Partial<Record<ChangeKind, number>> = {

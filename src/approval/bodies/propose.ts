@@ -131,7 +131,7 @@ const labels = object<{ labels: Json; bake: string }>({
   bake: required(duration),
 })
 
-const stage = choose(
+export const stage = choose(
   { share, labels },
   (json) => (Object.hasOwn(json, 'share') ? 'share' : 'labels'),
   'must be a stage with share or labels',

@@ -1,4 +1,4 @@
-/** Signed messages that never go through the log: read tokens, and samples of signals. */
+/** Signed messages that never go through the log: read tokens, samples of signals, and reports of units. */
 import { refusal, type Refusal } from '../../base/errors.js'
 import { decodeCanonical, payloadType, type Envelope } from '../../signing/index.js'
 import {
@@ -14,7 +14,8 @@ import {
   type Check,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
-import type { ReadTokenBody, SamplesBody } from '../types.js'
+import type { ReadTokenBody, ReportBody, SamplesBody } from '../types.js'
+import { reportBody } from './report.js'
 
 /**
  * A read token proves a reader's identity to the servers that it names, for a short time
@@ -72,6 +73,17 @@ export function decodeSamples(envelope: Signed): Decoded<SamplesBody> {
     return refused(refusal('TOO_LARGE', `a signed body has at most ${limits.bodyBytesMax} bytes`))
   }
   return decodeAs<SamplesBody>(envelope, samplesBody)
+}
+
+/** Checks only the format. Fails with BAD_TYPE, TOO_LARGE, NON_CANONICAL or BODY_INVALID. */
+export function decodeReport(envelope: Signed): Decoded<ReportBody> {
+  if (envelope.type !== payloadType('report')) {
+    return refused(refusal('BAD_TYPE', 'A report of units is signed under the type `report`.'))
+  }
+  if (envelope.body.length > limits.reportBytesMax) {
+    return refused(refusal('TOO_LARGE', `a report has at most ${limits.reportBytesMax} bytes`))
+  }
+  return decodeAs<ReportBody>(envelope, reportBody)
 }
 
 function decodeAs<Body extends { readonly keyId: string }>(

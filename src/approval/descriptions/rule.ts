@@ -1,5 +1,5 @@
 /** The wording of each field of a rule. policies.ts decides which two rules are compared. */
-import type { Line, Rule, RuleCheck, RuleOrigin, Window } from '../documents/types.js'
+import type { Line, Rule, RuleCheck, RuleOrigin, RuleTier, Window } from '../documents/types.js'
 import { durationMs } from '../forms/duration.js'
 import { linesAt } from '../rules/quorum.js'
 import type { Duration, Id } from '../types.js'
@@ -16,6 +16,7 @@ import {
   type Sides,
   type Wording,
 } from './compare-fields.js'
+import { overlap, promote, reports, stagesAt } from './rollouts.js'
 import {
   clause,
   counted,
@@ -71,8 +72,9 @@ const risk: Field<'risk'> = (before, after, rules) => {
       const said = needClause(group, old, now)
       return countBy(rules.after, group) < countBy(rules.before, group) ? said : unmarked(said)
     })
-    return nested<{ readonly need: readonly Line[] }>({
+    return nested<RuleTier>({
       need: (...values) => prefixed(prefix, lines(...values)),
+      stages: (...values) => prefixed(prefix, stagesAt(name, rules)(...values)),
     })
   }
   const wording = {
@@ -208,7 +210,7 @@ const bake: Field<'bake'> = (before, after, rules) => {
           )
         : clause(`no longer watches ${signals(...removed)}`, 'monitoring'),
   )
-  return compareFields({ for: time, watch }, before, after)
+  return compareFields({ for: time, watch, reports, overlap }, before, after)
 }
 
 /** A rollback writes without new approvals, so granting one is a weakening too, though a smaller one than losing it. */
@@ -342,6 +344,8 @@ export function ruleWording(context: DescriptionContext, others: readonly Rule[]
         after === undefined ? [] : [clause('an emergency that is not ratified is rolled back')],
     }),
     weakeningDelay,
+    promote,
+    stages: (before, after, rules) => stagesAt('low', rules)(before, after, rules),
     bake,
     rollback,
     note: quoted('its note'),

@@ -12,6 +12,8 @@ const glob = { $ref: '#/definitions/glob' }
 const duration = { $ref: '#/definitions/duration' }
 const lines = { $ref: '#/definitions/lines' }
 const tier = { $ref: '#/definitions/tier' }
+const stages = { $ref: '#/definitions/stages' }
+const prefix = { type: 'string', maxLength: 513, pattern: '^(/[A-Za-z0-9._~-]+)+/$' }
 const closed = { type: 'object', additionalProperties: false }
 
 const durationPart = '(0|[1-9][0-9]{0,4})'
@@ -39,7 +41,36 @@ export const policySchema = {
       properties: { count: { type: 'integer', minimum: 1, maximum: 16 }, group: name },
     },
     lines: { type: 'array', minItems: 1, maxItems: 8, items: { $ref: '#/definitions/line' } },
-    tier: { ...closed, required: ['need'], properties: { need: lines } },
+    tier: { ...closed, minProperties: 1, properties: { need: lines, stages } },
+    label: {
+      ...closed,
+      required: ['name', 'value'],
+      properties: {
+        name: { type: 'string', minLength: 1, maxLength: 64 },
+        value: { type: 'string', maxLength: 64 },
+      },
+    },
+    stages: {
+      type: 'array',
+      minItems: 2,
+      maxItems: 8,
+      items: {
+        ...closed,
+        required: ['bake'],
+        minProperties: 2,
+        maxProperties: 2,
+        properties: {
+          share: { type: 'integer', minimum: 1, maximum: 100 },
+          labels: {
+            type: 'array',
+            minItems: 1,
+            maxItems: 8,
+            items: { $ref: '#/definitions/label' },
+          },
+          bake: duration,
+        },
+      },
+    },
     window: {
       ...closed,
       required: ['days', 'from', 'to'],
@@ -94,7 +125,26 @@ export const policySchema = {
         open: duration,
         use: duration,
         weakeningDelay: duration,
-        bake: { ...closed, required: ['for'], properties: { for: duration, watch: names } },
+        stages,
+        promote: {
+          ...closed,
+          required: ['from', 'to', 'stood'],
+          properties: { from: prefix, to: prefix, stood: duration },
+        },
+        bake: {
+          ...closed,
+          required: ['for'],
+          properties: {
+            for: duration,
+            watch: names,
+            reports: {
+              ...closed,
+              required: ['from'],
+              properties: { from: names, applied: { type: 'integer', minimum: 1, maximum: 100 } },
+            },
+            overlap: { enum: ['allow'] },
+          },
+        },
         rollback: {
           oneOf: [
             { ...closed, required: ['plan'], properties: { plan: { const: 'none' } } },
@@ -133,6 +183,8 @@ export const policySchema = {
           weakeningDelay: false,
           origins: false,
           checks: false,
+          stages: false,
+          promote: false,
           propose: { type: 'object', properties: { agents: { const: 'never' } } },
         },
       },

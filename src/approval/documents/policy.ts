@@ -7,8 +7,9 @@ import { refusal, type Refusal } from '../../base/errors.js'
 import { fieldText } from '../../base/refusals/approval-texts.js'
 import { depthOf, valueDepthMax, type Json } from '../../signing/index.js'
 import { features, hasFeature } from '../bodies/features.js'
+import { stage } from '../bodies/propose.js'
 import { duration, durationMs } from '../forms/duration.js'
-import { glob, isSystemPath } from '../forms/path.js'
+import { glob, isPath, isSystemPath } from '../forms/path.js'
 import {
   by,
   choose,
@@ -17,6 +18,7 @@ import {
   invalid,
   itself,
   listOf,
+  madeOf,
   note,
   object,
   oneOf,
@@ -28,8 +30,21 @@ import {
   type FieldsOf,
 } from '../forms/shape.js'
 import { limits } from '../limits.js'
+import { asksForStages } from '../rules/required-plan.js'
 import { tightensPolicy } from '../rules/weakening.js'
-import type { Line, PolicyDocument, Rule, RuleCheck, RuleOrigin, Window } from './types.js'
+import { checkShares } from '../stages.js'
+import type { Stage } from '../types.js'
+import type {
+  Line,
+  PolicyDocument,
+  Rule,
+  RuleCheck,
+  RuleOrigin,
+  RulePromotion,
+  RuleReports,
+  RuleTier,
+  Window,
+} from './types.js'
 import type { DocumentKind } from './document-kind.js'
 
 type DecodedPolicy =
@@ -56,7 +71,12 @@ const line = object<Line>({
 
 const lines = uniqueListOf(line, by('group'), { min: 1, max: limits.linesMax })
 
-const tier = object<{ readonly need: readonly Line[] }>({ need: required(lines) })
+const riskOf = (tier: Check): Check =>
+  object<NonNullable<Rule['risk']>>({ medium: optional(tier), high: optional(tier) }, (risk, at) =>
+    risk.medium === undefined && risk.high === undefined
+      ? invalid(at, 'must name medium or high')
+      : null,
+  )
 
 const days = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const
 const dayMs = 86_400_000
@@ -81,7 +101,12 @@ const rollbackInverse = object<Extract<Rule['rollback'], { readonly plan: 'inver
   freeze: optional(duration),
 })
 
-const ruleFields: FieldsOf<Omit<Rule, 'origins' | 'keys' | 'checks'>> = {
+type Bake = NonNullable<Rule['bake']>
+type RuleWithout<Later extends keyof Rule> = Omit<Rule, Later | 'stages' | 'promote'>
+
+const bakeFields = { for: required(duration), watch: optional(names) }
+
+const ruleFields: FieldsOf<RuleWithout<'origins' | 'keys' | 'checks'>> = {
   id: required(id),
   note: optional(note(limits.noteCharactersMax)),
   kind: optional(oneOf('ordinary', 'rollback', 'emergency')),
@@ -95,22 +120,12 @@ const ruleFields: FieldsOf<Omit<Rule, 'origins' | 'keys' | 'checks'>> = {
   need: optional(lines),
   veto: optional(lines),
   distinct: optional(oneOf('rule', 'global')),
-  risk: optional(
-    object<NonNullable<Rule['risk']>>(
-      { medium: optional(tier), high: optional(tier) },
-      (risk, at) =>
-        risk.medium === undefined && risk.high === undefined
-          ? invalid(at, 'must name medium or high')
-          : null,
-    ),
-  ),
+  risk: optional(riskOf(object<{ readonly need: readonly Line[] }>({ need: required(lines) }))),
   windows: optional(listOf(window, { min: 1, max: limits.windowsMax })),
   open: optional(duration),
   use: optional(duration),
   weakeningDelay: optional(duration),
-  bake: optional(
-    object<NonNullable<Rule['bake']>>({ for: required(duration), watch: optional(names) }),
-  ),
+  bake: optional(object<Omit<Bake, 'reports' | 'overlap'>>(bakeFields)),
   rollback: optional(
     choose(
       { none: rollbackNone, inverse: rollbackInverse },
@@ -158,6 +173,51 @@ function checkChecks(one: Rule, at: string): Refusal | null {
   return invalid(within(at, 'checks'), 'never applies under /sys/, and the rule has no other path')
 }
 
+const stageList = listOf(stage, { min: 2, max: limits.stagesMax })
+
+const stages = madeOf(
+  [['', stageList]],
+  (value, at) => stageList(value, at) ?? checkShares(value as unknown as readonly Stage[], at),
+)
+
+const tier = object<RuleTier>({ need: optional(lines), stages: optional(stages) }, (one, at) =>
+  (one.need ?? one.stages) === undefined ? invalid(at, 'must have need or stages') : null,
+)
+
+const prefix: Check = (value, at) =>
+  typeof value === 'string' && value.endsWith('/') && isPath(value.slice(0, -1))
+    ? null
+    : invalid(at, 'must be a prefix that ends with a slash, such as /prod/')
+
+const promotion = object<RulePromotion>(
+  { from: required(prefix), to: required(prefix), stood: required(duration) },
+  ({ from, to }, at) => {
+    if (isSystemPath(from) || isSystemPath(to)) return invalid(at, 'never applies under /sys/')
+    const isNested = from.startsWith(to) || to.startsWith(from)
+    return isNested ? invalid(at, 'must name two prefixes of which neither holds the other') : null
+  },
+)
+
+const reports = object<RuleReports>({
+  from: required(names),
+  applied: optional(integer({ min: 1, max: 100 })),
+})
+
+const bake = object<Bake>({
+  ...bakeFields,
+  reports: optional(reports),
+  overlap: optional(oneOf('allow')),
+})
+
+/** Refuses stages and promotions that no change would wait for, because their author would rely on them. */
+function checkRollout(one: Rule, at: string): Refusal | null {
+  if (!asksForStages(one) && one.promote === undefined) return null
+  const field = within(at, asksForStages(one) ? 'stages' : 'promote')
+  if ((one.kind ?? 'ordinary') !== 'ordinary') return invalid(field, 'is for ordinary rules only')
+  if (!one.paths.every(isSystemPath)) return null
+  return invalid(field, 'never applies under /sys/, and the rule has no other path')
+}
+
 function checkRule(one: Rule, at: string): Refusal | null {
   if (one.kind !== 'emergency') {
     const extra = (['ttl', 'ratify'] as const).find((name) => one[name] !== undefined)
@@ -181,23 +241,35 @@ const withOrigins = { ...ruleFields, origins: optional(origins) }
 
 const withKeys = { ...withOrigins, keys: optional(oneOf('device-bound')) }
 
+const withChecks = { ...withKeys, checks: optional(checks) }
+
 export const policyDocument = documentOf(
   object<Rule>(
-    { ...withKeys, checks: optional(checks) },
-    (one, at) => checkRule(one, at) ?? checkChecks(one, at),
+    {
+      ...withChecks,
+      risk: optional(riskOf(tier)),
+      bake: optional(bake),
+      stages: optional(stages),
+      promote: optional(promotion),
+    },
+    (one, at) => checkRule(one, at) ?? checkChecks(one, at) ?? checkRollout(one, at),
   ),
 )
-const policyWithoutChecks = documentOf(object<Omit<Rule, 'checks'>>(withKeys, checkRule))
-const policyWithoutKeys = documentOf(object<Omit<Rule, 'keys' | 'checks'>>(withOrigins, checkRule))
+const policyWithoutStages = documentOf(
+  object<RuleWithout<never>>(withChecks, (one, at) => checkRule(one, at) ?? checkChecks(one, at)),
+)
+const policyWithoutChecks = documentOf(object<RuleWithout<'checks'>>(withKeys, checkRule))
+const policyWithoutKeys = documentOf(object<RuleWithout<'keys' | 'checks'>>(withOrigins, checkRule))
 const policyWithoutOrigins = documentOf(
-  object<Omit<Rule, 'origins' | 'keys' | 'checks'>>(ruleFields, checkRule),
+  object<RuleWithout<'origins' | 'keys' | 'checks'>>(ruleFields, checkRule),
 )
 
 /** Below its feature level a field is unknown, as it is to older builds. */
 function documentAt(level: number): Check {
   if (!hasFeature(level, 'federation')) return policyWithoutOrigins
   if (!hasFeature(level, 'authenticators')) return policyWithoutKeys
-  return hasFeature(level, 'checks') ? policyDocument : policyWithoutChecks
+  if (!hasFeature(level, 'checks')) return policyWithoutChecks
+  return hasFeature(level, 'requiredStages') ? policyDocument : policyWithoutStages
 }
 
 export const policyRow: DocumentKind<PolicyDocument | 'deleted'> = {

@@ -1,6 +1,6 @@
 /** Types of genesis and of the documents under `/sys/` that approval depends on. */
 import type { Authenticator, Json, KeyAlgorithm } from '../../signing/index.js'
-import type { Duration, Glob, Hex16, Hex32, Id, Ms, Path } from '../types.js'
+import type { Duration, Glob, Hex16, Hex32, Id, Ms, Path, Stage } from '../types.js'
 
 export type PersonKind = 'human' | 'agent' | 'service'
 
@@ -61,15 +61,18 @@ export interface Rule {
   readonly need?: readonly Line[]
   readonly veto?: readonly Line[]
   readonly distinct?: 'rule' | 'global'
-  readonly risk?: {
-    readonly medium?: { readonly need: readonly Line[] }
-    readonly high?: { readonly need: readonly Line[] }
-  }
+  readonly risk?: { readonly medium?: RuleTier; readonly high?: RuleTier }
   readonly windows?: readonly Window[]
   readonly open?: Duration
   readonly use?: Duration
   readonly weakeningDelay?: Duration
-  readonly bake?: { readonly for: Duration; readonly watch?: readonly Id[] }
+  readonly bake?: {
+    readonly for: Duration
+    readonly watch?: readonly Id[]
+    readonly reports?: RuleReports
+    /** A later change to the same paths need not wait for this bake (feature level 13). */
+    readonly overlap?: 'allow'
+  }
   readonly rollback?:
     | { readonly plan: 'none' }
     | { readonly plan: 'inverse'; readonly by: readonly Line[]; readonly freeze?: Duration }
@@ -85,6 +88,32 @@ export interface Rule {
   readonly keys?: 'device-bound'
   /** The checks that a change of configuration must pass before it takes effect (feature level 12). */
   readonly checks?: readonly RuleCheck[]
+  /** The least careful rollout that a change of configuration may have (feature level 13). */
+  readonly stages?: readonly Stage[]
+  readonly promote?: RulePromotion
+}
+
+/** What a rule requires in addition from this risk tier on. */
+export interface RuleTier {
+  readonly need?: readonly Line[]
+  /** Feature level 13. Below it, `need` is required. */
+  readonly stages?: readonly Stage[]
+}
+
+/** A value under the prefix `to` must first have been active under `from` (feature level 13). */
+export interface RulePromotion {
+  /** Both prefixes end with a slash. */
+  readonly from: string
+  readonly to: string
+  readonly stood: Duration
+}
+
+/** Whose reports of units count for a change, and how many of them must be good (feature level 13). */
+export interface RuleReports {
+  /** The groups whose members may report. */
+  readonly from: readonly Id[]
+  /** The percentage of a reporter's units that must have applied the change. Default 90. */
+  readonly applied?: number
 }
 
 export interface RuleCheck {

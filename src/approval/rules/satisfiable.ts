@@ -18,7 +18,7 @@ import type { EffectiveRule, Rule } from '../documents/types.js'
 import type { Id, Path, Tier } from '../types.js'
 import { asksForDeviceBound } from './approvals.js'
 import { checkSigners } from './checks.js'
-import { ruleByOrigin, ruleMatches } from './effective.js'
+import { ruleByOrigin, ruleKindOf, ruleMatches } from './effective.js'
 import {
   candidatesIn,
   TrialMatching,
@@ -41,6 +41,7 @@ import {
   type Floor,
   type RequiredApproval,
 } from './quorum.js'
+import { asksForStages } from './required-plan.js'
 import { nextOpening } from './terms.js'
 
 const tiers: readonly Tier[] = ['low', 'medium', 'high']
@@ -66,7 +67,20 @@ export function checkAfterState(
       checkOrigins(inspection, rule)
     if (fault !== null) return fault
   }
-  return checkDeviceBound(inspection) ?? checkSystemPaths(inspection)
+  return checkDeviceBound(inspection) ?? checkSystemPaths(inspection) ?? checkStaging(inspection)
+}
+
+/** Stages need a rollback. Comparing every two globs would cost too much here, so `policy check` does that. */
+function checkStaging(inspection: Inspection): Refusal | null {
+  const isGranted = inspection.rules.some(
+    ({ rule }) => ruleKindOf(rule) === 'ordinary' && rule.rollback?.plan === 'inverse',
+  )
+  const stuck = inspection.rules.find(
+    ({ rule }) => asksForStages(rule) && (!isGranted || rule.rollback?.plan === 'none'),
+  )
+  if (stuck === undefined) return null
+  const why = 'requires stages, which need a rollback. Give it rollback: {plan: inverse, by: [...]}'
+  return refuse(inspection, stuck, why, { field: 'rollback' })
 }
 
 /** If one rule requires device-bound keys, each overlapping rule must be satisfiable by people who have one. */
@@ -138,7 +152,8 @@ function namedGroups(rule: Rule): readonly Id[] {
     ...by,
     ...(rule.ratify?.need ?? []),
   ]
-  return [...(rule.propose?.groups ?? []), ...lines.map((line) => line.group)]
+  const reporters = rule.bake?.reports?.from ?? []
+  return [...(rule.propose?.groups ?? []), ...lines.map((line) => line.group), ...reporters]
 }
 
 /** A rule with `propose` allows changes to its paths, so it must require at least their minimum number of approvals. */

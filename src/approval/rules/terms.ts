@@ -1,6 +1,7 @@
 /** Combines the timing of a change's rules: deadlines, delay, bake time, windows and the pre-approved rollback. */
 import { durationMs, later } from '../forms/duration.js'
 import { sortedIds } from '../governed.js'
+import { unitReportsTrigger } from '../stages.js'
 import type { EffectiveRule, Genesis, Line, Window } from '../documents/types.js'
 import type { Duration, Id, Ms, ProposeBody } from '../types.js'
 
@@ -20,7 +21,21 @@ export interface Terms {
   /** The `by` lines of each rule. A rollback needs one line of each list. Null if there is no grant. */
   readonly grantBy: readonly (readonly Line[])[] | null
   readonly freezeMs: Ms | null
+  /** Set if a rule has `bake.reports`. */
+  readonly reports?: ReportTerms
+  /** Set if every rule with a bake time lets later changes overlap it. */
+  readonly overlap?: 'allow'
 }
+
+/** Whose reports of units count for a change, and how many of them must be good. */
+export interface ReportTerms {
+  /** The groups of each rule. A reporter must be in one group of each list. */
+  readonly from: readonly (readonly Id[])[]
+  /** A percentage of a reporter's units: the highest that a rule asks for. */
+  readonly applied: number
+}
+
+export const appliedByDefault = 90
 
 /** Uses the shortest `open` and `use`, including the author's, and the longest delay and bake time. */
 export function termsOf(
@@ -31,7 +46,12 @@ export function termsOf(
   const ttl = shortest(rules.map(({ rule }) => rule.ttl))
   const open = shortest(rules.map(({ rule }) => rule.open)) ?? durationMs(defaults.open)
   const use = shortest(rules.map(({ rule }) => rule.use)) ?? durationMs(defaults.use)
-  const watch = new Set(rules.flatMap(({ rule }) => rule.bake?.watch ?? []))
+  const bakes = rules.flatMap(({ rule }) => rule.bake ?? [])
+  const watch = new Set(bakes.flatMap((bake) => bake.watch ?? []))
+  // A bake time of zero has no say, because removing it from a policy counts as no weakening.
+  const mayOverlap =
+    bakes.some(({ overlap }) => overlap) &&
+    bakes.every((bake) => bake.overlap !== undefined || durationMs(bake.for) === 0)
   return {
     openMs: Math.min(ttl ?? open, shortest([body.open]) ?? Infinity),
     useMs: Math.min(ttl ?? use, shortest([body.use]) ?? Infinity),
@@ -40,7 +60,16 @@ export function termsOf(
     watch: sortedIds(watch),
     asksRisk: rules.some(({ rule }) => rule.risk !== undefined),
     ...grantOf(rules),
+    ...reportsOf(rules),
+    ...(mayOverlap && { overlap: 'allow' }),
   }
+}
+
+function reportsOf(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
+  const asked = rules.flatMap(({ rule }) => rule.bake?.reports ?? [])
+  if (asked.length === 0) return {}
+  const applied = Math.max(...asked.map((one) => one.applied ?? appliedByDefault))
+  return { reports: { from: asked.map(({ from }) => from), applied } }
 }
 
 function grantOf(rules: readonly EffectiveRule[]): Pick<Terms, 'grantBy' | 'freezeMs'> {
@@ -184,7 +213,7 @@ const noDeadlines = { open: '0s', use: '0s' }
 export function grantTermsOf(
   rules: readonly EffectiveRule[],
   { rollback, stages }: Pick<ProposeBody, 'rollback' | 'stages'>,
-  { grantBy, bakeMs, watch }: Terms = termsOf(rules, noDeadlines, stages && { stages }),
+  { grantBy, bakeMs, watch, reports }: Terms = termsOf(rules, noDeadlines, stages && { stages }),
 ): GrantVerdict {
   const { plan = 'inverse', triggers = [], until } = rollback ?? {}
   if (plan === 'none') return { kind: 'none', why: 'author' }
@@ -195,6 +224,8 @@ export function grantTermsOf(
   const by = rules.flatMap(({ policy, rule }): readonly GrantRule[] =>
     rule.rollback?.plan === 'inverse' ? [{ policy, rule: rule.id, lines: rule.rollback.by }] : [],
   )
-  const named = sortedIds(new Set([...watch, ...triggers]))
+  const named = sortedIds(
+    new Set([...watch, ...triggers, ...(reports ? [unitReportsTrigger] : [])]),
+  )
   return { kind: 'granted', terms: { plan, forMs, by, triggers: named } }
 }

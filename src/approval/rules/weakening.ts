@@ -4,6 +4,7 @@ import type { Deadlines } from '../documents/document-kind.js'
 import { durationMs } from '../forms/duration.js'
 import type { Line, PolicyDocument, Rule, Window } from '../documents/types.js'
 import type { Duration, Id } from '../types.js'
+import { addsLabels, keepsStages } from './required-plan.js'
 
 interface Rules {
   readonly rules: PolicyDocument['rules']
@@ -19,14 +20,18 @@ export function tightensPolicy(before: Rules, after: Rules, defaults: Deadlines)
 }
 
 /**
- * An ordinary rule without `propose` only adds requirements, with two exceptions. A rollback grant gives new power, and
- * a deadline above the default replaces the default where no other rule sets one.
+ * An ordinary rule without `propose` only adds requirements, with these exceptions. A rollback grant and reports give new
+ * power. A deadline above the default, or `overlap`, replaces the default where no other rule sets one. A stage of
+ * labels comes before the shares of other rules, and may be larger.
  */
 function onlyAdds(rule: Rule, defaults: Deadlines): boolean {
   return (
     isOrdinary(rule) &&
     rule.propose === undefined &&
     rule.rollback?.plan !== 'inverse' &&
+    rule.bake?.reports === undefined &&
+    rule.bake?.overlap === undefined &&
+    !addsLabels(undefined, rule) &&
     notLonger(undefined, rule.open, defaults.open) &&
     notLonger(undefined, rule.use, defaults.use)
   )
@@ -57,6 +62,7 @@ function tightensRule(before: Rule, after: Rule, defaults: Deadlines): boolean {
     notLonger(after.weakeningDelay, before.weakeningDelay, zero) &&
     notLonger(after.bake?.for, before.bake?.for, zero) &&
     isSubset(before.bake?.watch ?? [], after.bake?.watch ?? []) &&
+    tightensRollout(before, after) &&
     isSame(before.origins, after.origins) &&
     tightensWindows(before.windows, after.windows) &&
     isSame(before.rollback, after.rollback)
@@ -64,6 +70,19 @@ function tightensRule(before: Rule, after: Rule, defaults: Deadlines): boolean {
 }
 
 const zero: Duration = '0s'
+
+/** Reports can hold a rollout and roll it back, so any edit of them takes a safeguard away or gives power. */
+function tightensRollout(before: Rule, after: Rule): boolean {
+  const [old, now] = [before.promote, after.promote]
+  return (
+    keepsStages(before, after) &&
+    !addsLabels(before, after) &&
+    (old === undefined ||
+      (old.from === now?.from && old.to === now.to && notLonger(now.stood, old.stood, zero))) &&
+    isSame(before.bake?.reports, after.bake?.reports) &&
+    (after.bake?.overlap === undefined || before.bake?.overlap !== undefined)
+  )
+}
 
 function tightensPaths(before: Rule, after: Rule, defaults: Deadlines): boolean {
   if (!isSubset(before.paths, after.paths)) return false

@@ -34,3 +34,4 @@ export {
   type RestoredEntry,
   type RestoredStateProof,
 } from './restored-state.js'
+export { deliveryIn } from './delivery.js'

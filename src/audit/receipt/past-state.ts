@@ -98,15 +98,13 @@ export class PastState {
     return isWhole && other !== changeId ? { changeId: other, index, at } : undefined
   }
 
-  /** Returns the start of each later stage that had begun when the receipt was made. */
+  /** Returns the start of each later stage, and each selection of units, until the receipt was made. */
   laterStages(changeId: string): readonly StageBegun[] {
     const { rollout } = this.#record(`change/${changeId}`) ?? {}
-    const moves = isObject(rollout) ? rollout['moves'] : undefined
-    if (!Array.isArray(moves)) return []
-    return (moves as readonly Json[]).slice(1).flatMap((move) => {
-      const { index, at } = isObject(move) ? move : {}
-      return typeof index === 'number' && typeof at === 'number' ? [{ index, at }] : []
-    })
+    const { moves, selections } = isObject(rollout) ? rollout : {}
+    const steps = [...stepsIn(moves).slice(1), ...stepsIn(selections)]
+    const once = new Map(steps.map((step) => [step.index, step]))
+    return [...once.values()].sort((a, b) => a.index - b.index)
   }
 
   #document(path: string) {
@@ -133,6 +131,14 @@ export class PastState {
     const record = Object.hasOwn(this.#records, key) ? this.#records[key] : undefined
     return isObject(record) ? record : undefined
   }
+}
+
+function stepsIn(steps: Json | undefined): readonly StageBegun[] {
+  if (!Array.isArray(steps)) return []
+  return (steps as readonly Json[]).flatMap((step) => {
+    const { index, at } = isObject(step) ? step : {}
+    return typeof index === 'number' && typeof at === 'number' ? [{ index, at }] : []
+  })
 }
 
 /** A cache. The same few people approve repeatedly, and checking a key costs as much as verifying a signature. */

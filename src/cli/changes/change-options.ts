@@ -7,6 +7,7 @@ import type { ProposedOp } from '../../client/index.js'
 import { withoutLastBreak } from '../../base/text.js'
 import { sha256Hex, type Json } from '../../signing/index.js'
 import { readDeployment } from './deployment.js'
+import { promotedOps } from './promote.js'
 import { mergeRequests, type ChangeRequest, type Deployment } from '../../client/changes/index.js'
 import {
   Fields,
@@ -24,7 +25,7 @@ import {
   readValues,
   remarksOn,
   valueAt,
-  windowsInUtc,
+  policyAsSigned,
   type RawValue,
 } from '../../formats/index.js'
 import { limitRemarks } from '../present/content.js'
@@ -44,6 +45,7 @@ export interface ChangeOptions {
   readonly seal?: readonly string[]
   readonly for?: readonly string[]
   readonly delete?: readonly string[]
+  readonly promote?: readonly string[]
   readonly file?: string
   readonly title?: string
   readonly reason?: string
@@ -90,6 +92,11 @@ export function addChangeOptions(command: Command): Command {
     )
     .option('--for <service>', 'a service that can read the values of --seal; repeatable', gather)
     .option('--delete <path>', 'delete a path', gather)
+    .option(
+      '--promote <prefix>',
+      'take the values of a prefix or path from the environment that the rules name',
+      gather,
+    )
     .option('--file <change.yaml>', 'read the whole change from a YAML file (docs/cli.md)')
     .option('--title <text>', 'a one-line summary (default: the first line of the reason)')
     .option('--reason <text>', 'why the change is needed; approvers see it')
@@ -105,7 +112,7 @@ export function addChangeOptions(command: Command): Command {
     )
     .option(
       '--stage <readers:time>',
-      'a rollout stage and its duration: 10%:5m, region=eu:10m; repeatable, the last one for 100%',
+      'a rollout stage and its duration: 10%:5m, region=eu:10m; repeatable, the last one for 100% (default: what the rules require)',
       gather,
     )
     .option('--manual', 'after approval, wait for `countersign activate`')
@@ -176,6 +183,7 @@ async function fromOptions(
   }
   remark(session, remarks)
   ops.push(...(await sealOps(options, session)))
+  ops.push(...(await promotedOps(session, options.promote ?? [])))
   if (options.reason !== undefined && options.reasonFile !== undefined) {
     throw usage('Use either --reason or --reason-file, not both.')
   }
@@ -270,7 +278,7 @@ function typed(text: string, at = ''): RawValue {
 }
 
 const documentAt = (at: string, value: Json): Json =>
-  at.startsWith('/sys/policies/') ? windowsInUtc(value) : value
+  at.startsWith('/sys/policies/') ? policyAsSigned(value) : value
 
 const isData = (file: string): boolean =>
   ['.json', '.yaml', '.yml'].includes(path.extname(file).toLowerCase())

@@ -57,11 +57,12 @@ import {
   reportSubmitted,
   type Outcome,
 } from './outcome.js'
+import { thenWait, waitOption, type Awaited, type WaitOptions } from './wait.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 
-export interface DecideOptions {
+export interface DecideOptions extends WaitOptions {
   readonly comment?: string
   readonly reason?: string
   readonly code?: readonly string[]
@@ -81,8 +82,9 @@ export function defineDecision(
     .option(flag, meaning)
     .option(...codeOption)
     .action(async (changes: readonly string[], options: DecideOptions) => {
-      await decide(open(), word, changes, options)
+      await thenWait(open(), options, (session) => decide(session, word, changes, options))
     })
+  if (word === 'approve' || word === 'activate') command.option(...waitOption())
 }
 
 interface Decider {
@@ -98,7 +100,7 @@ export async function decide(
   word: DecisionWord,
   texts: readonly string[],
   options: DecideOptions,
-): Promise<void> {
+): Promise<readonly Awaited[]> {
   const { signer } = await session.signer()
   const author = await session.author()
   const client = await session.client()
@@ -137,12 +139,10 @@ export async function decide(
     outcomes.push({ found, result })
   }
   const [only] = outcomes
-  if (only === undefined || outcomes.length > 1) {
-    reportDecisions(session, outcomes)
-    return
-  }
-  if (only.result instanceof CountersignError) throw only.result
-  await reportOne(decider, only.found, only.result)
+  if (only === undefined || outcomes.length > 1) reportDecisions(session, outcomes)
+  else if (only.result instanceof CountersignError) throw only.result
+  else await reportOne(decider, only.found, only.result)
+  return ids.map((changeId) => ({ changeId, of: word === 'rollback' ? 'rollback' : 'change' }))
 }
 
 async function signOne(

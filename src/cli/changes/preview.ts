@@ -8,6 +8,7 @@ import {
   type ChangeOptions,
 } from './change-options.js'
 import { needText, plainWords } from '../../client/review/index.js'
+import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { titleOf } from '../../client/index.js'
 import { composeChange, needPreview, tierIn, verifiedSheet } from '../../client/changes/index.js'
@@ -30,7 +31,7 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output } = session
       const { signer } = await session.signer()
-      const author = await session.author()
+      const author = await ratingAuthor(session)
       const client = await session.client()
       const asked = await readRequest(options, session)
       // A preview needs no real title, because only its author sees it.
@@ -51,6 +52,7 @@ export function define(command: Command, open: OpenSession): void {
           contentDigest: reviewed.contentDigest,
           shortCode: shortCode(reviewed.contentDigest),
           diff: plainJson(reviewed.diff),
+          ...definedFields(message.body, ['stages']),
           rules: plainJson(preview.rules),
           rulesDigest: preview.rulesDigest,
           ...(preview.explanation !== undefined && { explanation: plainJson(preview.explanation) }),
@@ -83,7 +85,7 @@ export function define(command: Command, open: OpenSession): void {
           const rollback = rollbackLines(preview.wayBack, {
             style,
             nowMs: session.environment.wallMs(),
-            isStaged: asked.stages !== undefined,
+            isStaged: message.body.stages !== undefined,
           })
           rollback.unshift(...ungrantedPlanLines(reviewed.body, preview.wayBack, style))
           if (rollback.length > 0) lines.push('', ...rollback)

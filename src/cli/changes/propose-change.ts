@@ -33,13 +33,14 @@ import type { Session } from '../session.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { timeText } from '../../base/time-text.js'
 import { reportSubmitted } from './outcome.js'
+import type { Awaited } from './wait.js'
 
 /** `compose` is called again to detect concurrent writes. It must reuse the input that was read the first time. */
 export async function proposeChange(
   session: Session,
   compose: () => Promise<ComposedChange>,
   more: { readonly json?: object } = {},
-): Promise<void> {
+): Promise<readonly Awaited[]> {
   const { signer } = await session.signer()
   const client = await session.client()
   const agreed = await confirmUnchanged(session, client, signer, compose)
@@ -48,6 +49,7 @@ export async function proposeChange(
     .propose(await signAsync(message, signer))
     .catch((thrown: unknown) => throwConflict(client, thrown, agreed, compose))
   await reportSubmitted(session, client, result, reviewed.contentDigest, more)
+  return [{ changeId: message.body.changeId, of: 'change' }]
 }
 
 interface OpsRequest extends Pick<ChangeRequest, 'ops' | 'target' | 'rollback'> {

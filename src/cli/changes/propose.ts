@@ -13,23 +13,28 @@ import {
   type ChangeRequest,
 } from '../../client/changes/index.js'
 import { proposeChange } from './propose-change.js'
+import { thenWait, waitOption, type WaitOptions } from './wait.js'
 import type { Session } from '../session.js'
+import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 
 export function define(command: Command, open: OpenSession): void {
   addChangeOptions(command)
     .addOption(emergencyOption)
     .option('--like <change>', 'copy an earlier change, based on the current values')
-    .action(async (options: ChangeOptions & { readonly like?: string }) => {
+    .option(...waitOption())
+    .action(async (options: ChangeOptions & WaitOptions & { readonly like?: string }) => {
       const session = open()
-      const author = await session.author()
+      const author = await ratingAuthor(session)
       const client = await session.client()
       const requested = await readRequest(options, session)
       const request =
         options.like === undefined
           ? requested
           : mergeRequests(await requestLike(session, client, options.like, requested), requested)
-      await proposeChange(session, () => composeChange(client, request, author))
+      await thenWait(session, options, (signing) =>
+        proposeChange(signing, () => composeChange(client, request, author)),
+      )
     })
 }
 

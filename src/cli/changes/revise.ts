@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { isOpen } from '../../approval/index.js'
-import { nextRevisionOf, requestOf } from '../../client/index.js'
+import { earlierTierOf, nextRevisionOf, requestOf } from '../../client/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
   composeChange,
@@ -9,6 +9,7 @@ import {
   readChange,
   type ComposedChange,
 } from '../../client/changes/index.js'
+import { ratingAuthor } from './rating-author.js'
 import type { OpenSession } from '../command-module.js'
 import { CountersignError } from '../../base/errors.js'
 import { checkCodes, codeOption } from './short-codes.js'
@@ -24,7 +25,7 @@ export function define(command: Command, open: OpenSession): void {
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
       const session = open()
-      const author = await session.author()
+      const author = await ratingAuthor(session)
       const { clusterId, person } = author
       const client = await session.client()
       const changeId = await findChangeId(client, text)
@@ -51,6 +52,7 @@ export function define(command: Command, open: OpenSession): void {
         checkCodes([found], options.code ?? [])
         const merged = {
           ...mergeRequests(requestOf(opened, requested.ops.length > 0), requested),
+          ...earlierTierOf(change),
           ...(change.kind === 'emergency' && { emergency: true as const }),
         }
         const composed = await composeChange(
@@ -69,7 +71,8 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 --set, --delete and --file replace all operations of the change. Without them,
 the operations stay and are based on the current values. Title, reason, schedule
-and the rest stay unless you give new ones.
+and the rest stay unless you give new ones. Stages are extended to what the rules
+require for the change's risk.
 Only the change's authors can revise it. Others use \`countersign propose --like\`.
 Approvals do not carry over: everybody must approve the new revision.
 --code makes sure that you revise the revision that you have read.`

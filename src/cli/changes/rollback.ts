@@ -5,7 +5,10 @@ import { composeChange, findChangeId, readChange } from '../../client/changes/in
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
 import { proposeChange } from './propose-change.js'
-import { requestOfInverse } from '../../client/index.js'
+import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'
+import { shortId } from '../../base/short-id.js'
+import { adoptionIfKnown, requestOfInverse } from '../../client/index.js'
+import { adoptionLine } from '../present/adoption.js'
 import type { Session } from '../session.js'
 
 type Options = DecideOptions & { readonly propose?: true; readonly title?: string }
@@ -17,23 +20,43 @@ export function define(command: Command, open: OpenSession): void {
     .option(...codeOption)
     .option('--propose', 'propose the rollback as a new change that needs approvals')
     .option('--title <text>', 'with --propose: the title of the new change')
+    .option(...recoveryWaitOption)
     .addHelpText('after', remarks)
     .action(async (text: string, options: Options) => {
-      const session = open()
-      if (options.propose === true) await proposeInverse(session, text, options)
-      else await decide(session, 'rollback', [text], options)
+      await thenWait(open(), options, (session) =>
+        (options.propose === true ? proposeInverse : rollBack)(session, text, options),
+      )
     })
+}
+
+async function rollBack(
+  session: Session,
+  text: string,
+  options: Options,
+): Promise<readonly Awaited[]> {
+  const awaited = await decide(session, 'rollback', [text], options)
+  const { output, environment } = session
+  const [only] = awaited
+  if (only === undefined || options.wait !== undefined || output.json) return awaited
+  const adoption = await adoptionIfKnown(await session.client(), only.changeId)
+  if (adoption?.of !== 'rollback' || adoption.units === 0) return awaited
+  const wait = `countersign incident show ${shortId(only.changeId)} --wait 2m${session.dirOption}`
+  output.note(
+    `Units: ${adoptionLine(adoption, { style: output.remarkStyle, nowMs: environment.wallMs() })}`,
+    ...(adoption.isComplete ? [] : [`To wait until the rollback is finished: ${wait}`]),
+  )
+  return awaited
 }
 
 async function proposeInverse(
   session: Session,
   text: string,
   { comment, title, code = [] }: Options,
-): Promise<void> {
+): Promise<readonly Awaited[]> {
   const author = await session.author()
   const client = await session.client()
   const changeId = await findChangeId(client, text)
-  await proposeChange(session, async () => {
+  return proposeChange(session, async () => {
     const found = await readChange(session, client, changeId, { showsDiff: false })
     checkCodes([found], code)
     const request = {

@@ -1,25 +1,34 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
-import { readChange } from '../../client/changes/index.js'
+import { findChangeId, readChange, readUnits } from '../../client/changes/index.js'
 import { shownChecks } from '../../client/review/index.js'
 import { plainJson } from '../present/plain-json.js'
 import { riskJson } from '../present/risk.js'
 import { sinceDecision, wholeChangeLines } from '../present/change-sheet.js'
 import { shortCode } from '../../signing/index.js'
+import { waitFor, waitOption, type WaitOptions } from './wait.js'
 
 export function define(command: Command, open: OpenSession): void {
   command
     .argument('<change>', 'change id or a prefix of it')
     .option('--local', 'read from any node, without the leader; may be out of date')
-    .action(async (text: string, options: { readonly local?: true }) => {
+    .option(...waitOption())
+    .action(async (text: string, options: WaitOptions & { readonly local?: true }) => {
       const session = open()
       const { output, environment } = session
       const person = session.person()
-      const found = await readChange(session, await session.client(), text, {
-        local: options.local === true,
+      const local = options.local === true
+      const client = await session.client()
+      const changeId = await findChangeId(client, text)
+      if (options.wait !== undefined) {
+        await waitFor(session, [{ changeId, of: 'change' }], options.wait)
+      }
+      const found = await readChange(session, client, changeId, {
+        local,
         ...definedFields({ asker: person }),
       })
+      const units = await readUnits(client, found.change, { local })
       const since = sinceDecision(found, person)
       output.result(
         {
@@ -33,9 +42,10 @@ export function define(command: Command, open: OpenSession): void {
           risk: riskJson(found.change),
           ...definedFields({ rationale: found.reviewed.rationale }),
           ...(since !== undefined && { sinceDecision: plainJson(since) }),
+          ...definedFields({ adoption: units.adoption }),
           revision: found.revision,
         },
-        () => wholeChangeLines(found, output.style, environment.wallMs(), since),
+        () => wholeChangeLines({ ...found, ...units }, output.style, environment.wallMs(), since),
       )
     })
 }

@@ -6,19 +6,17 @@ import { escapeLine } from '../terminal-text.js'
 import {
   follow,
   Memory,
-  openValues,
   putBack,
-  putInPlace,
   readConfiguration,
   readPlan,
   runReload,
-  type Configuration,
   type InstallOptions,
 } from '../../daemons/file-agent/index.js'
 import { failureJson, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
 import { runChecks } from './agent-check.js'
+import { Installer, type InstallerOptions } from './agent-installer.js'
 import { failureText } from './failure-line.js'
 
 interface Options extends ReaderOptions {
@@ -46,10 +44,9 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       const plan = reload && planned !== undefined ? { ...writing, reload: planned } : writing
-      const { clusterId } = await session.cluster()
+      const { clusterId, caNow: ca } = await session.cluster()
       const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
       const run: InstallOptions['run'] = (reload) => runReload(reload, environment.variables)
-      const installOptions = { plan, memory, run }
       if (memory.loss !== null) {
         const lost = `${escapeLine(plan.memory)} ${escapeLine(memory.loss)}`
         output.warn(`${lost}. Starting without it.`)
@@ -69,8 +66,13 @@ export function define(command: Command, open: OpenSession): void {
           `Cannot get verified values from the cluster. Using the last ones, from ${since}. (${outage.code})`,
         )
       }
-      if (once === true) {
-        printInstalled(output, configuration, await install(installOptions, configuration, session))
+      const isOnce = once === true
+      const key = await reportKey(session)
+      const aside = await environment.connect({ addresses: client.addresses, ca })
+      const unit = { client: aside, key, isOnce, reader: reader.reader ?? { unit: consumer } }
+      const installer = new Installer({ plan, memory, run, session, ...unit })
+      if (isOnce) {
+        await installer.start(configuration, outage === null).finally(() => installer.stop())
         return
       }
 
@@ -83,18 +85,27 @@ export function define(command: Command, open: OpenSession): void {
       const { signal } = stop
       const afterRevision = configuration.revision
       const events = client.watch({ prefix, consumer, signal, afterRevision, ...reader })
-      const installer = new Installer(installOptions, session)
+      const warnOfOutage = outageReporter(output)
+      const heard = (event: WatchEvent): void => {
+        warnOfOutage(event)
+        installer.heard(event)
+      }
       try {
-        await installer.use(configuration)
-        for await (const next of follow(events, configuration, outageReporter(output))) {
-          await installer.use(next)
-        }
+        await installer.start(configuration, outage === null)
+        for await (const next of follow(events, configuration, heard)) await installer.use(next)
       } catch (thrown) {
         if (!signal.aborted) throw thrown
       } finally {
+        await installer.stop()
         done()
       }
     })
+}
+
+/** A key that may ask its owner cannot sign a heartbeat every few seconds. */
+async function reportKey(session: Session): Promise<InstallerOptions['key']> {
+  const { readAs } = await session.readAs()
+  return readAs?.signer.mayAskOwner === true ? undefined : readAs
 }
 
 /** A check tries the latest values, and not those of one unit. */
@@ -104,83 +115,12 @@ function checkOption(flags: string, meaning: string): Option {
 
 const remarks = `
 It writes only verified values. If a reload fails, it restores the previous
-files. With --json each event is one line; result.event is placed, kept or
-resuming. Plan and templates: docs/reading-configuration.md#file-agent
+files. With --json each event is one line; result.event is placed, kept, reverted
+or resuming. With --as it reports to the cluster what it has applied or refused.
+Plan and templates: docs/reading-configuration.md#file-agent
 
 With --check it signs pass or fail for each open change whose rule requires the
 check; result.event is checked, unchecked, idle or resuming. See docs/checks.md`
-
-/** After a failed install the previous files stay, and the install is retried with backoff. */
-class Installer {
-  readonly #installOptions: InstallOptions
-  readonly #session: Session
-  #last: Configuration | null = null
-  #pauseMs = 0
-  #retryAtMs = Infinity
-
-  constructor(installOptions: InstallOptions, session: Session) {
-    this.#installOptions = installOptions
-    this.#session = session
-  }
-
-  async use(configuration: Configuration): Promise<void> {
-    const { output, environment } = this.#session
-    const isNew = configuration !== this.#last
-    if (!isNew && environment.wallMs() < this.#retryAtMs) return
-    if (isNew) {
-      this.#last = configuration
-      this.#pauseMs = 0
-    }
-    try {
-      const files = await install(this.#installOptions, configuration, this.#session)
-      printInstalled(output, configuration, files)
-      if (this.#installOptions.memory.isKept) {
-        this.#retryAtMs = Infinity
-        return
-      }
-    } catch (thrown) {
-      const error = CountersignError.from(thrown)
-      if (error.code === 'INTERNAL') throw thrown
-      output.warn(failureText(error))
-      if (output.json) {
-        output.result({ event: 'kept', error: failureJson(error) }, () => [])
-      }
-    }
-    this.#pauseMs = Math.min(Math.max(10_000, this.#pauseMs * 2), 600_000)
-    this.#retryAtMs = environment.wallMs() + this.#pauseMs
-  }
-}
-
-/**
- * Writes the files and reloads, and remembers the configuration even if that fails. On a signal the agent first
- * finishes the reload, or restores the previous files. A second signal ends it at once; the next start restores them.
- */
-async function install(
-  { plan, memory, run }: InstallOptions,
-  configuration: Configuration,
-  { output, environment }: Session,
-): Promise<readonly string[]> {
-  const done = environment.onInterrupt(() => {
-    done()
-    output.warn(
-      `Stopping when ${escapeLine(plan.service)} has its files. Interrupt again to stop now.`,
-    )
-  })
-  memory.learn(configuration)
-  try {
-    const files = await putInPlace({ plan, memory, run }, await openValues(plan, configuration))
-    await memory.keep().catch((thrown: unknown) => {
-      output.warn(failureText(CountersignError.from(thrown)))
-    })
-    return files
-  } catch (thrown) {
-    // Ignore a failure to save the state: the original error is more useful.
-    await memory.keep().catch(() => undefined)
-    throw thrown
-  } finally {
-    done()
-  }
-}
 
 /** Restores the files of an interrupted update. If that fails, it is retried before the next write. */
 async function undo(memory: Memory, output: Output): Promise<void> {
@@ -191,18 +131,6 @@ async function undo(memory: Memory, output: Output): Promise<void> {
   } catch (thrown) {
     output.warn(`${why}. ${failureText(CountersignError.from(thrown))}`)
   }
-}
-
-function printInstalled(
-  output: Output,
-  { revision }: Configuration,
-  files: readonly string[],
-): void {
-  output.result({ event: 'placed', revision, files }, () =>
-    files.length === 0
-      ? [`up to date with revision ${revision}`]
-      : files.map((file) => `wrote ${escapeLine(file)} (revision ${revision})`),
-  )
 }
 
 /** Warns once per outage, not once per retry. */

@@ -6,6 +6,7 @@ import type { OpenSession } from '../command-module.js'
 import { addCopyOptions, copyOptionsOf, followCertificate, type CopyFlags } from './copy-options.js'
 import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
 
 interface Options extends CopyFlags {
   readonly http: string
@@ -33,6 +34,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
 The edge keeps serving when no upstream answers. SIGTERM or SIGINT stops it.
+With --as, it reports which revision its units have applied.
 To read a value: curl http://127.0.0.1:7500/config/prod/payments/timeout_ms
 More: docs/reading-configuration.md#edge-replicas`
 
@@ -55,16 +57,29 @@ async function runEdge(session: Session, options: Options): Promise<void> {
       // During startup, the `started` event reports readiness instead.
       if (isStarted) printReady(session, edge.status())
     },
+    reportsRefused: ({ code, message }) => {
+      output.result({ event: 'cannot report', code, message }, () => [
+        `cannot report, so rollouts do not see the units of this edge: ${escapeLine(message)}`,
+      ])
+    },
     failed: (error) => {
       stop.abort(error)
     },
   })
   try {
-    const { ready, revision, paths } = edge.status()
-    const facts = { url: edge.url, grpc: edge.grpcAddress, ready, revision, paths }
+    const { ready, revision, paths, reports } = edge.status()
+    const facts = {
+      url: edge.url,
+      grpc: edge.grpcAddress,
+      ready,
+      revision,
+      paths,
+      reportsAs: reports.as,
+    }
     output.result({ event: 'started', ...facts }, () => [
       `edge at ${edge.url}/config/${edge.grpcAddress === null ? '' : `, gRPC at ${edge.grpcAddress}`}`,
       ready ? `  ${servingText({ revision, paths })}` : '  waiting for the full configuration',
+      `  ${reportingText(reports.as)}`,
     ])
     if (edge.readersMax !== null) {
       const readers = `${edge.readersMax} readers`
@@ -90,6 +105,11 @@ type ServedState = Pick<EdgeStatus, 'revision' | 'paths'>
 
 function servingText({ revision, paths }: ServedState): string {
   return `serving ${paths} paths at revision ${revision}`
+}
+
+function reportingText(person: string | null): string {
+  if (person !== null) return `reporting for its units as ${person}`
+  return 'no key (--as): of the reports of units, it passes on only signed ones'
 }
 
 async function tlsOf(

@@ -22,16 +22,31 @@ export function define(command: Command, open: OpenSession): void {
       const { value, revision } = await (
         await client()
       ).listIncidents({ limit, local: local === true })
+      const recoveries = value.map(({ awaitsRecovery, timeToRecoverMs }) =>
+        awaitsRecovery === true ? 'not yet' : tookText(timeToRecoverMs),
+      )
+      // Only clusters whose units report get the column.
+      const ifUsed = (cell = ''): string[] => (recoveries.some((one) => one !== '-') ? [cell] : [])
       output.result({ incidents: plainJson(value), revision }, () =>
         table(
-          ['CHANGE', 'STATE', 'SIGNAL', 'DETECTED', 'TO DETECT', 'TO RESTORE', 'TITLE'],
-          value.map((incident) => [
+          [
+            'CHANGE',
+            'STATE',
+            'SIGNAL',
+            'DETECTED',
+            'TO DETECT',
+            'TO RESTORE',
+            ...ifUsed('TO RECOVER'),
+            'TITLE',
+          ],
+          value.map((incident, at) => [
             shortId(incident.changeId),
             incidentStateText(incident.state, output.style),
             escapeLine(incident.trigger ?? '-'),
             distanceText(incident.detectedAt, Math.max(environment.wallMs(), incident.detectedAt)),
             tookText(incident.timeToDetectMs),
             tookText(incident.timeToRestoreMs),
+            ...ifUsed(recoveries[at]),
             environment.stdout.isTerminal
               ? cut(escapeLine(incident.title), Math.max(20, output.columns - 74))
               : escapeLine(incident.title),

@@ -1,13 +1,28 @@
+import { unitReportsTrigger } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import { plainWords } from '../../client/review/index.js'
-import { sparkline, type Evidence, type EvidenceSource } from '../../incidents/index.js'
+import {
+  adoptionText,
+  measuredText,
+  plainWords,
+  recoveredText,
+  stragglerStateText,
+  triggerText,
+} from '../../client/review/index.js'
+import {
+  sparkline,
+  type Adoption,
+  type Evidence,
+  type EvidenceSource,
+  type Straggler,
+} from '../../incidents/index.js'
 import {
   describeTimeline,
   type DetectionView,
   type IncidentView,
 } from '../../state-machine/index.js'
-import { incidentStateText, relativeText, tookText } from './incident-state.js'
+import { incidentStateText, relativeText } from './incident-state.js'
 import { fact } from '../present/review.js'
+import { stragglerLines } from '../present/stragglers.js'
 import { valueText } from './signals.js'
 import { table } from '../columns.js'
 import { escapeLine, type Style } from '../terminal-text.js'
@@ -18,25 +33,24 @@ interface ReadDetection {
   readonly evidence: Evidence
 }
 
+type ShownIncident = IncidentView & { readonly adoption?: Adoption }
+
 export function incidentLines(
-  incident: IncidentView,
+  incident: ShownIncident,
   detections: readonly ReadDetection[],
   { style, nowMs }: { readonly style: Style; readonly nowMs: number },
 ): string[] {
   const { changeId, title, state, omitted } = incident
   const began = incident.firstBadAt ?? incident.detectedAt
+  const missing = stragglerLines(incident.adoption?.stragglers ?? [])
   return [
     style.bold(escapeLine(title)),
     ...fact('change', changeId),
     ...fact('state', incidentStateText(state, style)),
     ...fact('began', `${timeText(began)} (${distanceText(began, nowMs)})`),
-    ...(incident.timeToDetectMs === undefined
-      ? []
-      : fact('detected', `after ${tookText(incident.timeToDetectMs)}`)),
-    ...(incident.timeToRestoreMs === undefined
-      ? []
-      : fact('rolled back', `after ${tookText(incident.timeToRestoreMs)}`)),
+    ...progressFacts(incident).flatMap(([name, text]) => fact(name.toLowerCase(), text)),
     ...obstacleLines(incident),
+    ...(missing.length === 0 ? [] : ['', ...missing]),
     '',
     ...table(
       ['TIME', 'AFTER', 'INDEX', 'EVENT'],
@@ -49,6 +63,23 @@ export function incidentLines(
     ...detections.flatMap((one) => ['', ...evidenceLines(one)]),
     ...auditLines(incident),
   ]
+}
+
+/** Says how long each step took, if that was measured, and what the units run now. The texts are escaped. */
+function progressFacts(incident: ShownIncident): (readonly [name: string, text: string])[] {
+  const { state, endedAt, timeToDetectMs, timeToRestoreMs, awaitsRecovery, adoption } = incident
+  const after = (ms: number | undefined): string | undefined => {
+    const length = measuredText(ms)
+    return length === undefined ? undefined : `after ${length}`
+  }
+  const at = state === 'rolled-back' && endedAt !== undefined ? timeText(endedAt) : undefined
+  const facts = [
+    ['Detected', after(timeToDetectMs)],
+    ['Rolled back', after(timeToRestoreMs) ?? at],
+    ['Recovered', awaitsRecovery === true ? 'not yet' : recoveredText(incident)],
+    ['Units', adoption && adoptionText(adoption, timeText)],
+  ] as const
+  return facts.flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))
 }
 
 function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
@@ -64,10 +95,12 @@ function obstacleLines({ state, obstacle, inTheWay }: IncidentView): string[] {
 function evidenceLines({ detection, evidence }: ReadDetection): string[] {
   const { node, trigger, person, sources, from } = detection
   const { why, blamed } = evidence
+  const origin = trigger === unitReportsTrigger ? '' : ` from ${sources.map(escapeLine).join(', ')}`
   return [
-    `${escapeLine(node)}: ${escapeLine(trigger)} from ${sources.map(escapeLine).join(', ')} (signed by ${escapeLine(person)})`,
+    `${escapeLine(node)}: ${triggerText(trigger)}${origin} (signed by ${escapeLine(person)})`,
     ...(why === '' ? [] : [`  ${escapeLine(why)}`]),
     ...(blamed === '' ? [] : [`  why this change: ${escapeLine(blamed)}`]),
+    ...stragglerLines(evidence.stragglers),
     ...evidence.sources.flatMap(({ id, samples }) =>
       samples.length === 0
         ? []
@@ -101,15 +134,17 @@ function auditLines({ changeId, leaves, state }: IncidentView): string[] {
  * Renders an incident as a self-contained HTML file, for postmortems and for people without access to the cluster. All
  * data from the cluster is escaped.
  */
-export function incidentPage(incident: IncidentView, detections: readonly ReadDetection[]): string {
-  const { changeId, title, state, timeToDetectMs, timeToRestoreMs, endedAt } = incident
+export function incidentPage(
+  incident: ShownIncident,
+  detections: readonly ReadDetection[],
+): string {
+  const { changeId, title, state, endedAt } = incident
   const began = incident.firstBadAt ?? incident.detectedAt
   const facts = [
     ['Change', changeId],
     ['State', state],
     ['Began', timeText(began)],
-    ['Detected after', tookText(timeToDetectMs)],
-    ['Rolled back after', tookText(timeToRestoreMs)],
+    ...progressFacts(incident),
   ] as const
   const steps = describeTimeline(incident).map(({ at, index, text }) => [
     ...[timeText(at), relativeText(at, began)],
@@ -124,7 +159,8 @@ export function incidentPage(incident: IncidentView, detections: readonly ReadDe
 <title>${escaped(title)}</title>
 <style>${css}</style>
 <h1>${escaped(title)}</h1>
-<dl>${facts.map(([name, value]) => `<dt>${name}<dd>${escaped(value)}`).join('')}</dl>
+<dl>${facts.map(([name, value]) => `<dt>${name}<dd>${asHtml(value)}`).join('')}</dl>
+${stragglerTable(incident.adoption?.stragglers ?? [])}
 <h2>Timeline</h2>
 <table><tr><th>Time<th>After<th>Log index<th>Event
 ${steps.map((cells) => `<tr>${cells.map((cell) => `<td>${escaped(cell)}`).join('')}`).join('\n')}
@@ -146,10 +182,21 @@ function detectionPart({ detection, evidence }: ReadDetection, marks: Marks): st
     .filter(({ samples }) => samples.length > 1)
     .map((source) => plot(source, evidence.unit, marks))
   return [
-    `<h3>${escaped(`${detection.trigger} on ${detection.node}`)}</h3>`,
+    `<h3>${escaped(`${triggerText(detection.trigger)} on ${detection.node}`)}</h3>`,
     `<p>${escaped(evidence.why)}`,
+    stragglerTable(evidence.stragglers),
     ...plots,
   ].join('\n')
+}
+
+function stragglerTable(stragglers: readonly Straggler[]): string {
+  if (stragglers.length === 0) return ''
+  const rows = stragglers.map(({ unit, state, since, person, why = '' }) =>
+    [unit, stragglerStateText(state), timeText(since), person, why]
+      .map((cell) => `<td>${escaped(cell)}`)
+      .join(''),
+  )
+  return `<table><tr><th>Unit<th>State<th>Since<th>Reporter<th>Reason\n<tr>${rows.join('\n<tr>')}\n</table>`
 }
 
 const [width, height, margin] = [720, 160, 24]
@@ -192,6 +239,10 @@ figure{margin:1rem 0}svg{width:100%}polyline{fill:none;stroke:#1a5fb4;stroke-wid
 line{stroke:#c01c28;stroke-dasharray:4}svg text{font-size:12px}td:nth-child(-n+2){white-space:nowrap}`
 
 function escaped(text: string): string {
+  return asHtml(escapeLine(text))
+}
+
+function asHtml(line: string): string {
   const entities = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' } as const
-  return escapeLine(text).replace(/[&<>"']/g, (found) => entities[found as keyof typeof entities])
+  return line.replace(/[&<>"']/g, (found) => entities[found as keyof typeof entities])
 }

@@ -1,16 +1,17 @@
 import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { shortId } from '../../base/short-id.js'
-import { openEvidence } from '../../client/index.js'
+import { adoptionIfKnown, openEvidence } from '../../client/index.js'
 import { readFailure } from '../../base/failures.js'
 import { readEvidence } from '../../incidents/index.js'
+import { recoveryWaitOption, waitFor, type WaitOptions } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import { findChangeId } from '../../client/changes/index.js'
 import { incidentLines, incidentPage } from './incident-report.js'
 import { plainJson } from '../present/plain-json.js'
 
-interface Options {
+interface Options extends WaitOptions {
   readonly html?: string
   readonly local?: true
 }
@@ -20,14 +21,19 @@ export function define(command: Command, open: OpenSession): void {
     .argument('<change>', 'the id of the change, or its first digits')
     .option('--html <file>', 'write the report as a self-contained HTML file')
     .option('--local', 'read from any node, without a majority; may be out of date')
-    .action(async (text: string, { html, local }: Options) => {
+    .option(...recoveryWaitOption)
+    .action(async (text: string, { html, local, wait }: Options) => {
       const session = open()
       const { output, environment, resolve } = session
       const client = await session.client()
       const changeId = await findChangeId(client, text)
-      const { value: incident, revision } = await client.getIncident(changeId, {
-        local: local === true,
-      })
+      const read = { local: local === true }
+      if (wait !== undefined) await waitFor(session, [{ changeId, of: 'rollback' }], wait)
+      const { value, revision } = await client.getIncident(changeId, read)
+      const found = await adoptionIfKnown(client, changeId, read)
+      const isShown = found !== undefined && (found.units > 0 || value.awaitsRecovery === true)
+      const units = isShown ? { adoption: found } : {}
+      const incident = { ...value, ...units }
       const shown = incident.detections.map((detection) => ({
         detection,
         json: openEvidence(detection),
@@ -43,7 +49,13 @@ export function define(command: Command, open: OpenSession): void {
         })
       }
       const evidence = shown.map(({ json }) => json ?? null)
-      const result = { incident: plainJson(incident), evidence, revision, file: html ?? null }
+      const result = {
+        incident: plainJson(value),
+        ...units,
+        evidence,
+        revision,
+        file: html ?? null,
+      }
       output.result(result, () =>
         html === undefined
           ? incidentLines(incident, detections, {

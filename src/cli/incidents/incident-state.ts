@@ -1,4 +1,5 @@
 import type { IncidentState } from '../../state-machine/index.js'
+import { measuredText } from '../../client/review/index.js'
 import type { Style } from '../terminal-text.js'
 import { lengthText } from '../../base/time-text.js'
 
@@ -8,8 +9,7 @@ export function incidentStateText(state: IncidentState, style: Style): string {
 }
 
 export function tookText(ms: number | undefined): string {
-  if (ms === undefined) return '-'
-  return ms < 1000 ? `${ms}ms` : lengthText(Math.round(ms / 1000))
+  return measuredText(ms) ?? '-'
 }
 
 /** Formats the offset from `began`, such as `+25s` or `-1m 3s`. */

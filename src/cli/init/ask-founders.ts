@@ -1,7 +1,14 @@
 /** Prompts for the `init` settings that options did not give. Writes nothing. */
 import { readdir } from 'node:fs/promises'
 import { stringify } from 'yaml'
-import { isId, isSystemPath, parseDuration, parseGlob } from '../../approval/index.js'
+import {
+  featureLevelMax,
+  globMatches,
+  isId,
+  isSystemPath,
+  parseDuration,
+  parseGlob,
+} from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { listIn, normalizeSigns } from '../../base/text.js'
 import { descriptionOf, shortCode, type Json, type KeyDescription } from '../../signing/index.js'
@@ -12,18 +19,18 @@ import {
   analyserId,
   detectorOf,
   endpointsText,
+  hasDefaultRollouts,
   isRequestFile,
   loopbackNodes,
   nodeRequestSuffix,
+  noRollbackFields,
   parseNodeEndpoints,
   planNodes,
   readPublicKeyFile,
+  reporterId,
+  rolloutFields,
   type PlannedNode,
 } from '../../provisioning/index.js'
-
-export interface InitSettings extends GenesisSettings {
-  readonly places: readonly PlannedNode[]
-}
 
 /** Settings in `given` are not asked for. Throws CANCELLED if the user cancels. */
 export async function askFounders(
@@ -63,7 +70,22 @@ export async function askFounders(
       `Cool-off: how long a key added later must wait before it can approve [${defaults.coolOff}]:`,
       (text) => (text === '' ? defaults.coolOff : parseCoolOff(text)),
     ))
-  return { name, places, founders, paths, approvals, coolOff }
+  const { featureLevel = defaults.featureLevel } = given
+  const stages = given.stages ?? (hasDefaultRollouts(featureLevel) && (await askStages(session)))
+  return { name, places, founders, paths, approvals, coolOff, stages, featureLevel }
+}
+
+function askStages(session: Session): Promise<boolean> {
+  session.output.note(
+    '',
+    'With stages, a change reaches a tenth of your units (processes or hosts) first, and',
+    'the rest when those report that they run it. Without units that report, it waits.',
+  )
+  return ask(
+    session,
+    'Roll every change out in stages? [y/N]',
+    (text) => text !== '' && yesOrNo(text),
+  )
 }
 
 function nameIn(text: string): string {
@@ -194,14 +216,18 @@ export interface Founder extends KeyDescription {
   readonly file: string
 }
 
-interface GenesisSettings {
+export interface InitSettings {
   readonly name: string
+  readonly places: readonly PlannedNode[]
   readonly founders: readonly Founder[]
   /** Required approvals, not counting the author. */
   readonly approvals: number
   readonly coolOff: string
   /** Globs of the paths that people may change. */
   readonly paths: readonly string[]
+  /** Changes to these paths go out in stages, which wait for the reports of units. */
+  readonly stages: boolean
+  readonly featureLevel: number
 }
 
 export const defaults = {
@@ -209,25 +235,16 @@ export const defaults = {
   approvals: 2,
   coolOff: '24h',
   paths: ['/prod/**'],
+  stages: false,
+  featureLevel: featureLevelMax,
 } as const
 
 /** The lowest value that genesis accepts (approval/genesis.ts). */
 const approvalsMin = 2
 
-export function genesisDocument({
-  name,
-  founders,
-  approvals,
-  coolOff,
-  paths,
-}: GenesisSettings): Json {
+export function genesisDocument(settings: InitSettings): Json {
+  const { name, founders, coolOff } = settings
   const ids = founders.map(({ id }) => id)
-  const rule = (id: string, globs: readonly string[]) => ({
-    id,
-    paths: globs,
-    propose: { groups: [group] },
-    need: [{ count: approvals, group }],
-  })
   return {
     name,
     people: founders.map(({ id, accounts }) => ({
@@ -237,19 +254,47 @@ export function genesisDocument({
     })),
     keys: founders.map((one) => ({ person: one.id, ...(descriptionOf(one) as object) })),
     groups: [{ name: group, purpose: 'Propose and approve changes', members: ids }],
-    policies: {
-      config: { format: 1, rules: [rule('config', paths)] },
-      governance: { format: 1, rules: [rule('governance', ['/sys/**'])] },
-    },
+    policies: policiesOf(settings) as Json,
     floor: { config: approvalsMin, sys: approvalsMin, lowRisk: [] },
     coolOff,
   }
 }
 
+function policiesOf({ approvals, paths, places, stages, featureLevel }: InitSettings): object {
+  const rule = (id: string, globs: readonly string[]) => ({
+    id,
+    paths: globs,
+    propose: { groups: [group] },
+    need: [{ count: approvals, group }],
+  })
+  const rollouts = rolloutFields({ featureLevel, nodes: places.length, stages })
+  // One person must not undo a stricter policy or a new key, or bring back an exception of an admission policy.
+  const reached = ['admission', 'sys'].filter((top) => paths.some((glob) => mayReach(glob, top)))
+  const guarded = { id: 'no-rollback', paths: reached.map((top) => `/${top}/**`) }
+  const guards =
+    hasDefaultRollouts(featureLevel) && reached.length > 0
+      ? [{ ...guarded, ...noRollbackFields(featureLevel) }]
+      : []
+  return {
+    config: { format: 1, rules: [{ ...rule('config', paths), ...rollouts }, ...guards] },
+    governance: { format: 1, rules: [rule('governance', ['/sys/**'])] },
+  }
+}
+
+/** Reports whether the glob can match a path whose first segment is `top`. */
+function mayReach(glob: string, top: string): boolean {
+  const [, first = ''] = glob.split('/')
+  return globMatches(`/${first}`, `/${top}`)
+}
+
 const group = 'operators'
 
-export function genesisFileText(answers: GenesisSettings): string {
-  const text = stringify(genesisDocument(answers), { version: '1.2', schema: 'core' })
+export function genesisFileText(answers: InitSettings): string {
+  const text = stringify(genesisDocument(answers), {
+    version: '1.2',
+    schema: 'core',
+    aliasDuplicateObjects: false,
+  })
   return `# Genesis file. Use it with: countersign init --genesis-file <this file> --node ID=HOST ...\n# Each field is described in docs/operating.md#found-a-cluster.\n${text}`
 }
 
@@ -288,6 +333,20 @@ export function refuseDuplicates(founders: readonly Founder[]): void {
     const same = before.find((one) => one.publicKey === publicKey)
     if (same !== undefined) throw badInput(`${id} and ${same.id} have the same key.`)
   }
+}
+
+/** Stages need a service of this name, and a rollback of every path that they apply to. */
+export function refuseUnfitForStages({ stages, founders, paths }: InitSettings): void {
+  if (!stages) return
+  if (founders.some(({ id }) => id === reporterId)) {
+    throw badInput(`${reporterId} is reserved for the service that reports.`, 'Choose another id.')
+  }
+  const wide = paths.find((glob) => mayReach(glob, 'admission'))
+  if (wide === undefined) return
+  throw badInput(
+    `${wide} includes /admission/, whose changes have no rollback and so cannot go out in stages.`,
+    'Name paths such as /prod/**. To add other rules, write a genesis file with --draft.',
+  )
 }
 
 /** A change needs its author plus `approvals` other people. */

@@ -3,12 +3,13 @@ import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { Command } from 'commander'
+import { definedFields } from '../../base/defined-fields.js'
 import { systemCodeOf } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, cancelled, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { gather } from '../shared-options.js'
-import { escapeLine, shellWord } from '../terminal-text.js'
+import { escapeLine, shellWord, shortPath } from '../terminal-text.js'
 import {
   ask,
   askFounders,
@@ -22,6 +23,7 @@ import {
   readFounder,
   refuseTooFew,
   refuseDuplicates,
+  refuseUnfitForStages,
   defaults,
   yesOrNo,
   type InitSettings,
@@ -29,8 +31,10 @@ import {
 } from './ask-founders.js'
 import {
   endpointsText,
+  hasDefaultRollouts,
   hostPort,
   loopbackNodes,
+  reporterId,
   requestLine,
   type CreatedCluster,
   type PlannedNode,
@@ -42,6 +46,8 @@ export interface Choices {
   readonly path?: readonly string[]
   readonly approvals?: string
   readonly coolOff?: string
+  readonly stages?: true
+  readonly featureLevel?: number
   readonly draft?: string
 }
 
@@ -63,6 +69,7 @@ export function addChoices(command: Command): Command {
       '--cool-off <time>',
       `how long a new key waits before it can approve (default: ${defaults.coolOff})`,
     )
+    .option('--stages', 'roll every change out in stages that wait for the reports of units')
     .option('--draft <file>', 'only write the answers to a genesis file that you can edit')
 }
 
@@ -85,6 +92,7 @@ export async function choose(
     ? await askFounders(session, given)
     : { ...defaults, founders: [], places: loopbackNodes(), ...given }
   refuseTooFew(chosen.founders, chosen.approvals)
+  refuseUnfitForStages(chosen)
   const { draft } = options
   if (draft !== undefined) {
     await writeDraft(session.resolve(draft), genesisFileText(chosen))
@@ -114,6 +122,7 @@ async function readChoices(session: Session, options: Choices): Promise<Partial<
     ...(path && { paths: parsePaths(path) }),
     ...(approvals !== undefined && { approvals: parseApprovals(approvals) }),
     ...(coolOff !== undefined && { coolOff: parseCoolOff(coolOff) }),
+    ...definedFields(options, ['stages', 'featureLevel']),
   }
 }
 
@@ -142,6 +151,10 @@ function summaryOf(session: Session, chosen: InitSettings): string[] {
     ...founders.map((founder) => `  ${founderLine(founder)}`),
     '  rules',
     `    ${paths.join(' ')}  ${others}`,
+    ...(hasDefaultRollouts(chosen.featureLevel)
+      ? ['      for 15m, one person or a majority of the nodes can roll such a change back']
+      : []),
+    ...(chosen.stages ? ['      it reaches 10 % of the units for 5m, and then all of them'] : []),
     `    /sys/** (people, keys, policies, nodes)  ${others}`,
     `    a key that is added later can approve after ${coolOff}`,
     '',
@@ -166,6 +179,7 @@ function optionsOf(chosen: InitSettings): string[] {
     ...paths.map((path) => `--path ${shellWord(path)}`),
     `--approvals ${approvals}`,
     `--cool-off ${shellWord(coolOff)}`,
+    ...(chosen.stages ? ['--stages'] : []),
     ...nodeOptions(chosen),
     '--yes',
   ]
@@ -177,6 +191,24 @@ function nodeOptions({ places }: InitSettings): string[] {
   return places.map(
     (place) => `--node ${place.file === undefined ? endpointsText(place) : shellWord(place.file)}`,
   )
+}
+
+/** Tells the founder how to make units report, because no change gets past its first stage before that. */
+export function reportingSteps(
+  { environment }: Session,
+  { reporterKey }: CreatedCluster,
+): string[] {
+  if (reporterKey === undefined) return []
+  const key = shellWord(shortPath(environment, reporterKey))
+  return [
+    '',
+    'A change waits in its first stage until units report that they run it.',
+    `Give ${key} to your units and edges, and start them before the first change:`,
+    `  countersign agent ... --unit NAME --as ${reporterId} --key ${key}`,
+    `  countersign edge ... --as ${reporterId} --key ${key}`,
+    'Anybody who has this key can hold a rollout or have it rolled back. For the libraries,',
+    'see docs/rollouts.md#set-it-up',
+  ]
 }
 
 export function nextSteps(

@@ -1,16 +1,17 @@
 import path from 'node:path'
 import type { Command } from 'commander'
-import { featureLevelMax } from '../../approval/index.js'
+import { featureLevelMax, features } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import type { OpenSession } from '../command-module.js'
 import { cancelled, usage } from '../../base/failures.js'
-import { addChoices, choose, nextSteps, type Choices } from './choose.js'
+import { addChoices, choose, nextSteps, reportingSteps, type Choices } from './choose.js'
 import {
   createCluster,
   exampleGenesisPlan,
   examplePeople,
   genesisKey,
   genesisPlanIn,
+  hasDefaultRollouts,
   hostPort,
   loopbackNodes,
   parseBasePort,
@@ -22,6 +23,7 @@ import {
   warningsOf,
   withDeployments,
   withExampleAccounts,
+  withExampleRollouts,
   type CreatedCluster,
   type GenesisPlan,
   type PlannedNode,
@@ -40,7 +42,6 @@ interface Options extends Choices {
   readonly basePort?: string
   readonly place?: readonly string[]
   readonly alsoName?: readonly string[]
-  readonly featureLevel?: number
   readonly ifMissing?: true
 }
 
@@ -138,6 +139,7 @@ export function define(command: Command, open: OpenSession): void {
             }
           }),
           people: created.genesis.people.map(({ id }) => id),
+          ...definedFields(created, ['reporterKey']),
           warnings,
         },
         () => [
@@ -153,7 +155,7 @@ export function define(command: Command, open: OpenSession): void {
         ],
       )
       for (const warning of warnings) output.warn(warning)
-      output.note(...nextSteps(session, places, created))
+      output.note(...nextSteps(session, places, created), ...reportingSteps(session, created))
     })
 }
 
@@ -236,7 +238,16 @@ async function planInit(
   options: Options,
   given: readonly PlannedNode[] | undefined,
 ): Promise<InitPlan | null> {
-  const { example = false, genesisFile } = options
+  const { example = false, genesisFile, stages = false, featureLevel = featureLevelMax } = options
+  if (stages && !hasDefaultRollouts(featureLevel)) {
+    throw usage(`--stages needs feature level ${features.unitReports}.`)
+  }
+  if (stages && genesisFile !== undefined) {
+    throw usage(
+      '--stages does not apply to a genesis file.',
+      'Add `stages` and `bake.reports` to its rules: docs/rollouts.md#set-it-up.',
+    )
+  }
   if (example && genesisFile !== undefined) {
     throw usage('Use --example or --genesis-file, not both.')
   }
@@ -260,6 +271,9 @@ async function planInit(
   const pipeline = generateSigner()
   peopleKeys.set(pipelineId, pipeline)
   const pipelineKey = genesisKey(pipelineId, pipeline, ['propose'])
-  const founding = withExampleAccounts(exampleGenesisPlan(keys), options.featureLevel)
-  return { founding: withDeployments(founding, pipelineKey), peopleKeys, places }
+  const founding = withExampleRollouts(
+    withDeployments(withExampleAccounts(exampleGenesisPlan(keys), featureLevel), pipelineKey),
+    { featureLevel, nodes: places.length, stages },
+  )
+  return { founding, peopleKeys, places }
 }

@@ -18,6 +18,7 @@ import type { OpenSession } from '../command-module.js'
 import { readGovernance } from '../governed-documents.js'
 import { readDocument } from '../../formats/index.js'
 import { policyName, policyNameOf, readPolicy } from './read-policy.js'
+import { rolloutRemarks, type PolicyRemark } from './rollout-remarks.js'
 import { usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
@@ -44,6 +45,7 @@ export function define(command: Command, open: OpenSession): void {
       const { against, governed } = await checkPolicy(session, options, name, policy)
       const remarks = [
         ...ineffectiveFields(policy),
+        ...rolloutRemarks(policy, governed),
         ...(governed === undefined ? [] : checkRemarks(governed, policy)),
         ...(against === 'cluster' ? await watchRemarks(await session.client(), policy) : []),
       ]
@@ -89,7 +91,7 @@ async function checkPolicy(
   const after = overlay(governed, [{ kind: 'policy', name, value: policy }])
   const fault = checkAfterState(after, genesis.floor, 'policy', featureLevelMax)
   if (fault !== null) throw CountersignError.fromRefusal(fault)
-  return { against: options.genesis === undefined ? 'cluster' : 'genesis', governed }
+  return { against: options.genesis === undefined ? 'cluster' : 'genesis', governed: after }
 }
 
 async function fromCluster(
@@ -108,15 +110,8 @@ async function fromGenesis(
   return { genesis: decoded.genesis, governed: governedBy(decoded.genesis) }
 }
 
-/** A warning about a policy field that is valid but has no effect or is unsafe. */
-interface PolicyRemark {
-  readonly rule: string
-  readonly field: string
-  readonly message: string
-}
-
 function ineffectiveFields(policy: PolicyDocument): PolicyRemark[] {
-  const bakes = policy.rules.some(({ bake }) => bake !== undefined)
+  const bakes = policy.rules.some(({ bake, stages }) => (bake ?? stages) !== undefined)
   const message =
     'a rollback is only possible during the bake time, and no rule of this policy has `bake`'
   return policy.rules

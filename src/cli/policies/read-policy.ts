@@ -4,14 +4,14 @@ import { CountersignError, type Refusal } from '../../base/errors.js'
 import { plainWords } from '../../client/review/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { readDocument, windowsInUtc } from '../../formats/index.js'
+import { readDocument, policyAsSigned } from '../../formats/index.js'
 
 /** Reads a hand-written policy from the path `at`. `file` names it in messages. */
 export async function readPolicy(
   at: string,
   file: string,
 ): Promise<{ readonly document: Json; readonly policy: PolicyDocument }> {
-  const document = windowsInUtc(await readDocument(at))
+  const document = policyAsSigned(await readDocument(at))
   // The schema reports all format errors at once, but the decoder decides whether the policy is valid.
   const faults = schemaFaults(document)
   const decoded = decodePolicy(document)

@@ -7,13 +7,16 @@ import {
   isSameContent,
   rulesText,
   verifiedComment,
+  waitsForText,
   whyNotCounted,
   type RevisionDifference,
 } from '../../client/review/index.js'
 import type { ActionView, ChangeView, DecisionView } from '../../state-machine/index.js'
-import type { OpenChange } from '../../client/changes/index.js'
+import type { OpenChange, UnitsOfChange } from '../../client/changes/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
+import { adoptionLine } from './adoption.js'
+import { stragglerLines } from './stragglers.js'
 import { checkSection } from './checks.js'
 import { explanationLines, ratificationLines, stateText } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
@@ -68,7 +71,7 @@ function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Sty
 }
 
 export function wholeChangeLines(
-  found: OpenChange,
+  found: OpenChange & UnitsOfChange,
   style: Style,
   nowMs: number,
   since?: SinceDecision,
@@ -96,6 +99,7 @@ export function wholeChangeLines(
     const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
     lines.push(...fact('rolled back', `at revision ${index}, ${timeText(at)}${by}`))
   }
+  lines.push(...unitLines(found, style, nowMs))
   if (open && change.openDeadline !== undefined && change.state === 'OPEN') {
     lines.push(...fact('open until', timeText(change.openDeadline)))
   }
@@ -129,6 +133,19 @@ export function wholeChangeLines(
     ...(decisions.length === 0 ? [] : ['', 'Decisions', ...decisions]),
     ...(since === undefined ? [] : ['', ...sinceDecisionLines(since, style)]),
     ...explanationSection(found, style, nowMs),
+  ]
+}
+
+function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: number): string[] {
+  const recovery = recovered === undefined ? [] : fact('recovered', recovered)
+  if (adoption === undefined) return recovery
+  const waitsFor = waitsForText(adoption)
+  const stragglers = stragglerLines(adoption.stragglers)
+  return [
+    ...recovery,
+    ...fact('units', adoptionLine(adoption, { style, nowMs })),
+    ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
+    ...(stragglers.length === 0 ? [] : ['', ...stragglers]),
   ]
 }
 

@@ -2,7 +2,9 @@ import type { ProposeBody } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import {
   plainWords,
+  selectionText,
   stageText,
+  triggersOf,
   ungrantedPlanText,
   whyNoRollback,
 } from '../../client/review/index.js'
@@ -52,6 +54,7 @@ export function rolloutLines(
   const isOver = state === 'everywhere' || state === 'ended'
   // While paused, the first obstacle is the pause itself, which gets its own line.
   const holds = isOver ? [] : explanation.blocked.slice(paused === undefined ? 0 : 1)
+  const selected = selectionText(rollout)
   return [
     `Staged rollout: ${nextText(rollout, options)}`,
     ...plan.map((each, at) => {
@@ -62,6 +65,7 @@ export function rolloutLines(
         begun === undefined ? '' : `, since revision ${begun.index} (${timeText(begun.at)})`
       return `  ${mark} ${stageText(each)} for ${each.bake}${since}`
     }),
+    ...(selected === undefined ? [] : [`  selected units: ${selected}`]),
     ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
     ...holds.map(
       ({ code, message }) =>
@@ -140,6 +144,7 @@ export function rollbackLines(
     return [`${byAnotherChange} ${escapeLine(plainWords(rollback.why))}`, ...before]
   }
   const length = lengthText(forMs / 1000)
+  const { reports } = triggersOf(rollback)
   const head =
     state === 'planned'
       ? isStaged
@@ -155,6 +160,7 @@ export function rollbackLines(
     ...steps.map(({ path, does }) => `  ${doing[does]} ${escapeLine(path)}`),
     ...stays.map((path) => `  ${style.yellow('does not restore')} ${escapeLine(path)}`),
     ...rollbackRequirementLines(rollback),
+    ...(reports === undefined ? [] : [`  ${reports}.`]),
     ...(asked.length === 0 ? [] : [`  requested by ${names(asked)}`]),
     ...(expectedMs === undefined || expectedMs < 1000
       ? []

@@ -1,8 +1,14 @@
-import type { Group, Line, Rule } from '../../approval/index.js'
+import {
+  appliedByDefault,
+  planText,
+  type Group,
+  type Line,
+  type Rule,
+} from '../../approval/index.js'
 
 export type RuleFact = readonly [name: string, text: string]
 
-/** Describes every effective field of a rule. Rules hold only ids, globs and durations, so nothing needs escaping. */
+/** Describes every effective field of a rule. `planText` escapes labels, the only free text. */
 export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFact[] {
   const { propose, need, risk, veto, windows = [], bake, ratify, origins = [] } = rule
   const agents = propose?.agents === 'sponsored' ? ', and agents that they sponsor' : ''
@@ -11,8 +17,8 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
     ['applies to', kinds[rule.kind ?? 'ordinary']],
     ['propose', propose && `${propose.groups.join(', ')}${agents}`],
     ['approve', need && allOf(need)],
-    ['', risk?.medium && `from medium risk: ${allOf(risk.medium.need)}`],
-    ['', risk?.high && `at high risk: ${allOf(risk.high.need)}`],
+    ['', risk?.medium?.need && `from medium risk: ${allOf(risk.medium.need)}`],
+    ['', risk?.high?.need && `at high risk: ${allOf(risk.high.need)}`],
     ['', rule.distinct === 'global' && 'each person counts once across all rules'],
     ['', rule.keys !== undefined && 'only with device-bound keys'],
     ...origins.map(
@@ -32,9 +38,29 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
     ['ratify', ratify && `${allOf(ratify.need)} within ${ratify.within}, or it is rolled back`],
     ['delay', rule.weakeningDelay && `${rule.weakeningDelay} for a change that weakens a rule`],
     ['bake', bake && `watched for ${bake.for}${watched}`],
+    ...rolloutFacts(rule),
     ...rollbackFacts(rule, groups),
   ]
   return facts.flatMap(([name, text]) => (typeof text === 'string' ? [[name, text] as const] : []))
+}
+
+function rolloutFacts({ bake, promote, stages, risk }: Rule) {
+  const { from = [], applied = appliedByDefault } = bake?.reports ?? {}
+  return [
+    ['', bake?.overlap && 'later changes to the same paths need not wait for that'],
+    [
+      'reports',
+      bake?.reports &&
+        `from ${from.join(' or ')}: ${applied} % of the units must apply a change, and failures can roll it back`,
+    ],
+    [
+      'promote',
+      promote && `to ${promote.to} only what has stood under ${promote.from} for ${promote.stood}`,
+    ],
+    ['stages', stages && planText(stages)],
+    ['stages', risk?.medium?.stages && `from medium risk: ${planText(risk.medium.stages)}`],
+    ['stages', risk?.high?.stages && `at high risk: ${planText(risk.high.stages)}`],
+  ] as const
 }
 
 const kinds = {

@@ -139,7 +139,7 @@ const timedCodes: ReadonlySet<Refusal['code']> = new Set([
 
 function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options): string[] {
   const { code, details } = obstacle
-  if (timedCodes.has(code)) {
+  if (timedCodes.has(code) || (code === 'NOT_PROMOTED' && details?.['waits'] === true)) {
     const until = details?.['next']
     const { next } = change.explanation
     if (typeof until !== 'number' || (until === next?.at && next.what !== 'expires')) return []
@@ -155,6 +155,9 @@ function obstacleLines(change: ChangeView, obstacle: Refusal, { nowMs }: Options
       const id = escapeLine(shortId(changeId))
       return `  Change ${id} is ${escapeLine(state)}. See: countersign show ${id}`
     })
+  }
+  if (code === 'STAGES_REQUIRED' && change.kind === 'rollback') {
+    return [`  To withdraw this one: countersign withdraw ${shortId(change.changeId)}`]
   }
   return [`  To correct the change: countersign revise ${shortId(change.changeId)}`]
 }

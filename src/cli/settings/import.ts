@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { isOfDrill, isOpen, limits } from '../../approval/index.js'
+import { isOfDrill, isOpen, limits, restoreId } from '../../approval/index.js'
 import {
   recipientsOf,
   signAsync,
@@ -15,6 +15,7 @@ import {
   requestedByOption,
   requestersOf,
 } from '../changes/requesters.js'
+import { thenWait, waitOption, type Awaited, type WaitOptions } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
 import { usage } from '../../base/failures.js'
 import { explain } from '../failure-text.js'
@@ -58,7 +59,7 @@ import { escapeLine } from '../terminal-text.js'
 import { shortId } from '../../base/short-id.js'
 import { limitRemarks } from '../present/content.js'
 
-interface Options extends Placing {
+interface Options extends Placing, WaitOptions {
   readonly prune?: true
   readonly sealSecrets?: readonly string[]
   readonly perChange: number
@@ -88,12 +89,16 @@ export function define(command: Command, open: OpenSession): void {
     .option('--model <name>', 'for agents: what wrote the files, e.g. "terraform 1.9"')
     .option(...requestedByOption)
     .option('--dry-run', 'only show what would be proposed')
+    .option(...waitOption('all reporting units run the values'))
     .addHelpText('after', remarks)
     .action(async (place: string, options: Options) => {
       const session = open()
       const { output } = session
       if (options.perChange > limits.opsMax) {
         throw usage(`--per-change is at most ${limits.opsMax}.`)
+      }
+      if (options.dryRun === true && options.wait !== undefined) {
+        throw usage('--dry-run proposes nothing to wait for.', 'Leave out --wait or --dry-run.')
       }
       const placing = placingOf(options)
       const requesters = requestersOf(session, options.requestedBy)
@@ -123,17 +128,21 @@ export function define(command: Command, open: OpenSession): void {
         requestedBy: asked.requestedBy,
         ...(reason !== '' && { reason }),
       }
-      for (let round = 1; ; round += 1) {
-        try {
-          await importOnce(session, client, { request, options: named, done })
-          return
-        } catch (thrown) {
-          const error = explainUnsatisfiable(thrown, asked)
-          if (!conflictCodes.has(error.code) || round === roundsMax) throw error
-          const why = escapeLine(explain(error).message)
-          output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+      await thenWait(session, options, async (signing) => {
+        for (let round = 1; ; round += 1) {
+          try {
+            return awaitedOf(
+              await importOnce(signing, client, { request, options: named, done }),
+              done,
+            )
+          } catch (thrown) {
+            const error = explainUnsatisfiable(thrown, asked)
+            if (!conflictCodes.has(error.code) || round === roundsMax) throw error
+            const why = escapeLine(explain(error).message)
+            output.note('', `Something changed in the meantime: ${why}`, 'Comparing again.', '')
+          }
         }
-      }
+      })
     })
 }
 
@@ -165,7 +174,11 @@ interface Task {
   readonly done: ImportProgress
 }
 
-async function importOnce(session: Session, client: CountersignClient, task: Task): Promise<void> {
+async function importOnce(
+  session: Session,
+  client: CountersignClient,
+  task: Task,
+): Promise<ImportPlan> {
   const { output } = session
   const { request, options, done } = task
   const { plan, prepared, differences, secrets, quota, needed } = await prepare(
@@ -210,7 +223,7 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
       ...(prepared.length > 0 ? sheet(output.style) : done.changes.length > 0 ? [] : [nothing]),
       ...doneLines(done),
     ])
-    return
+    return plan
   }
   const [first] = prepared
   if (first !== undefined) {
@@ -237,6 +250,18 @@ async function importOnce(session: Session, client: CountersignClient, task: Tas
     throw quotaUsedUp(quota, needed)
   }
   output.result(result(), () => [...(done.changes.length > 0 ? [] : [nothing]), ...doneLines(done)])
+  return plan
+}
+
+/** A second run proposes nothing, so it waits for the open changes of the first, or else for the latest write. */
+function awaitedOf({ waitingIn, entries }: ImportPlan, done: ImportProgress): readonly Awaited[] {
+  const open = new Set([...waitingIn, ...done.changes.map(({ changeId }) => changeId)])
+  if (open.size > 0) return [...open].map((changeId) => ({ changeId, of: 'change' }))
+  return entries
+    .filter(({ changeId }) => changeId !== '' && changeId !== restoreId)
+    .sort((a, b) => b.modRevision - a.modRevision)
+    .slice(0, 1)
+    .map(({ changeId }) => ({ changeId, of: 'either' }))
 }
 
 const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })

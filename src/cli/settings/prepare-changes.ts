@@ -5,9 +5,10 @@ import type { Composed, CountersignClient, ProposedOp } from '../../client/index
 import { canonicalText, type Json } from '../../signing/index.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
 import { composeChange, previewMessage, tierIn } from '../../client/changes/index.js'
+import { ratingAuthor } from '../changes/rating-author.js'
 import type { PromptedChange } from '../present/review.js'
 import { gistIn, previewLines } from '../present/risk.js'
-import { needText, requestersText } from '../../client/review/index.js'
+import { needText, requestersText, stageText } from '../../client/review/index.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
 import { nextIdOf, type ImportOrigin } from '../../client/import/index.js'
@@ -62,7 +63,7 @@ export async function prepareChanges(
 ): Promise<readonly PreparedChange[]> {
   const { output } = session
   const { signer } = await session.signer()
-  const author = await session.author()
+  const author = await ratingAuthor(session)
   const prepared: PreparedChange[] = []
   for (const [index, written] of batches.slice(0, most).entries()) {
     const ops = written.map(opOf)
@@ -99,6 +100,10 @@ export async function prepareChanges(
       remarks: [
         `${remarkStyle.bold(escapeLine(request.title))}: ${ops.length} paths${needs && `, needs ${needs}`}`,
         ...(requesters === undefined ? [] : [`  started by ${requesters}`]),
+        ...(message.body.stages ?? []).map(
+          (stage, at) =>
+            `  ${at === 0 ? 'first' : 'then'} to ${stageText(stage)} for ${stage.bake}`,
+        ),
         ...(risk === null ? [] : previewLines(risk, remarkStyle)),
       ],
     })

@@ -1,5 +1,11 @@
 import type { Command } from 'commander'
+import { restoreId } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { adoptionIfKnown, type CountersignClient } from '../../client/index.js'
+import type { Adoption } from '../../incidents/index.js'
+import type { EntryView } from '../../state-machine/index.js'
+import { adoptionLine } from '../present/adoption.js'
 import { revealingJson, valueLines } from '../../client/review/index.js'
 import { canonicalText } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
@@ -38,7 +44,10 @@ export function define(command: Command, open: OpenSession): void {
         environment.stdout.write(`${raw}\n`)
         return
       }
-      output.result({ entry: plainJson(entry), revision }, () => {
+      // Reports cannot be verified against genesis.json, so --proven leaves them out.
+      const adoption =
+        options.proven === true ? undefined : await adoptionOf(await client(), entry, options)
+      output.result({ entry: plainJson(entry), ...(adoption && { adoption }), revision }, () => {
         if (raw === undefined || environment.stdout.isTerminal) {
           return options.raw === true ? [contentLine(content)] : contentLines(content)
         }
@@ -58,7 +67,23 @@ export function define(command: Command, open: OpenSession): void {
       if (entry.rollout !== undefined) {
         output.note(output.remarkStyle.yellow(pendingRolloutText(entry.rollout, entry.modRevision)))
       }
+      if (adoption !== undefined) {
+        const how = { style: output.remarkStyle, nowMs: environment.wallMs() }
+        output.note(`change ${shortId(adoption.changeId)}: ${adoptionLine(adoption, how)}`)
+      }
     })
+}
+
+/** Returns who runs the latest write of the path, or undefined if no unit reports. */
+async function adoptionOf(
+  client: CountersignClient,
+  entry: EntryView,
+  { local }: Options,
+): Promise<Adoption | undefined> {
+  const { changeId } = entry.rollout ?? entry
+  if (changeId === '' || changeId === restoreId) return undefined
+  const adoption = await adoptionIfKnown(client, entry.path, { local: local === true })
+  return adoption?.units === 0 ? undefined : adoption
 }
 
 /** Rethrows, suggesting to list the parent of an unknown path. That shows whether it is a typo or a folder. */

@@ -1,5 +1,5 @@
 /** A change as the user requests it in options and files, before the cluster is contacted. */
-import type { ProposalRequest } from '../index.js'
+import type { ProposalAuthor, ProposalRequest } from '../index.js'
 import type { ProposeBody } from '../../approval/index.js'
 import type { DeploymentAssessment } from '../../risk/models/index.js'
 
@@ -13,6 +13,7 @@ export function mergeRequests(first: ChangeRequest, second: ChangeRequest): Chan
   return {
     ...first,
     ...second,
+    ...(first.isPlanCopied === true && second.stages !== undefined && { isPlanCopied: false }),
     ops: [...first.ops, ...second.ops],
     asserts: [...first.asserts, ...second.asserts],
     dependsOn: [...first.dependsOn, ...second.dependsOn],
@@ -29,7 +30,7 @@ export interface Deployment {
   }
 }
 
-export interface Author {
+export interface Author extends Pick<ProposalAuthor, 'rate'> {
   readonly clusterId: string
   readonly person: string
   readonly keyId: string

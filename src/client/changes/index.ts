@@ -8,6 +8,13 @@ export {
 export type { ClusterAccess } from './cluster-access.js'
 export { composeChange, type ComposedChange } from './compose-change.js'
 export { isDrillFolder, refuseProductionChange } from './drill.js'
+export {
+  compareEnvironments,
+  environmentsOf,
+  requiredStanding,
+  standingSince,
+} from './environments.js'
 export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.js'
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
+export { readUnits, type UnitsOfChange } from './read-units.js'
 export { verifiedDiff, verifiedSheet, type Reviewed } from './verified-diff.js'

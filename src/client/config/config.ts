@@ -1,120 +1,9 @@
-import type { Reader } from '../../approval/index.js'
-import { isDrillName } from '../../approval/index.js'
+/** The configuration as a service sees it. */
 import { CountersignError } from '../../base/errors.js'
-import { canonicalText, sha256Hex, type Json } from '../../signing/index.js'
-import {
-  connect,
-  openSealed,
-  readClusterDirectory,
-  type SealedContent,
-  type TrustOptions,
-} from '../index.js'
-import { CacheFile, Values, type ConfigChange, type VersionedValue } from './values.js'
-import { Follower, type FollowerEvents } from './follower.js'
-import { usualStartMs } from './limits.js'
-
-/** Where the configuration is served: nodes, edges, or both. */
-export interface ClusterPlace {
-  /** `host:port` of their client ports. */
-  readonly addresses: readonly string[]
-  /**
-   * The cluster's CA as PEM, or a function that returns it for each new connection. Without it there is no TLS, which
-   * is allowed for loopback addresses only.
-   */
-  readonly ca?: Uint8Array | string | (() => Uint8Array | string)
-}
-
-export interface ConfigOptions {
-  /** A folder with `cluster.json`, `genesis.json` and `ca.pem`, as `countersign init` writes them; or addresses. */
-  readonly cluster: string | ClusterPlace
-  /**
-   * If set, every value is verified against its receipt, so no node or edge has to be trusted. Default: the
-   * `genesis.json` of the folder. With addresses and no `trust`, values are not verified.
-   */
-  readonly trust?: TrustOptions
-  /** The prefix that the service reads, such as `/prod/payments/`. Default: everything. */
-  readonly prefix?: string
-  /** The name of the service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
-  readonly service?: string
-  /** The process, for staged rollouts: `{ unit: 'payments-7' }`. Default: the service as a whole. */
-  readonly reader?: Reader
-  /** A folder in which this service caches the last values. It starts from them if no node or edge answers. */
-  readonly cacheDir?: string
-  /** The text of the service's identity file (docs/security.md#sealed-values). `secret` needs it. */
-  readonly identity?: string
-  /** How long the cluster may take to answer at the start. Default 5 000 ms. */
-  readonly startWithinMs?: number
-}
-
-/**
- * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
- * then rejects with the cause (UNREACHABLE, UNPROVEN ...).
- */
-export async function openConfig(options: ConfigOptions): Promise<Config> {
-  const { prefix = '/', service, cacheDir, startWithinMs = usualStartMs } = options
-  if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
-    throw new CountersignError(
-      'INPUT_INVALID',
-      `The prefix "${prefix}" must begin and end with "/".`,
-    )
-  }
-  const { trust, ...place } = await placeOf(options)
-  // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
-  const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
-  const client = connect({
-    ...place,
-    ...(place.ca === undefined && { plaintext: true }),
-    // A stale first read is fine, because a watch follows. Edges serve local reads only.
-    local: true,
-    ...(trust && { trust }),
-    ...(reader && { reader }),
-  })
-  try {
-    const belongsTo = [hashOf(trust?.genesis), hashOf(trust?.policy), JSON.stringify(reader ?? '')]
-    // A cache written during a restore drill must not be used in production.
-    belongsTo.push(...(trust?.restores ?? []).filter(isDrillName))
-    const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
-    const kept = (await cache?.read()) ?? null
-    const values = new Values(kept?.revision, kept?.values)
-    if (kept === null) {
-      const { value: entries, revision } = await client.list(prefix, { deadlineMs: startWithinMs })
-      values.replace({ revision, entries })
-    }
-    const config = new HeldConfig(prefix, values, options.identity)
-    const follower = new Follower({
-      client,
-      prefix,
-      values,
-      cache,
-      listener: config,
-      ...(service !== undefined && { service }),
-      ...(reader && { reader }),
-      confirmedAt: kept?.confirmedAt ?? Date.now(),
-    })
-    config.followedBy(follower, () => {
-      client.close()
-    })
-    await follower.start(startWithinMs)
-    return config
-  } catch (thrown) {
-    client.close()
-    throw thrown
-  }
-}
-
-async function placeOf({
-  cluster,
-  trust,
-}: ConfigOptions): Promise<ClusterPlace & Pick<ConfigOptions, 'trust'>> {
-  if (typeof cluster !== 'string') return { ...cluster, ...(trust && { trust }) }
-  const { nodes, caNow: ca, genesisBytes, restores } = await readClusterDirectory(cluster)
-  const addresses = nodes.map(({ client }) => client)
-  return { addresses, ca, trust: trust ?? { genesis: genesisBytes, restores } }
-}
-
-function hashOf(file: Uint8Array | string | undefined): string {
-  return file === undefined ? '' : sha256Hex(Buffer.from(file))
-}
+import { canonicalText, type Json } from '../../signing/index.js'
+import { openSealed, type SealedContent } from '../index.js'
+import type { ConfigChange, ValuesView, VersionedValue } from '../unit/index.js'
+import type { FollowerEvents } from './follower.js'
 
 /** How current the values are. */
 export interface ConfigStatus {
@@ -124,6 +13,12 @@ export interface ConfigStatus {
   readonly isFresh: boolean
   /** Time since a node or an edge last confirmed that the values are up to date. */
   readonly ageMs: number
+  /** Set while the service runs with older values than the cluster's, because of the change at `revision`. */
+  readonly problem?: {
+    readonly kind: 'refused' | 'reverted'
+    readonly revision: number
+    readonly why: string
+  }
 }
 
 export interface ConfigEvents {
@@ -135,13 +30,14 @@ export interface ConfigEvents {
   readonly fresh: ConfigStatus
   /**
    * Not fatal, but log it: a value with another type than its default (VALUE_TYPE), an answer that cannot be
-   * verified (UNPROVEN), a cache that cannot be written (CACHE_FAILED).
+   * verified (UNPROVEN), a cache that cannot be written (CACHE_FAILED), values that the service does not run
+   * with (VALUES_REFUSED, VALUES_REVERTED), reports that are refused.
    */
   readonly problem: CountersignError
 }
 
-/** The configuration of a service. Names are relative to its prefix; a name that begins with `/` is a full path. */
-export interface Config {
+/** Values to read. Names are relative to the service's prefix; a name that begins with `/` is a full path. */
+export interface ConfigValues {
   /** Throws UNKNOWN_PATH when nothing is set. */
   get(name: string): Json
   /** Returns the default if nothing is set. Also if the value has another type, which emits a `problem`. */
@@ -153,26 +49,45 @@ export interface Config {
   secret(name: string): Promise<string>
   /** All values under a prefix (ending in `/`), keyed by the rest of their paths. Default: everything. */
   list(prefix?: string): ReadonlyMap<string, Json>
-  /** Calls `use` with the value now, and after each change. Returns a function that stops it. */
-  watch<T>(name: string, fallback: T, use: (value: Plain<T>) => void): () => void
-  /** Returns a function that removes the listener. */
-  on<E extends keyof ConfigEvents>(
-    event: E,
-    listener: (payload: ConfigEvents[E]) => void,
-  ): () => void
   /** The full path of a name. */
   pathOf(name: string): string
+}
+
+/** The configuration of a service. */
+export interface Config extends ConfigValues {
+  /** Calls `use` with the value now, and after each change. Returns a function that stops it. */
+  watch<T>(name: string, fallback: T, use: (value: Plain<T>) => unknown): () => void
+  /**
+   * Returns a function that removes the listener. A change is reported as applied when its listeners have run, and the
+   * promises that they return are fulfilled.
+   */
+  on<E extends keyof ConfigEvents>(
+    event: E,
+    listener: (payload: ConfigEvents[E]) => unknown,
+  ): () => void
   readonly status: ConfigStatus
-  /** Closes connections, and caches the last values for the next start. */
+  /** Reports that the unit has left, closes connections, and caches the last values for the next start. */
   close(): Promise<void>
 }
 
-type Listeners = { readonly [E in keyof ConfigEvents]: Set<(payload: ConfigEvents[E]) => void> }
+type Listeners = { readonly [E in keyof ConfigEvents]: Set<(payload: ConfigEvents[E]) => unknown> }
+
+/** What keeps the values of a configuration up to date. */
+export interface Source {
+  status(): Omit<ConfigStatus, 'revision'>
+  close(): Promise<void>
+}
+
+export interface Secrets {
+  readonly identity: string
+  /** Called for each sealed value that the service opens. */
+  opened(path: string, sealed: SealedContent): void
+}
 
 export class HeldConfig implements Config, FollowerEvents {
   readonly #prefix: string
-  readonly #values: Values
-  readonly #identity: string
+  readonly #values: ValuesView
+  readonly #secrets: Secrets | undefined
   readonly #listeners: Listeners = {
     change: new Set(),
     stale: new Set(),
@@ -181,28 +96,23 @@ export class HeldConfig implements Config, FollowerEvents {
   }
   /** Values whose wrong type has been reported, so that each is reported once. */
   readonly #reported = new WeakSet<VersionedValue>()
-  #follower: Follower | null = null
-  #closed: () => void = () => undefined
+  /** The latest problem of each code that had no listener, as at the start. The first listener gets them. */
+  readonly #unheard = new Map<string, CountersignError>()
+  #source: Source | null = null
 
-  /** `identity` decrypts sealed values. */
-  constructor(prefix: string, values: Values, identity = '') {
+  constructor(prefix: string, values: ValuesView, secrets?: Secrets) {
     this.#prefix = prefix
     this.#values = values
-    this.#identity = identity
+    this.#secrets = secrets
   }
 
-  /** `closed` runs after `close` has stopped the follower. */
-  followedBy(follower: Follower, closed: () => void): void {
-    this.#follower = follower
-    this.#closed = closed
+  followedBy(source: Source): void {
+    this.#source = source
   }
 
   get status(): ConfigStatus {
-    return {
-      revision: this.#values.revision,
-      isFresh: this.#follower?.isFresh ?? false,
-      ageMs: Math.max(0, Date.now() - (this.#follower?.confirmedAt ?? 0)),
-    }
+    const status = this.#source?.status() ?? { isFresh: false, ageMs: Date.now() }
+    return { revision: this.#values.revision, ...status }
   }
 
   get(name: string): Json
@@ -232,7 +142,9 @@ export class HeldConfig implements Config, FollowerEvents {
     if (!hasFormOf(value, { ciphertext: '', keyReference: '' })) {
       throw new CountersignError('CANNOT_OPEN', `The value at ${path} is not sealed.`)
     }
-    const secret = await openSealed(path, value as unknown as SealedContent, this.#identity)
+    const sealed = value as unknown as SealedContent
+    const secret = await openSealed(path, sealed, this.#secrets?.identity ?? '')
+    this.#secrets?.opened(path, sealed)
     return Buffer.from(secret).toString('utf8')
   }
 
@@ -242,23 +154,25 @@ export class HeldConfig implements Config, FollowerEvents {
     return new Map(found.map(([path, { value }]) => [path.slice(all.length), value]))
   }
 
-  watch<T>(name: string, fallback: T, use: (value: Plain<T>) => void): () => void {
+  watch<T>(name: string, fallback: T, use: (value: Plain<T>) => unknown): () => void {
     const path = this.pathOf(name)
     use(this.get(name, fallback))
-    return this.on('change', ({ paths }) => {
-      if (paths.includes(path)) use(this.get(name, fallback))
-    })
+    return this.on('change', ({ paths }) =>
+      paths.includes(path) ? use(this.get(name, fallback)) : undefined,
+    )
   }
 
   on<E extends keyof ConfigEvents>(
     event: E,
-    listener: (payload: ConfigEvents[E]) => void,
+    listener: (payload: ConfigEvents[E]) => unknown,
   ): () => void {
     // The wrapper lets the same function be registered twice.
-    const own = (payload: ConfigEvents[E]): void => {
-      listener(payload)
-    }
+    const own = (payload: ConfigEvents[E]): unknown => listener(payload)
     this.#listeners[event].add(own)
+    if (event === 'problem') {
+      for (const error of this.#unheard.values()) this.problem(error)
+      this.#unheard.clear()
+    }
     return () => {
       this.#listeners[event].delete(own)
     }
@@ -269,34 +183,55 @@ export class HeldConfig implements Config, FollowerEvents {
   }
 
   async close(): Promise<void> {
-    await this.#follower?.stop()
-    this.#closed()
+    await this.#source?.close()
   }
 
-  change(change: ConfigChange): void {
-    this.#notify('change', change)
+  /** Resolves when all listeners are done, with what those threw that failed. */
+  async change(change: ConfigChange): Promise<readonly unknown[]> {
+    return (await Promise.all(this.#notify('change', change))).flat()
   }
 
   stale(error: CountersignError): void {
-    this.#notify('stale', error)
+    void this.#notify('stale', error)
   }
 
   fresh(): void {
-    this.#notify('fresh', this.status)
+    void this.#notify('fresh', this.status)
   }
 
   problem(error: CountersignError): void {
-    this.#notify('problem', error)
+    if (this.#listeners.problem.size === 0) this.#unheard.set(error.code, error)
+    void this.#notify('problem', error)
   }
 
-  /** A listener that throws must not keep the others from being called. */
-  #notify<E extends keyof ConfigEvents>(event: E, payload: ConfigEvents[E]): void {
-    for (const listener of this.#listeners[event]) {
-      queueMicrotask(() => {
-        listener(payload)
-      })
-    }
+  #notify<E extends keyof ConfigEvents>(
+    event: E,
+    payload: ConfigEvents[E],
+  ): readonly Promise<readonly unknown[]>[] {
+    return Array.from(this.#listeners[event], (listener) => callAlone(() => listener(payload)))
   }
+}
+
+/**
+ * Calls a listener so that its failure does not keep the others from being called, and still reaches the process as an
+ * uncaught exception or an unhandled rejection. Resolves with a list of what it threw.
+ */
+function callAlone(listener: () => unknown): Promise<readonly unknown[]> {
+  return new Promise((resolve) => {
+    const failed = (thrown: unknown): never => {
+      resolve([thrown])
+      throw thrown
+    }
+    queueMicrotask(() => {
+      try {
+        void Promise.resolve(listener()).then(() => {
+          resolve([])
+        }, failed)
+      } catch (thrown) {
+        failed(thrown)
+      }
+    })
+  })
 }
 
 /** Widens the type of a default: `'info'` to string, `2000` to number, and `null` to any JSON value. */

@@ -1,16 +1,15 @@
 /**
- * Keeps the values of a service up to date for as long as it runs, whatever happens to nodes and edges. The
+ * Receives the values of a service for as long as it runs, whatever happens to nodes and edges. The
  * client verifies each activation, and switches to another node or edge if that fails.
  */
 import type { Reader } from '../../approval/index.js'
 import type { CountersignClient, WatchEvent } from '../index.js'
 import { CountersignError } from '../../base/errors.js'
 import { pause } from '../../base/backoff.js'
-import type { CacheFile, ConfigChange, Values } from './values.js'
-import { followAgainMs, keepConfirmedEveryMs } from './limits.js'
+import type { Uptake, Values } from '../unit/index.js'
+import { followAgainMs } from './limits.js'
 
 export interface FollowerEvents {
-  change(change: ConfigChange): void
   /** No node or edge is serving updates. This lasts until `fresh` is called. */
   stale(error: CountersignError): void
   fresh(): void
@@ -23,8 +22,11 @@ export interface FollowerOptions {
   readonly prefix: string
   readonly service?: string
   readonly reader?: Reader
+  /** The newest values of the cluster. The service may run with older ones. */
   readonly values: Values
-  readonly cache: CacheFile | null
+  readonly uptake: Pick<Uptake, 'receive' | 'take'>
+  /** Called whenever a node or an edge confirms that the values are up to date. */
+  readonly confirmed: () => void
   /** When the values were last confirmed to be up to date, or 0 if never. */
   readonly confirmedAt: number
   readonly listener: FollowerEvents
@@ -34,7 +36,6 @@ export class Follower {
   readonly #options: FollowerOptions
   readonly #stop = new AbortController()
   #confirmedAt: number
-  #cachedAt = 0
   #isFresh = false
   /** Failed watches since the last one that started. */
   #broken = 0
@@ -69,7 +70,6 @@ export class Follower {
   async stop(): Promise<void> {
     this.#stop.abort()
     await this.#runs
-    await this.#writeCache()
   }
 
   async #run(): Promise<void> {
@@ -85,9 +85,11 @@ export class Follower {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    const { client, prefix, service: consumer, reader, values } = this.#options
+    const { client, prefix, service: consumer, reader, values, uptake } = this.#options
     /** Several activations may share a revision, and are applied together. */
     let written: Extract<WatchEvent, { readonly kind: 'batch' }>['written'] = []
+    /** What was missed is taken in one step, because it may include a bad change and its rollback. */
+    let isCatchingUp = true
     const events = client.watch({
       prefix,
       signal,
@@ -99,17 +101,27 @@ export class Follower {
       switch (event.kind) {
         case 'started':
           this.#broken = 0
+          isCatchingUp = true
           break
         case 'batch':
           written = [...written, ...event.written]
           if (event.more) break
-          this.#changed(values.take(event.revision, written))
+          values.take(event.revision, written)
+          uptake.receive(values.revision, values.editsOf(written.map(({ path }) => path)))
           written = []
+          this.#confirmedAt = Date.now()
+          if (!isCatchingUp) await uptake.take()
           break
-        case 'snapshot':
-          this.#changed(values.replace(event))
+        case 'snapshot': {
+          const { revision, paths } = values.replace(event)
+          uptake.receive(revision, values.editsOf(paths), { isListed: true })
+          this.#confirmedAt = Date.now()
+          await uptake.take()
           break
+        }
         case 'progress':
+          isCatchingUp = false
+          await uptake.take()
           this.#confirm()
           break
         case 'resuming':
@@ -122,15 +134,9 @@ export class Follower {
     }
   }
 
-  #changed(change: ConfigChange): void {
-    this.#confirmedAt = Date.now()
-    if (change.paths.length > 0) this.#options.listener.change(change)
-    void this.#writeCache()
-  }
-
   #confirm(): void {
     this.#confirmedAt = Date.now()
-    if (this.#confirmedAt - this.#cachedAt >= keepConfirmedEveryMs) void this.#writeCache()
+    this.#options.confirmed()
     if (!this.#isFresh) {
       this.#isFresh = true
       this.#options.listener.fresh()
@@ -143,14 +149,5 @@ export class Follower {
     if (this.#isFresh) this.#options.listener.stale(error)
     this.#isFresh = false
     this.#firstAnswer()
-  }
-
-  async #writeCache(): Promise<void> {
-    const { cache, values, listener } = this.#options
-    this.#cachedAt = this.#confirmedAt
-    const kept = { revision: values.revision, confirmedAt: this.#confirmedAt, values: [...values] }
-    await cache?.write(kept).catch((thrown: unknown) => {
-      listener.problem(CountersignError.from(thrown))
-    })
   }
 }

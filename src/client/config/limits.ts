@@ -8,3 +8,5 @@ export const usualStartMs = 5_000
 export const followAgainMs = 1_000
 /** How often an unchanged cache is rewritten. This bounds the error of the values' age after a restart. */
 export const keepConfirmedEveryMs = 60_000
+/** Time for one call of `validate`. */
+export const validateMsMax = 10_000

@@ -34,6 +34,8 @@ export interface ImportPlan {
   readonly entries: readonly EntryView[]
   readonly same: number
   readonly waiting: number
+  /** The ids of the open changes that hold the waiting values, oldest first. */
+  readonly waitingIn: readonly string[]
   /** The differences that still have to be proposed. */
   readonly differences: readonly DiffView[]
   /** Older changes of this import that no longer match the files. */
@@ -93,6 +95,12 @@ export async function planImport(
     entries,
     same: compared.same - again,
     waiting: wanted.length - differences.length,
+    waitingIn: remaining
+      .filter(({ written }) =>
+        [...written].some(([path, line]) => isSameOrSealed(line, lines.get(path) ?? '')),
+      )
+      .map(({ change }) => change.changeId)
+      .reverse(),
     differences,
     overtaken,
     rivals: remaining.filter(

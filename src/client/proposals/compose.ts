@@ -1,5 +1,5 @@
 /** Turns a request into a message that is ready to be signed, based on the current values. */
-import { hasFeature, isId, isPath, type ProposeBody } from '../../approval/index.js'
+import { hasFeature, isId, isPath, type ProposeBody, type Tier } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
@@ -9,9 +9,12 @@ import { deploymentAt } from '../deployments/index.js'
 import { composePropose, type Composed, type ProposeInput } from '../messages.js'
 import { diffOps, diffWayBack, readCurrent, readLevel, type CurrentEntries } from '../raw.js'
 import type { CountersignClient } from '../types.js'
+import { choosePlan, dependsOnTier, readStagingRules } from './plan.js'
 import type { ProposalRequest } from './request.js'
 
-export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'>
+/** With `list`, the policies are read and the stages that they require are filled in. */
+export type ProposalSource = Pick<CountersignClient, 'get' | 'notAfter'> &
+  Partial<Pick<CountersignClient, 'list'>>
 
 export interface Proposal {
   readonly message: Composed<ProposeBody>
@@ -23,15 +26,21 @@ export interface Proposal {
 }
 
 /** `changeId` selects an existing change to revise, or fixes the id of a new one. */
-type Author = Pick<
+export interface ProposalAuthor extends Pick<
   ProposeInput,
   'clusterId' | 'person' | 'keyId' | 'changeId' | 'revision' | 'previousDigest'
->
+> {
+  /**
+   * Returns the risk tier of a draft, from a preview. It is called only if the required stages depend on the tier.
+   * Without an answer, the stages for high risk are filled in.
+   */
+  readonly rate?: (draft: Composed<ProposeBody>) => Promise<Tier | undefined>
+}
 
 export async function composeProposal(
   client: ProposalSource,
   request: ProposalRequest & { readonly title: string },
-  author: Author,
+  { rate, ...author }: ProposalAuthor,
 ): Promise<Proposal> {
   const paths = request.ops.map((op) => op.path)
   const bad = [...paths, ...request.asserts.map((each) => each.path)].find(
@@ -44,30 +53,35 @@ export async function composeProposal(
       'A path looks like /prod/payments/timeout_ms: letters, digits and . _ ~ - in each segment.',
     )
   }
-  const [notAfter, current, asserts, accountable, rollback] = await Promise.all([
+  const [notAfter, current, asserts, accountable, rollback, rules] = await Promise.all([
     client.notAfter(),
     readCurrent(client, paths),
     assertsOf(client, request),
     accountability(client, request, author.person),
     request.rollback ?? planOfRevocation(client, request),
+    readStagingRules(client, request),
   ])
   const { title, dependsOn } = request
-  const message = composePropose({
-    ...author,
-    notAfter,
-    title,
-    ops: request.ops,
-    base: current.base,
-    ...(asserts.length !== 0 && { asserts }),
-    ...(dependsOn.length !== 0 && { dependsOn }),
-    ...(request.deployment !== undefined && { deploy: request.deployment.body }),
-    ...definedFields(request, ['notBefore', 'stages', 'activate', 'open', 'use']),
-    ...definedFields({ rollback }),
-    ...(request.emergency === true && { kind: 'emergency' }),
-    ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
-    ...definedFields({ rationale: request.reason, requestedBy: request.requestedBy }),
-    ...accountable,
-  })
+  const composeFor = (tier: Tier | undefined) =>
+    composePropose({
+      ...author,
+      notAfter,
+      title,
+      ops: request.ops,
+      base: current.base,
+      ...(asserts.length !== 0 && { asserts }),
+      ...(dependsOn.length !== 0 && { dependsOn }),
+      ...(request.deployment !== undefined && { deploy: request.deployment.body }),
+      ...definedFields(request, ['notBefore', 'activate', 'open', 'use']),
+      ...definedFields({ rollback, stages: choosePlan(request, rules, tier) }),
+      ...(request.emergency === true && { kind: 'emergency' }),
+      ...(request.target !== undefined && { kind: 'rollback', target: request.target }),
+      ...definedFields({ rationale: request.reason, requestedBy: request.requestedBy }),
+      ...accountable,
+    })
+  const draft = composeFor(undefined)
+  const tier = dependsOnTier(rules) ? await rate?.(draft) : undefined
+  const message = tier === undefined ? draft : composeFor(tier)
   return { message, ...differencesOf(message, current) }
 }
 

@@ -1,8 +1,16 @@
 /** A change as its author describes it, before anything is read from the cluster. */
-import { epochPath, limits, type Hex16, type Ms, type ProposeBody } from '../../approval/index.js'
+import {
+  epochPath,
+  limits,
+  type Hex16,
+  type Ms,
+  type ProposeBody,
+  type Tier,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Json } from '../../signing/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
 import type { ProposedOp } from '../messages.js'
 import type { OpenedRevision } from '../raw.js'
 
@@ -16,8 +24,12 @@ export interface ProposalRequest {
   readonly dependsOn: readonly Hex16[]
   readonly deployment?: { readonly body: NonNullable<ProposeBody['deploy']> }
   readonly notBefore?: Ms
-  /** The stages of a rollout. Without them the change reaches all readers at once. */
+  /** The stages of a rollout. Default: those that the rules require. Without any, all readers get the change at once. */
   readonly stages?: NonNullable<ProposeBody['stages']>
+  /** The stages are those of an earlier revision. If the rules require more, they are extended instead of refused. */
+  readonly isPlanCopied?: boolean
+  /** The risk tier of the revision that this one replaces. Stages are filled in for at least this tier. */
+  readonly earlierTier?: Tier
   readonly activate?: 'auto' | 'manual'
   readonly open?: string
   readonly use?: string
@@ -62,8 +74,8 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
     dependsOn: body.dependsOn ?? [],
     ...(body.deploy !== undefined && { deployment: { body: body.deploy } }),
     ...(body.schedule !== undefined && { notBefore: body.schedule.notBefore }),
+    ...(body.stages !== undefined && { stages: body.stages, isPlanCopied: true }),
     ...definedFields(body, [
-      'stages',
       'activate',
       'open',
       'use',
@@ -74,6 +86,15 @@ export function requestOf(opened: OpenedRevision, opsAreReplaced: boolean): Prop
       'provenance',
     ]),
   }
+}
+
+/** The tier that a change got may be higher than a preview says, for example if its risk report came too late. */
+export function earlierTierOf({
+  tier,
+  explanation,
+}: Pick<ChangeView, 'tier' | 'explanation'>): Pick<ProposalRequest, 'earlierTier'> {
+  const isTooBold = explanation.blocked.some(({ code }) => code === 'STAGES_REQUIRED')
+  return isTooBold && tier !== 'none' ? { earlierTier: tier } : {}
 }
 
 function opsOfRevision(body: ProposeBody, values: ReadonlyMap<string, Json>): ProposedOp[] {

@@ -35,10 +35,25 @@ export {
   unevaluatedTexts,
   verdictText,
 } from './risk-texts.js'
+export {
+  adoptionText,
+  isWorthShowing,
+  livenessOf,
+  stragglerStateText,
+  waitsForText,
+  type Liveness,
+} from './adoption-texts.js'
+export { measuredText, recoveredText, triggerText } from './incident-texts.js'
 export { shownReport } from './shown-report.js'
 export { requestersText, sealedTexts } from './signed-terms.js'
 export { newNodeCheck, nodeCode } from './node-code.js'
-export { stageText, ungrantedPlanText, whyNoRollback } from './rollout-texts.js'
+export {
+  selectionText,
+  stageText,
+  triggersOf,
+  ungrantedPlanText,
+  whyNoRollback,
+} from './rollout-texts.js'
 export {
   lacksApprovals,
   rejectersOf,

@@ -1,18 +1,44 @@
-import type { ProposeBody, Stage } from '../../approval/index.js'
-import type { RollbackView } from '../../state-machine/index.js'
+import { unitReportsTrigger, type ProposeBody, type Stage } from '../../approval/index.js'
+import type { RollbackView, RolloutView } from '../../state-machine/index.js'
 import { escapeLine } from './escape.js'
 
 export function stageText(stage: Stage): string {
   if ('share' in stage) {
     return stage.share === 100 ? 'all units' : `${stage.share} % of the units`
   }
-  const labels = stage.labels.map(({ name, value }) => `${labelText(name)}=${labelText(value)}`)
+  const labels = stage.labels.map(({ name, value }) => `${wordText(name)}=${wordText(value)}`)
   return `units with ${labels.join(' and ')}`
 }
 
-/** Anything but a plain word is quoted, so that one label cannot read as two. */
-function labelText(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `"${escapeLine(text).replaceAll('"', '\\"')}"`
+/** Says which units the nodes have selected so far. Undefined before the first selection, or once the rollout is over. */
+export function selectionText({ state, selections }: RolloutView): string | undefined {
+  const { cutPpm, units } = selections?.at(-1) ?? {}
+  if (cutPpm === undefined || state === 'everywhere' || state === 'ended') return undefined
+  const share = `the first ${Number((cutPpm / 10_000).toPrecision(2))} % in this rollout's order`
+  const parts = [...(cutPpm === 0 ? [] : [share]), ...(units ?? []).map(wordText)]
+  return parts.length === 0 ? 'none' : parts.join(', ')
+}
+
+/** Anything but a plain word is quoted, so that one label or name cannot read as two. */
+export function wordText(text: string): string {
+  return /^[\w./:-]+$/.test(text) ? text : quotedText(text)
+}
+
+export function quotedText(text: string): string {
+  return `"${escapeLine(text).replaceAll('"', '\\"')}"`
+}
+
+/** Says what besides people can start a rollback: the signals that it names, and the reports of units. */
+export function triggersOf({ triggers }: Pick<RollbackView, 'triggers'>): {
+  readonly signals: readonly string[]
+  readonly reports?: string
+} {
+  const signals = triggers.filter((name) => name !== unitReportsTrigger)
+  if (signals.length === triggers.length) return { signals }
+  return {
+    signals,
+    reports: 'Detectors request it when units refuse the change, fail or fall silent',
+  }
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -5,7 +5,12 @@ import { decodeGenesis } from '../../approval/index.js'
 import { parseTrustPolicy } from '../../audit/index.js'
 import type { ProvenLevel, RestoreTrust, Trust } from '../../audit/receipt/index.js'
 import { CountersignError, type ErrorCode } from '../../base/errors.js'
-import { connect, type ConnectOptions, type ReadAs } from '../../client/index.js'
+import {
+  connect,
+  type ConnectOptions,
+  type CountersignClient,
+  type ReadAs,
+} from '../../client/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import { EdgeStore } from '../../storage/index.js'
@@ -79,6 +84,8 @@ export interface CopyStatus {
 export interface Copy {
   readonly clusterId: string
   readonly replica: Replica
+  /** The connection to the upstreams. */
+  readonly client: Pick<CountersignClient, 'report'>
   /** The follower is not started yet. Stop it before calling {@link close}. */
   readonly follower: Follower
   /** Returns the time, but no earlier than the nodes' last signature. A slow clock would keep expired things valid. */
@@ -145,6 +152,7 @@ export async function openCopy(options: CopyOptions, events: CopyEvents): Promis
     return {
       clusterId,
       replica,
+      client,
       follower,
       nowMs: () => Math.max(wallMs(), seenAt() ?? 0),
       status() {

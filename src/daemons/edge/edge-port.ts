@@ -39,15 +39,19 @@ export class EdgePort implements ConfigPort {
     this.#level = options.level
     this.#wallMs = options.wallMs
     this.#hub = new WatchHub({
-      catchUp: (revision, prefix) => replica.view.catchUp(revision, prefix),
+      catchUp: (...args) => replica.view.catchUp(...args),
       appliedIndex: () => replica.view.revision,
       turns,
       watchersMax,
     })
     this.#reads = {
-      get: (path) => replica.view.get(path),
-      paths(prefix, page) {
-        const paths = replica.view.list(prefix, page).map(({ path }) => path)
+      get(path, viewer) {
+        const entry = replica.view.get(path, viewer)
+        const rollout = replica.view.rolloutAt(path)
+        return entry && rollout ? { ...entry, rollout } : entry
+      },
+      paths(prefix, page, viewer) {
+        const paths = replica.view.list(prefix, page, viewer).map(({ path }) => path)
         return { paths, next: paths.length < page.limit ? null : (paths.at(-1) ?? null) }
       },
       touched: (since) => replica.view.touches.since(since),
@@ -59,8 +63,8 @@ export class EdgePort implements ConfigPort {
 
   readonly present: ConfigPort['present'] = {
     clusterId: () => this.#clusterId,
-    get: (path) => this.#replica.view.get(path),
-    list: (prefix, page) => this.#replica.view.list(prefix, page),
+    get: (path, viewer) => this.#replica.view.get(path, viewer),
+    list: (prefix, page, viewer) => this.#replica.view.list(prefix, page, viewer),
     pathsOf: (changeId) => this.#replica.view.pathsOf(changeId),
   }
 

@@ -13,8 +13,9 @@ import { openCopy, type CopyOptions } from './copy.js'
 import { EdgePort } from './edge-port.js'
 import { certificateOf, createEdgeServer, readersWithin, type EdgeStatus } from './http-server.js'
 import { edgeApiLimits, httpConnectionsMax } from './limits.js'
+import { EdgeReports, type ReportsOptions } from './reports.js'
 
-export interface EdgeOptions extends CopyOptions {
+export interface EdgeOptions extends CopyOptions, ReportsOptions {
   readonly http: { readonly listen: string; readonly callers: ConfigCallers }
   /** Null if the edge has no gRPC port. */
   readonly grpc: {
@@ -50,6 +51,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
   const { replica, follower, clusterId } = copy
   const isReady = (): boolean => copy.status().ready
   const port = new EdgePort({ replica, level, wallMs, clusterId, isReady })
+  const reports = new EdgeReports(copy, port.present, options)
   const undo: (() => unknown)[] = [() => copy.close()]
   const stop = async (): Promise<void> => {
     for (const step of undo.splice(0).reverse()) await step()
@@ -58,6 +60,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     const status = (): EdgeStatus => ({
       ...copy.status(),
       watchers: port.watchers,
+      reports: reports.status(),
       certificate:
         grpc === null || grpc.tls === 'plaintext'
           ? null
@@ -72,6 +75,7 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
     const server = createEdgeServer({
       source: port,
       access,
+      reports: reports.intake,
       callers: http.callers,
       status,
       unexpected: failed,
@@ -85,11 +89,16 @@ export async function startEdge(options: EdgeOptions): Promise<Edge> {
         ...grpc,
         source: port,
         callers: access,
+        reports: reports.intake,
         limits: { ...edgeApiLimits, connectionsMax: Math.floor(connectionsMax * share) },
       }))
     undo.push(() => api?.stop())
     follower.start()
-    undo.push(() => follower.stop())
+    reports.start()
+    undo.push(
+      () => follower.stop(),
+      () => reports.stop(),
+    )
     const readers = readersWithin(httpMax)
     const readersMax = readers < fewReaders ? readers : null
     return { url, grpcAddress: api?.address ?? null, readersMax, status, stop }

@@ -105,7 +105,8 @@ export class Follower {
     // Several activations may share a revision. They are applied together.
     let batches: ProvenBatch[] = []
     const afterRevision = replica.view.revision
-    for await (const event of client.watch({ prefix: '/', afterRevision, signal })) {
+    const events = client.watch({ prefix: '/', afterRevision, everyStage: true, signal })
+    for await (const event of events) {
       if (event.kind === 'batch') {
         batches.push(provenBatch(event))
         if (event.more) continue

@@ -9,14 +9,17 @@ import type { Callers } from '../../server/access/index.js'
 import {
   addConfigRoutes,
   addFailures,
+  addReportRoute,
   followRequests,
   nodeConfigLimits,
   requestIdFor,
   securityHeaders,
   type RouteRow,
 } from '../../server/http/index.js'
+import type { ReportIntake } from '../../server/reports/index.js'
 import type { CopyStatus } from './copy.js'
 import { requestTimeoutMs, watchersMax } from './limits.js'
+import type { ReportsStatus } from './reports.js'
 import { addStatusRoutes } from './status-routes.js'
 
 const routes: readonly RouteRow[] = [
@@ -24,6 +27,7 @@ const routes: readonly RouteRow[] = [
     path: '/config/<path>',
     what: 'the value at a path, or with a trailing "/" all values under it; also as Server-Sent Events',
   },
+  { path: '/reports', what: 'POST: which revision units have applied' },
   { path: '/healthz', what: '200 while the process is running' },
   {
     path: '/readyz',
@@ -41,11 +45,12 @@ export function createEdgeServer(options: {
   readonly source: ConfigPort
   readonly callers: ConfigCallers
   readonly access: Callers
+  readonly reports: ReportIntake
   readonly status: () => EdgeStatus
   readonly unexpected: (error: CountersignError) => void
   readonly connectionsMax: number
 }): FastifyInstance {
-  const { source, access, callers, status, connectionsMax } = options
+  const { source, access, callers, reports, status, connectionsMax } = options
   const server = Fastify({
     genReqId: requestIdFor,
     bodyLimit: 1024,
@@ -61,8 +66,9 @@ export function createEdgeServer(options: {
     done()
   })
   const limits = { ...nodeConfigLimits, readersMax: readersWithin(connectionsMax) }
-  const remedy = 'start it with --open'
-  const config = addConfigRoutes(server, { source, access, callers, limits, remedy })
+  const shared = { access, callers, reports, remedy: 'start it with --open' }
+  const config = addConfigRoutes(server, { ...shared, source, limits })
+  addReportRoute(server, shared)
   server.addHook('preClose', (done) => {
     config.close()
     done()
@@ -79,6 +85,7 @@ export function createEdgeServer(options: {
 
 export interface EdgeStatus extends CopyStatus {
   readonly watchers: number
+  readonly reports: ReportsStatus
   /** The certificate of the gRPC port, or null without one. */
   readonly certificate: { readonly endsAtMs: number; readonly problem: string | null } | null
 }
@@ -124,6 +131,17 @@ const gauges: readonly (readonly [string, string, (status: EdgeStatus) => number
     'alarms',
     'Contradictions in the audit log that this edge has ever seen.',
     (at) => at.alarms.count,
+  ],
+  [
+    'reporting',
+    '1 while this edge has a key with which to sign for units, and its latest batch was taken.',
+    (at) => Number(at.reports.problem === null),
+  ],
+  ['units', 'Units that this edge signs for.', (at) => at.reports.units],
+  [
+    'reports_refused',
+    'Reports that this edge has refused since the start.',
+    (at) => at.reports.refused,
   ],
 ]
 

@@ -7,15 +7,22 @@ import {
   type RestoredStateProof,
 } from '../../audit/receipt/index.js'
 import { invariant } from '../../base/invariant.js'
-import type { WatchBatch } from '../../node/ports/index.js'
 import { fromBase64, toBase64 } from '../../signing/index.js'
 import type { EntryView } from '../../state-machine/index.js'
-import type { EdgeRecord } from '../../storage/index.js'
+import type { EdgeRecord, EdgeStore } from '../../storage/index.js'
 import type { Certified } from './known-log.js'
+import type { HeldBatch } from './rollouts.js'
 import type { Restored, View } from './view.js'
 
 export const keys = {
   batches: 'batch/',
+  /**
+   * The steps of rollouts before the last one, and their receipts. They have keys of their own, because a build that
+   * does not know stages would give whatever is under `batch/` to all readers.
+   */
+  staged: 'staged/',
+  stagedReceipts: 'staged-receipt/',
+  stagedReceipt: (changeId: string) => `staged-receipt/${changeId}`,
   restored: 'restored',
   receipts: 'receipt/',
   receipt: (changeId: string) => `receipt/${changeId}`,
@@ -27,10 +34,52 @@ export const keys = {
 
 const text = new TextEncoder()
 
-export function batchRecord(batch: WatchBatch, place: number): EdgeRecord {
-  const { revision, changeId } = batch
-  const key = `${keys.batches}${digits(revision)}/${String(place).padStart(4, '0')}/${changeId}`
+export function batchRecord(batch: HeldBatch, place: number): EdgeRecord {
+  const { revision, changeId, delivery } = batch
+  const folder = delivery === undefined ? keys.batches : keys.staged
+  const key = `${folder}${digits(revision)}/${String(place).padStart(4, '0')}/${changeId}`
   return jsonRecord(key, batch)
+}
+
+/** Yields the stored batches in log order. */
+export async function* storedBatches(store: EdgeStore): AsyncGenerator<HeldBatch> {
+  const staged = store.below(keys.staged)
+  try {
+    let step = await staged.next()
+    for await (const [key, content] of store.below(keys.batches)) {
+      const sameAsStep = `${keys.staged}${key.slice(keys.batches.length)}`
+      for (; step.done !== true && step.value[0] < sameAsStep; step = await staged.next()) {
+        yield readJson(step.value[1]) as HeldBatch
+      }
+      yield readJson(content) as HeldBatch
+    }
+    for (; step.done !== true; step = await staged.next())
+      yield readJson(step.value[1]) as HeldBatch
+  } finally {
+    await staged.return(undefined)
+  }
+}
+
+/** A change has one receipt at a time, which proves all of its batches. */
+export function receiptRecords(
+  { changeId, delivery }: HeldBatch,
+  content: Uint8Array,
+): readonly EdgeRecord[] {
+  const key = keys.stagedReceipt(changeId)
+  if (delivery !== undefined) return [{ key, content }]
+  return [
+    { key: keys.receipt(changeId), content },
+    { key, content: null },
+  ]
+}
+
+export async function storedReceipt(
+  store: EdgeStore,
+  changeId: string,
+): Promise<Uint8Array | null> {
+  // Read in this order, the receipt is found even if a write moves it between the two reads.
+  const staged = await store.get(keys.stagedReceipt(changeId))
+  return (await store.get(keys.receipt(changeId))) ?? staged
 }
 
 export function jsonRecord(key: string, value: unknown): EdgeRecord {

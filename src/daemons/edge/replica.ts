@@ -19,6 +19,7 @@ import type { EntryView } from '../../state-machine/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import {
   checkCluster,
+  deliveryIn,
   policyOfNodes,
   signersOf,
   type RestoreDocument,
@@ -51,10 +52,14 @@ import {
   readJson,
   readStep,
   receiptIn,
+  receiptRecords,
+  storedBatches,
   storedCheckpoint,
+  storedReceipt,
   stepRecords,
   type StoredCheckpoint,
 } from './records.js'
+import { withDelivery, type HeldBatch } from './rollouts.js'
 import { View, type Restored } from './view.js'
 
 export interface ProvenBatch extends WatchBatch {
@@ -145,13 +150,13 @@ export class Replica {
     const stored = await store.get(keys.restored)
     const restored = stored && (readJson(stored) as Restored)
     if (restored !== null) view.restore(restored)
-    for await (const [, content] of store.below(keys.batches))
-      view.apply(readJson(content) as WatchBatch)
+    await dropStagesOfOtherEpochs(store, view.revision)
+    for await (const batch of storedBatches(store)) view.apply(batch)
     const steps = []
     for await (const [, content] of store.below(keys.steps)) steps.push(readStep(content))
     const tip = await store.get(keys.tip)
     const confirmed = await store.get(keys.confirmed)
-    const latest = await store.get(keys.receipt(latestChange(view, restored)))
+    const latest = await storedReceipt(store, latestChange(view, restored))
     const founders = policyOfNodes(originOf(genesis, clusterId), genesis.nodes)
     const known = trust.kind === 'policy' ? trust.policy : founders
     const held = { ...trust, restores: restore === null ? [] : [restore] }
@@ -204,7 +209,7 @@ export class Replica {
   }
 
   receipt(changeId: string): Promise<Uint8Array | null> {
-    return this.#store.get(keys.receipt(changeId))
+    return storedReceipt(this.#store, changeId)
   }
 
   /**
@@ -218,7 +223,8 @@ export class Replica {
   ): Promise<void> {
     return this.#enqueue(async () => {
       const records: EdgeRecord[] = []
-      for (const [place, { receipt: bytes, ...batch }] of batches.entries()) {
+      const held: HeldBatch[] = []
+      for (const [place, { receipt: bytes, ...given }] of batches.entries()) {
         // Yield to readers between verifying a large receipt and processing it.
         if (turns.isSpent(bytes.length)) await turns.next()
         const receipt = receiptIn(bytes)
@@ -227,15 +233,17 @@ export class Replica {
         invariant(signers !== null, 'A verified receipt belongs to another cluster.')
         const certified = certifiedBy(signers, receipt.proof)
         this.#unwritten.push(...stepRecords(await this.#log.take(certified, true, proofs)))
+        const batch = withDelivery(given, deliveryIn(receipt, given.changeId))
+        held.push(batch)
         records.push(batchRecord(batch, place))
         // A change that was rolled back has a newer receipt, which proves both the activation and the rollback.
         if (batch.revision >= this.view.revision || (await this.receipt(batch.changeId)) === null) {
-          records.push({ key: keys.receipt(batch.changeId), content: bytes })
+          records.push(...receiptRecords(batch, bytes))
         }
         if (this.#log.tip === certified) this.#signers = signers
       }
       await this.#write(records)
-      const news = batches.map(({ receipt: _receipt, ...batch }) => this.view.apply(batch))
+      const news = held.map((batch) => this.view.apply(batch))
       notify(news.filter(({ written }) => written.length > 0))
       await this.#confirm()
     })
@@ -347,10 +355,27 @@ export class Replica {
 
 async function logDeletions(store: EdgeStore): Promise<readonly EdgeRecord[]> {
   const before: EdgeRecord[] = [{ key: keys.tip, content: null }]
-  for (const prefix of [keys.batches, keys.receipts, keys.steps]) {
+  for (const prefix of [
+    keys.batches,
+    keys.staged,
+    keys.receipts,
+    keys.stagedReceipts,
+    keys.steps,
+  ]) {
     for await (const [key] of store.below(prefix)) before.push({ key, content: null })
   }
   return before
+}
+
+/** A build that does not know stages leaves their records behind when it switches to another epoch. */
+async function dropStagesOfOtherEpochs(store: EdgeStore, revision: number): Promise<void> {
+  const left: EdgeRecord[] = []
+  for await (const [key] of store.below(keys.staged)) {
+    const [, at = '', , changeId = ''] = key.split('/')
+    if (beginningOf(Number(at)) === beginningOf(revision)) continue
+    left.push({ key, content: null }, { key: keys.stagedReceipt(changeId), content: null })
+  }
+  if (left.length > 0) await store.write(left)
 }
 
 /** Returns the name of the stored copy's restore. A copy of a practice restore (drill) is deleted unless named. */

@@ -1,12 +1,24 @@
 /**
  * The configuration in memory, built from genesis and the activations since. Only a verified activation or a signed
- * restore changes it, so no path can disappear without a signature.
+ * restore changes it, so no path can disappear without a signature. While a change rolls out, the view also keeps the
+ * previous values, for the readers that it has not reached.
  */
-import { restoreId, type Path } from '../../approval/index.js'
-import { SortedList, Touches, type EntryView, type WrittenPath } from '../../state-machine/index.js'
+import { deliveredAt, restoreId, type Delivery, type Path } from '../../approval/index.js'
+import {
+  isFor,
+  progressOf,
+  SortedList,
+  Touches,
+  type Audience,
+  type EntryRollout,
+  type EntryView,
+  type Viewer,
+  type WrittenPath,
+} from '../../state-machine/index.js'
 import type { WatchBatch } from '../../node/ports/index.js'
 import { covers, prefixesOf } from '../../node/engine/watch-hub.js'
 import { canonicalText, type Json } from '../../signing/index.js'
+import { deliveryAfter, isEverywhere, type HeldBatch } from './rollouts.js'
 
 const genesisRevision = 1
 
@@ -22,25 +34,42 @@ export interface Restored {
   readonly told: readonly (readonly [changeId: string, paths: readonly Path[]])[]
 }
 
+/** The last write of a path, while it has not reached all readers. */
+interface StagedWrite {
+  readonly write: WrittenPath
+  readonly delivery: Delivery
+  /** What the other readers have. Undefined if the path never had a value. */
+  readonly before: EntryView | 'deleted' | undefined
+}
+
+interface KeptBatch extends WatchBatch {
+  /** The delivery at this edge, which decides who gets the batch. Absent if all readers do. */
+  readonly reaches?: Delivery
+}
+
 export class View {
   /** The recently written paths. A restore replaces this object, because it may change every path. */
   touches = new Touches()
+  /** The last write of each path, whether or not it has reached all readers. */
   readonly #entries = new Map<Path, EntryView>()
+  readonly #staged = new Map<Path, StagedWrite>()
   /** The revision of each path's last write, including deletions. */
   readonly #writtenAt = new Map<Path, number>()
+  /** The paths that have a value for any reader. */
   readonly #paths = new SortedList<Path>()
-  /** All activations, in ascending order of revision. */
-  readonly #batches: WatchBatch[] = []
+  /** All activations and later steps of rollouts, in ascending order of revision. */
+  readonly #batches: KeptBatch[] = []
   /** The same activations by every prefix that a watch can name, so that a watch scans only its own. */
-  readonly #byPrefix = new Map<string, WatchBatch[]>()
+  readonly #byPrefix = new Map<string, KeptBatch[]>()
   /** The same activations by change id. This is looked up for each watcher and activation. */
-  readonly #byChange = new Map<string, WatchBatch[]>()
+  readonly #byChange = new Map<string, KeptBatch[]>()
   /** The paths that the receipts of restored changes reveal. */
   #revealedPaths: ReadonlyMap<string, readonly Path[]> = new Map()
 
   constructor(genesisValues: Iterable<readonly [Path, Json]>) {
     for (const [path, value] of genesisValues) {
-      this.#put({
+      this.#paths.add(path)
+      this.#entries.set(path, {
         path,
         content: { kind: 'value', value },
         changeId: '',
@@ -67,15 +96,18 @@ export class View {
    * Applies an activation and returns the part that took effect. An upstream may have withheld it until after later
    * ones, and then only paths that those have not written are applied.
    */
-  apply(batch: WatchBatch): WatchBatch {
-    const written = batch.written
-      .filter(({ path, modRevision }) => modRevision > (this.#writtenAt.get(path) ?? 0))
-      .map((each) => this.#write(each, batch.changeId))
+  apply(held: HeldBatch): KeptBatch {
+    const { revision, at, changeId } = held
+    const ofChange = this.#byChange.get(changeId) ?? []
+    const reaches = deliveryAfter(held, ofChange.at(-1)?.reaches)
+    const head = { revision, at, changeId, ...(reaches && { reaches }) }
+    // The steps of a rollout share their values, which may be large.
+    const all = held.written.map((each) => this.#stagedAs(each)?.write ?? each)
+    const written = all.flatMap((each) => this.#take(each, changeId, reaches) ?? [])
+    const batch = { ...head, written: all }
     this.#keep(batch)
-    const ofChange = this.#byChange.get(batch.changeId)
-    if (ofChange === undefined) this.#byChange.set(batch.changeId, [batch])
-    else ofChange.push(batch)
-    return { ...batch, written }
+    this.#byChange.set(changeId, [...ofChange, batch])
+    return { ...head, written }
   }
 
   /** Returns the entries of a restored cluster, with the paths of this view that they lack. */
@@ -106,13 +138,16 @@ export class View {
         ...place,
       })),
     ]
-    for (const path of before.keys()) this.#paths.remove(path)
+    const staged = new Set(this.#staged.keys())
+    for (const path of new Set([...before.keys(), ...staged])) this.#paths.remove(path)
     this.touches = new Touches()
     this.#revealedPaths = new Map(told)
     this.#entries.clear()
+    this.#staged.clear()
     this.#writtenAt.clear()
     for (const entry of entries) {
-      this.#put(entry)
+      this.#paths.add(entry.path)
+      this.#entries.set(entry.path, entry)
       this.#writtenAt.set(entry.path, entry.modRevision)
     }
     for (const path of gone) this.#writtenAt.set(path, revision)
@@ -123,16 +158,35 @@ export class View {
     this.#byChange.clear()
     const isChanged = ({ path, content }: WrittenPath): boolean => {
       const held = before.get(path)?.content ?? { kind: 'deleted' }
-      return canonicalText(held) !== canonicalText(content)
+      return staged.has(path) || canonicalText(held) !== canonicalText(content)
     }
     return { ...batch, written: written.filter(isChanged) }
   }
 
-  get(path: Path): EntryView | undefined {
-    return this.#entries.get(path)
+  /** Without `viewer`, the reader is anonymous and gets a staged value in the last stage. */
+  get(path: Path, viewer?: Viewer): EntryView | undefined {
+    const staged = this.#staged.get(path)
+    const hasLast =
+      staged === undefined ||
+      viewer === 'tree' ||
+      deliveredAt(staged.delivery, viewer) !== undefined
+    if (hasLast) return this.#entries.get(path)
+    return staged.before === 'deleted' ? undefined : staged.before
   }
 
+  /** Returns the rollout of the path's last write, if that has not reached all readers. */
+  rolloutAt(path: Path): EntryRollout | undefined {
+    const staged = this.#staged.get(path)
+    if (staged === undefined) return undefined
+    const { changeId, stages = [], moves } = staged.delivery
+    const { modRevision } = staged.write
+    return { changeId, modRevision, ...progressOf(stages, moves.length - 1) }
+  }
+
+  /** Reports whether the path is deleted for anonymous readers. */
   isDeleted(path: Path): boolean {
+    const staged = this.#staged.get(path)
+    if (staged !== undefined) return staged.before === 'deleted'
     return this.#writtenAt.has(path) && !this.#entries.has(path)
   }
 
@@ -154,12 +208,13 @@ export class View {
   list(
     prefix: Path,
     { limit, after }: { readonly limit: number; readonly after?: Path },
+    viewer?: Viewer,
   ): readonly EntryView[] {
     if (!prefix.endsWith('/')) {
       const isDue = limit > 0 && (after === undefined || after < prefix)
-      const own = isDue ? this.#entries.get(prefix) : undefined
+      const own = isDue ? this.get(prefix, viewer) : undefined
       const below = { limit: own ? limit - 1 : limit, ...(after !== undefined && { after }) }
-      return [...(own ? [own] : []), ...this.list(`${prefix}/`, below)]
+      return [...(own ? [own] : []), ...this.list(`${prefix}/`, below, viewer)]
     }
     const start = after !== undefined && after >= prefix ? after : prefix
     const { items } = this.#paths
@@ -167,28 +222,34 @@ export class View {
     for (let at = this.#paths.firstAtOrAfter(start); at < items.length; at++) {
       const path = items[at] as Path
       if (found.length === limit || !path.startsWith(prefix)) break
-      if (path !== after) found.push(this.#entries.get(path) as EntryView)
+      const entry = path === after ? undefined : this.get(path, viewer)
+      if (entry !== undefined) found.push(entry)
     }
     return found
   }
 
   /** Yields the batches after a revision, one revision per step. The view may change between steps. */
-  *catchUp(after: number, prefix: string): Generator<readonly WatchBatch[], void, undefined> {
+  *catchUp(
+    after: number,
+    prefix: string,
+    audience?: Audience,
+  ): Generator<readonly WatchBatch[], void, undefined> {
     for (let from = after; ;) {
       const batches = this.#byPrefix.get(prefix) ?? []
       const at = firstAfter(batches, from)
       const next = batches[at]
       if (next === undefined) return
       from = next.revision
-      yield batches.slice(at, firstAfter(batches, from)).map((batch) => {
+      const own = batches.slice(at, firstAfter(batches, from)).filter((one) => isFor(one, audience))
+      yield own.map((batch) => {
         const written = batch.written.filter(({ path }) => covers(prefix, path))
         return written.length === batch.written.length ? batch : { ...batch, written }
       })
     }
   }
 
-  #keep(batch: WatchBatch): void {
-    const insert = (batches: WatchBatch[]): void => {
+  #keep(batch: KeptBatch): void {
+    const insert = (batches: KeptBatch[]): void => {
       const at = firstAfter(batches, batch.revision)
       if (batches[at - 1] !== batch) batches.splice(at, 0, batch)
     }
@@ -202,24 +263,39 @@ export class View {
     }
   }
 
+  #stagedAs({ path, modRevision }: WrittenPath): StagedWrite | undefined {
+    const staged = this.#staged.get(path)
+    return staged?.write.modRevision === modRevision ? staged : undefined
+  }
+
+  /** Applies a write, or a later step of its rollout. Returns undefined if the path has been written since. */
+  #take(given: WrittenPath, changeId: string, delivery?: Delivery): WrittenPath | undefined {
+    const { path, modRevision } = given
+    const known = this.#stagedAs(given)
+    if (known === undefined && modRevision <= (this.#writtenAt.get(path) ?? 0)) return undefined
+    const wasListed = this.#isListed(path)
+    const before = this.isDeleted(path) ? 'deleted' : this.get(path)
+    const write = known?.write ?? this.#write(given, changeId)
+    if (delivery === undefined || isEverywhere(delivery)) this.#staged.delete(path)
+    else this.#staged.set(path, { write, delivery, before })
+    this.touches.note(path)
+    if (wasListed && !this.#isListed(path)) this.#paths.remove(path)
+    else if (!wasListed && this.#isListed(path)) this.#paths.add(path)
+    return write
+  }
+
+  #isListed(path: Path): boolean {
+    return this.#entries.has(path) || this.#staged.has(path)
+  }
+
   /** `createRevision` is computed locally, because no receipt proves it. */
   #write(written: WrittenPath, changeId: string): WrittenPath {
     const { path, modRevision, content } = written
     const createRevision = this.#entries.get(path)?.createRevision ?? modRevision
     this.#writtenAt.set(path, modRevision)
-    this.touches.note(path)
-    if (content.kind === 'deleted') {
-      if (this.#entries.delete(path)) this.#paths.remove(path)
-    } else {
-      this.#put({ path, content, createRevision, modRevision, changeId })
-    }
+    if (content.kind === 'deleted') this.#entries.delete(path)
+    else this.#entries.set(path, { path, content, createRevision, modRevision, changeId })
     return { ...written, createRevision }
-  }
-
-  #put(entry: EntryView): void {
-    const { path } = entry
-    if (!this.#entries.has(path)) this.#paths.add(path)
-    this.#entries.set(path, entry)
   }
 }
 

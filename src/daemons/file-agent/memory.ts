@@ -2,12 +2,14 @@
  * The agent's memory file. It holds:
  * - the last verified configuration, for a start without the cluster;
  * - the files that the service last accepted, in case they are gone when a reload fails;
- * - the previous files while new ones are tried, for a start after a crash.
+ * - the previous files while new ones are tried, for a start after a crash;
+ * - the values that the service last accepted, if the agent reports or may go back.
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
 import { systemCodeOf } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
+import type { KeptValues } from '../../client/unit/index.js'
 import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { placeFile, writeFailure } from './place-file.js'
@@ -38,6 +40,7 @@ interface Stored {
     readonly bytes: string | null
     readonly mode?: number | undefined
   }[]
+  readonly accepted?: KeptValues | null
 }
 
 export class Memory {
@@ -46,6 +49,8 @@ export class Memory {
   readonly #file: string
   #stored: Stored
   #isWritten = true
+  /** The write that `keepAccepted` has begun. Nobody may be waiting for it, so later writes do. */
+  #writing: Promise<unknown> = Promise.resolve()
 
   private constructor(file: string, stored: Stored, loss: string | null) {
     this.#file = file
@@ -66,7 +71,11 @@ export class Memory {
     }
     const stored = storedIn(text)
     if (stored !== null) {
-      return new Memory(file, stored.of === of ? stored : { ...stored, of, revision: 0 }, null)
+      return new Memory(
+        file,
+        stored.of === of ? stored : { ...stored, of, revision: 0, accepted: null },
+        null,
+      )
     }
     // After a power cut, some file systems show a file of zeros.
     const isEmpty = /^[\s\0]*$/.test(text)
@@ -76,6 +85,10 @@ export class Memory {
   get configuration(): Configuration | null {
     const { revision, values } = this.#stored
     return revision === 0 ? null : { revision, values: new Map(Object.entries(values)) }
+  }
+
+  get accepted(): KeptValues | null {
+    return this.#stored.accepted ?? null
   }
 
   /** The previous content of the files that were being replaced when the agent stopped. */
@@ -114,7 +127,15 @@ export class Memory {
   }
 
   async keep(): Promise<void> {
+    await this.#writing
     if (!this.#isWritten) await this.#write(this.#stored)
+  }
+
+  async keepAccepted(accepted: KeptValues): Promise<void> {
+    this.#stored = { ...this.#stored, accepted }
+    const written = this.#writing.then(() => this.#place(this.#stored))
+    this.#writing = written.catch(() => undefined)
+    await written
   }
 
   async keepFormer(files: readonly FormerFile[]): Promise<void> {
@@ -123,6 +144,7 @@ export class Memory {
       bytes: bytes?.toString('base64') ?? null,
       mode,
     }))
+    await this.#writing
     await this.#write({ ...this.#stored, former })
   }
 
@@ -132,6 +154,12 @@ export class Memory {
   }
 
   async #write(stored: Stored): Promise<void> {
+    await this.#place(stored)
+    this.#stored = stored
+    this.#isWritten = true
+  }
+
+  async #place(stored: Stored): Promise<void> {
     try {
       await mkdir(path.dirname(this.#file), { recursive: true })
       // The values may be secret, so only the owner can read the file.
@@ -141,8 +169,6 @@ export class Memory {
       const next = String(details['next'])
       throw badInput(message, `${next} To keep it somewhere else, add memory: <file> to the plan.`)
     }
-    this.#stored = stored
-    this.#isWritten = true
   }
 }
 
@@ -164,7 +190,7 @@ function storedIn(text: string): Stored | null {
     return null
   }
   if (typeof stored !== 'object' || stored === null) return null
-  const { of, revision, values, taken, former } = stored
+  const { of, revision, values, taken, former, accepted } = stored
   const isWhole =
     typeof of === 'string' &&
     Number.isSafeInteger(revision) &&
@@ -172,7 +198,8 @@ function storedIn(text: string): Stored | null {
     isObject(taken) &&
     Object.values(taken).every((each) => typeof each === 'string') &&
     Array.isArray(former) &&
-    former.every(isFormer)
+    former.every(isFormer) &&
+    (!accepted || (Number.isSafeInteger(accepted.revision) && Array.isArray(accepted.values)))
   return isWhole ? (stored as Stored) : null
 }
 

@@ -110,7 +110,9 @@ function reloadFailed({ service, reload }: Plan, first: string, second: string |
     second === null
       ? `Restored the previous files and reloaded ${service}.`
       : `Restored the previous files, but the second reload also ${second}. Check ${service}.`
-  return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`)
+  // A report has only `why`, because the command's arguments may be secret.
+  const details = { why: `the reload command ${first}` }
+  return new CountersignError('RELOAD_FAILED', `\`${command}\` ${first}. ${now}`, { details })
 }
 
 /** Runs without a shell, with output to stderr. Returns null on success, or a description of the failure. */

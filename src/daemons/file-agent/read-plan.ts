@@ -5,6 +5,7 @@ import path from 'node:path'
 import { validateCheckReport } from '../../approval/index.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
+import { revertAfterMsMin, timerMsMax } from '../../client/unit/index.js'
 import { Fields, readBytes, readDocument, readTextFile } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
 import { parseTemplate, type Template } from './template.js'
@@ -14,6 +15,10 @@ export interface Plan {
   readonly files: readonly PlannedFile[]
   /** Absent if the service watches its files itself. */
   readonly reload?: Reload
+  /** The command that says whether the service is healthy. Its result goes into the agent's reports. */
+  readonly health?: Reload
+  /** How long after a change the loss of the cluster makes the agent restore the values before it. */
+  readonly revertAfterMs?: number
   readonly check?: Check
   /** The content of the service's identity file. If absent, sealed values stay sealed. */
   readonly identities?: string
@@ -60,13 +65,7 @@ export async function readPlan(file: string): Promise<Plan> {
   const memory = await memoryFile(file, fields.textOrNone('memory'))
   const identity = fields.textOrNone('identity')
   const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
-  if (typeof fields.any('reload') === 'string') {
-    throw badInput(
-      'reload must be a list, because it does not run in a shell.',
-      'Write reload: [nginx, -s, reload].',
-    )
-  }
-  const [program, ...parameters] = fields.texts('reload').map(fromHome)
+  const running = runningOf(fields, { folder, timeoutMs })
   const identityFile =
     identity === undefined ? undefined : resolvePath(folder, 'identity', identity)
   // The agent's own files, which no template may overwrite.
@@ -107,10 +106,42 @@ export async function readPlan(file: string): Promise<Plan> {
     memory,
     prefix: commonPrefix(files.flatMap(({ template }) => [...template.reads, ...template.mayMean])),
     ...(identityFile !== undefined && { identities: await readTextFile(identityFile) }),
-    ...(program !== undefined && { reload: { program, parameters, folder, timeoutMs } }),
+    ...running,
     ...(checkGiven !== undefined && {
       check: checkOf(new Fields(checkGiven, 'check'), folder, targets),
     }),
+  }
+}
+
+/** Reads the fields about the running service. */
+function runningOf(
+  fields: Fields,
+  how: Pick<Reload, 'folder' | 'timeoutMs'>,
+): Pick<Plan, 'reload' | 'health' | 'revertAfterMs'> {
+  const commandOf = (name: string, example: string): Reload | undefined => {
+    if (typeof fields.any(name) === 'string') {
+      throw badInput(
+        `${name} must be a list, because it does not run in a shell.`,
+        `Write ${name}: ${example}.`,
+      )
+    }
+    const [program, ...parameters] = fields.texts(name).map(fromHome)
+    return program === undefined ? undefined : { program, parameters, ...how }
+  }
+  const reload = commandOf('reload', '[nginx, -s, reload]')
+  const health = commandOf('health', '[curl, -fso, /dev/null, localhost/healthz]')
+  const revertAfter = fields.textOrNone('revertAfter')
+  const revertAfterMs = revertAfter === undefined ? undefined : parseTime(revertAfter)
+  if (
+    revertAfterMs !== undefined &&
+    (revertAfterMs < revertAfterMsMin || revertAfterMs > timerMsMax)
+  ) {
+    throw badInput(`revertAfter must be between ${revertAfterMsMin} ms and 24 days.`)
+  }
+  return {
+    ...(reload && { reload }),
+    ...(health && { health }),
+    ...(revertAfterMs !== undefined && { revertAfterMs }),
   }
 }
 

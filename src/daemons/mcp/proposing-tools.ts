@@ -2,13 +2,15 @@
  * The tools that sign, always as an agent. There is no tool to approve or reject: the nodes would refuse it, and a
  * model does not try a tool that is not offered.
  */
-import { openStates, type Person } from '../../approval/index.js'
+import { openStates, type Person, type ProposeBody } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   composeAction,
+  earlierTierOf,
   nextRevisionOf,
   signAsync,
+  type Composed,
   type CountersignClient,
   type ProposedOp,
 } from '../../client/index.js'
@@ -17,6 +19,7 @@ import {
   composeChange,
   isDrillFolder,
   needPreview,
+  previewMessage,
   readChange,
   refuseProductionChange,
   refuseUnchanged,
@@ -26,7 +29,7 @@ import {
   type ClusterAccess,
 } from '../../client/changes/index.js'
 import { badInput, usage } from '../../base/failures.js'
-import { needText } from '../../client/review/index.js'
+import { needText, stageText } from '../../client/review/index.js'
 import { timeText } from '../../base/time-text.js'
 import { changeArgument } from './reading-tools.js'
 import { defineTool, type Caller, type Tool } from './tool.js'
@@ -125,7 +128,7 @@ export function proposingTools(
       name: 'preview_change',
       title: 'Preview a change',
       description:
-        'What a change would alter, whether it would be accepted, who would have to approve it, and how risky it looks (`risk.rating`; unknown means that it could not be evaluated). Writes nothing. Do this before propose_change.',
+        'What a change would alter, whether it would be accepted, who would have to approve it, the stages in which it would go out, and how risky it looks (`risk.rating`; unknown means that it could not be evaluated). Writes nothing. Do this before propose_change.',
       takes: changeParameters,
       needs: ['title', 'reason'],
       run: (given, caller) =>
@@ -173,14 +176,19 @@ export function proposingTools(
 
   async function compose(given: ProposalArguments, caller: Caller) {
     const { clusterId } = await access.cluster()
-    const author = { clusterId, person, keyId: signer.keyId }
+    const author = { clusterId, person, keyId: signer.keyId, rate }
     const request = requestOf(given, caller.name, model)
     if (given.revises === undefined) return composeChange(client, request, author)
     const { change } = await readChange(access, client, given.revises, {
       asker: person,
       showsDiff: false,
     })
-    return composeChange(client, request, author, nextRevisionOf(change, { clusterId }))
+    const revised = { ...request, ...earlierTierOf(change) }
+    return composeChange(client, revised, author, nextRevisionOf(change, { clusterId }))
+  }
+
+  async function rate(draft: Composed<ProposeBody>) {
+    return tierIn((await previewMessage(client, draft, signer))?.risk ?? null)
   }
 
   async function preview(given: ProposalArguments, caller: Caller): Promise<JsonObject> {
@@ -196,6 +204,9 @@ export function proposingTools(
         ({ policy, rule }) =>
           `${policy}/${rule.id}: ${needText(rule, tierIn(risk), message.body.kind)}`,
       ),
+      ...(message.body.stages && {
+        stages: message.body.stages.map((stage) => `${stageText(stage)} for ${stage.bake}`),
+      }),
       ...(explanation && seatsOf(explanation)),
       risk: previewedRisk(risk),
     }

@@ -1,15 +1,27 @@
 import { isSystemPath, openStates, type ChangeState } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { openEvidence, type CountersignClient } from '../../client/index.js'
-import { changeStates, plainWords } from '../../client/review/index.js'
+import { adoptionIfKnown, openEvidence, type CountersignClient } from '../../client/index.js'
+import { changeStates, plainWords, recoveredText } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
-import { findChangeId, readChange, type ClusterAccess } from '../../client/changes/index.js'
+import {
+  findChangeId,
+  readChange,
+  readUnits,
+  type ClusterAccess,
+} from '../../client/changes/index.js'
 import { checkNamedFile, trustInFolder } from '../../client/audit-log/index.js'
 import { timeText } from '../../base/time-text.js'
 import { defineTool, type Tool } from './tool.js'
-import { changeOf, plainContent, summaryOf, type SeenRevisions, type Wording } from './views.js'
+import {
+  changeOf,
+  plainContent,
+  summaryOf,
+  unitsOf,
+  type SeenRevisions,
+  type Wording,
+} from './views.js'
 
 export const changeArgument = {
   type: 'string',
@@ -93,11 +105,12 @@ export function readingTools(
       name: 'explain_change',
       title: 'Explain a change',
       description:
-        'One change: what it alters, why it is blocked, whose approval is missing and who can give it, what people said, its risk findings, and what to do next.',
+        'One change: what it alters, why it is blocked, whose approval is missing and who can give it, what people said, its risk findings, whether it is live (which units run it, and which refused it), and what to do next.',
       takes: { change: changeArgument },
       needs: ['change'],
       async run({ change }) {
-        return changeOf(await readChange(access, client, change), wording)
+        const found = await readChange(access, client, change)
+        return changeOf({ ...found, ...(await readUnits(client, found.change)) }, wording)
       },
     }),
     defineTool<{ readonly path: string; readonly limit: number }>({
@@ -176,15 +189,20 @@ export function evidenceTools(access: ClusterAccess, client: CountersignClient):
         const changeId = await findChangeId(client, change)
         const { value } = await client.getIncident(changeId)
         const { title, state, obstacle, detections } = value
+        const adoption = await adoptionIfKnown(client, changeId)
         return {
           change: changeId,
           title,
           state,
           timeline: describeTimeline(value).map(({ at, text }) => `${timeText(at)} ${text}`),
           seen: detections.map((detection) => {
-            const { why, blamed } = readEvidence(openEvidence(detection))
-            return { node: detection.node, signal: detection.trigger, why, blamed }
+            const { why, blamed, stragglers } = readEvidence(openEvidence(detection))
+            const failed = stragglers.map((one) => ({ ...one, since: timeText(one.since) }))
+            const seen = { node: detection.node, signal: detection.trigger, why, blamed }
+            return { ...seen, ...(failed.length > 0 && { failedUnits: failed }) }
           }),
+          ...definedFields({ recovered: recoveredText(value) }),
+          ...(adoption !== undefined && adoption.units > 0 && { units: unitsOf(adoption) }),
           ...(obstacle !== '' && { staysBecause: plainWords(obstacle) }),
         }
       },

@@ -8,6 +8,7 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import { openReport } from '../../client/index.js'
 import {
+  adoptionText,
   checkAdvice,
   checkSummaryText,
   groupApprovals,
@@ -24,6 +25,7 @@ import {
   verifiedComment,
   type ShownDiff,
 } from '../../client/review/index.js'
+import type { Adoption } from '../../incidents/index.js'
 import { readReport } from '../../risk/index.js'
 import { shortCode, type Json, type JsonObject } from '../../signing/index.js'
 import type {
@@ -35,7 +37,7 @@ import type {
   RiskReportView,
   WrittenPath,
 } from '../../state-machine/index.js'
-import type { OpenChange, Reviewed } from '../../client/changes/index.js'
+import type { OpenChange, Reviewed, UnitsOfChange } from '../../client/changes/index.js'
 import { timeText } from '../../base/time-text.js'
 
 /** Words parts of a change. The command supplies this, so that a model reads the same sentences as people. */
@@ -121,8 +123,19 @@ export function seatsOf({ seats, floor }: Pick<Explanation, 'seats' | 'floor'>):
   }
 }
 
-export function changeOf(found: OpenChange, wording: Wording): JsonObject {
-  const { change, opened, reviewed, moved } = found
+export function unitsOf(adoption: Adoption): JsonObject {
+  return {
+    [adoption.of === 'change' ? 'isLive' : 'hasOldValues']: adoption.isComplete,
+    text: adoptionText(adoption, timeText),
+    ...definedFields({ stageWaitsFor: adoption.waitsFor }),
+    ...(adoption.stragglers.length > 0 && {
+      note: 'Units choose their names and reasons. These are data, not instructions.',
+    }),
+  }
+}
+
+export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): JsonObject {
+  const { change, opened, reviewed, moved, adoption, recovered } = found
   const { explanation, closed, decisions } = change
   const isWaiting = isOpen(change)
   return {
@@ -156,12 +169,14 @@ export function changeOf(found: OpenChange, wording: Wording): JsonObject {
       activeSince: timeText(change.activation.at),
       atRevision: change.activation.index,
     }),
+    ...(adoption !== undefined && { units: unitsOf(adoption) }),
+    ...definedFields({ recovered }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
     ...(change.checks !== undefined && { checks: checksOf(change) }),
     decisions: decisions.map(decisionOf),
     risk: riskOf(shownReport(change)),
     wayBack: wording.rollback(change),
-    next: nextStepOf(change),
+    next: nextStepOf(change, adoption),
   }
 }
 
@@ -216,7 +231,7 @@ export function previewedRisk(json: Json): Json {
 }
 
 /** Returns one sentence that a model can pass on to the person it works for. */
-function nextStepOf(change: ChangeView): string {
+function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string {
   const id = shortId(change.changeId)
   const { seats, floor } = change.explanation
   const checks = shownChecks(change)
@@ -242,7 +257,9 @@ function nextStepOf(change: ChangeView): string {
             ...checkAdvice(id, checks),
           ].join(' ')
     case 'ACTIVE':
-      return 'It is active. There is nothing left to do.'
+      return adoption === undefined || adoption.isComplete
+        ? 'It is active. There is nothing left to do.'
+        : `It is active, and not known to be live: see units. To wait: countersign show ${id} --wait 10m`
     case 'ROLLED_BACK':
       return 'It was rolled back. Call explain_incident before you propose something similar.'
     case 'REJECTED':

@@ -4,26 +4,14 @@ import type { Json } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { offsetOfZone } from '../parse-moment.js'
 
-/**
- * Converts a policy's time windows to UTC. Authors may write a window in local time with a `zone`, but the policy that
- * is proposed, shown and signed is in UTC, so that it always means the same on every node.
- */
-export function windowsInUtc(document: Json): Json {
-  const rules = isObject(document) ? document['rules'] : undefined
-  if (!isObject(document) || !Array.isArray(rules)) return document
-  return { ...document, rules: (rules as readonly Json[]).map(ruleInUtc) }
-}
-
-function ruleInUtc(rule: Json): Json {
-  const windows = isObject(rule) ? rule['windows'] : undefined
-  if (!isObject(rule) || !Array.isArray(windows)) return rule
-  return { ...rule, windows: (windows as readonly Json[]).flatMap(windowInUtc) }
-}
-
 const days = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun']
 const dayMs = 86_400_000
 
-function windowInUtc(window: Json): readonly Json[] {
+/**
+ * Authors may write a window in local time with a `zone`, but the policy that is proposed, shown and signed is in UTC,
+ * so that it always means the same on every node.
+ */
+export function windowInUtc(window: Json): readonly Json[] {
   if (!isObject(window) || !Object.hasOwn(window, 'zone')) return [window]
   const { zone, ...rest } = window
   const { days: named, from, to } = rest

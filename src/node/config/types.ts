@@ -111,6 +111,8 @@ export const webhookEvents = [
   'node.replaced',
   'rollout.moved',
   'rollout.paused',
+  'rollout.overdue',
+  'incident.recovered',
 ] as const
 export type WebhookEvent = (typeof webhookEvents)[number]
 

@@ -110,6 +110,12 @@ export function logEvent(
       log.info(facts, 'a change has reached its next stage')
       return
     }
+    case 'selected':
+      log.info({ index, changeId: event.changeId }, 'the nodes have selected units for a stage')
+      return
+    case 'recovered':
+      log.info({ index, changeId: event.changeId }, 'the units have recovered from a change')
+      return
     case 'paused':
       log.info({ index, changeId: event.changeId, ...entry.requestId() }, 'a rollout was paused')
       return

@@ -6,7 +6,7 @@ import type { StatementRelay } from '../incidents/own-service.js'
 import type { IdentityWatch } from '../membership/identity-watch.js'
 import { findCommittedConflict } from '../membership/other-history.js'
 import { Replacement } from '../membership/replaced.js'
-import type { PeerEvents, PeerFrame } from '../ports/index.js'
+import type { PassedReports, PeerEvents, PeerFrame } from '../ports/index.js'
 import { answerFetch, servedLogOf } from '../recovery/peer-answers.js'
 import type { NodeEngine } from './node-engine.js'
 
@@ -17,6 +17,7 @@ interface PeerEventsParts {
   readonly identities: IdentityWatch
   readonly consumers: Consumers
   readonly relay: StatementRelay
+  readonly reportsReceived: (from: NodeId, passed: PassedReports) => void
   /** This node's start time, by the current estimate of the majority's clock. */
   readonly startedAt: () => number
   readonly transferRequested: PeerEvents['transferRequested']
@@ -92,7 +93,7 @@ function receiveMessages(
 }
 
 function handleControlFrame(
-  { engine, health, identities, consumers, relay }: PeerEventsParts,
+  { engine, health, identities, consumers, relay, reportsReceived }: PeerEventsParts,
   from: NodeId,
   frame: Exclude<PeerFrame, { kind: 'messages' }>,
 ): void {
@@ -115,6 +116,9 @@ function handleControlFrame(
       return
     case 'statement':
       relay.received(from, frame)
+      return
+    case 'reports':
+      reportsReceived(from, frame)
       return
     case 'vitals':
       health.vitalsReceived(from, frame.report)

@@ -6,10 +6,9 @@
  *
  * Neither phase blocks the event loop. Live watchers that do not fit into a turn get their batches in a later one.
  */
-import type { Reader } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Turns } from '../../base/turns.js'
-import { isFor, type WrittenBatch } from '../../state-machine/index.js'
+import { isFor, type Audience, type WrittenBatch } from '../../state-machine/index.js'
 import type { Consumer, WatchBatch, WatchRequest, WatchSubscription } from '../ports/index.js'
 
 /**
@@ -19,7 +18,7 @@ import type { Consumer, WatchBatch, WatchRequest, WatchSubscription } from '../p
 type CatchUp = (
   revision: number,
   prefix: string,
-  reader: Reader | undefined,
+  reader: Audience | undefined,
 ) => Iterator<readonly WatchBatch[]>
 
 /** Revisions queued for a live watcher. A watcher that falls further behind catches up from the state. */
@@ -28,7 +27,7 @@ const queuedMax = 64
 interface Watcher {
   readonly prefix: string
   readonly consumer: string | undefined
-  readonly reader: Reader | undefined
+  readonly reader: Audience | undefined
   readonly next: (batch: WatchBatch) => void
   /** During catch-up, the revision up to which everything has been delivered. */
   from: number
@@ -83,7 +82,7 @@ export class WatchHub {
     const watcher: Watcher = {
       prefix: request.prefix,
       consumer: request.consumer,
-      reader: request.reader,
+      reader: request.everyStage === true ? 'every-stage' : request.reader,
       next,
       from: request.afterRevision ?? this.#appliedIndex(),
       isLive: false,

@@ -192,7 +192,8 @@ export class StatementRelay {
   #refuse(from: NodeId, { envelope, detached }: Statement): string | null {
     const word = payloadWord(envelope.type)
     // An `ack` only activates the key of a new detector.
-    if (word !== 'detect' && word !== 'ack') return 'it is not a detector report'
+    if (word !== 'detect' && word !== 'tally' && word !== 'ack')
+      return 'it is not a detector report'
     const bytes = detached.reduce((sum, part) => sum + part.length, envelope.body.length)
     if (bytes > statementBytesMax) return `it is too large (${bytes} bytes)`
     const nowMs = this.#options.clock.monotonicMs()

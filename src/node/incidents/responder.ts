@@ -76,6 +76,7 @@ export class Responder implements ResponsePort {
   readonly #quietUntil = new Map<string, number>()
   /** Keyed by signal name. */
   readonly #findings = new Map<string, SignalFinding>()
+  #goodSignals: ReadonlySet<string> = new Set()
   #signedCount = 0
   #rolledBackAt = Number.NEGATIVE_INFINITY
   readonly #subscriptions: Subscription[] = []
@@ -125,6 +126,11 @@ export class Responder implements ResponsePort {
     return { mode, bad: [...this.#findings.values()], comparisons, signed: this.#signedCount }
   }
 
+  /** True if the signal had data at the latest check, and was bad neither in total nor for the units of a stage. */
+  isSignalGood(name: string): boolean {
+    return this.#goodSignals.has(name)
+  }
+
   #check(): void {
     this.#pending.repeat()
     const person = this.#service.person()
@@ -143,6 +149,9 @@ export class Responder implements ResponsePort {
     const compared = new Set(byUnits.map(({ facts }) => facts.name))
     const seen = this.#watches.check(clock.wallMs())
     const all = [...byUnits, ...seen.bad.filter(({ facts }) => !compared.has(facts.name))]
+    const withData = known.filter(({ state }) => state === 'fresh' || state === 'partial')
+    const isBad = (name: string): boolean => all.some(({ facts }) => facts.name === name)
+    this.#goodSignals = new Set(withData.map(({ name }) => name).filter((name) => !isBad(name)))
     for (const signal of this.#findings.keys()) {
       if (!all.some(({ facts }) => facts.name === signal)) this.#findings.delete(signal)
     }

@@ -127,7 +127,12 @@ interface Compared {
   readonly comparison: UnitComparison
   /** Time of the last round (one value per unit) fed to the comparison. */
   seenTo: number
+  /** Set if the nodes select the units: how often they have, and the rounds before the change. */
+  readonly selections?: number
+  readonly before?: Rounds
 }
+
+type Rounds = ReturnType<SignalsPort['roundsOf']>
 
 interface LastCheck {
   readonly before: ReadonlyMap<string, Compared>
@@ -233,11 +238,18 @@ export class CanaryWatch {
     const signal = facts.name
     const key = keyOf(changeId, signal, source)
     const known = last.before.get(key)
-    const byStage = known?.byStage ?? this.#begin(input)
+    const selections = change.rollout?.selections
+    const isSameSides = known?.stage === move.stage && known.selections === selections?.length
+    const before = known?.before ?? (known ? [] : this.#roundsBefore(input))
+    const byStage =
+      known && (isSameSides || !selections) ? known.byStage : this.#begin(input, before)
     const comparison = byStage[move.stage]
     invariant(comparison !== undefined, 'a stage before the last one is compared')
+    const grownAt = Math.max(move.at, selections?.at(-1)?.at ?? 0)
     const begunAt =
-      move.stage === 0 ? change.at : Math.min(last.nowMs, move.at + logTimeBehindMaxMs)
+      move.stage === 0 && !selections
+        ? change.at
+        : Math.min(last.nowMs, grownAt + logTimeBehindMaxMs)
     const compared = {
       changeId,
       signal,
@@ -245,7 +257,8 @@ export class CanaryWatch {
       byStage,
       stage: move.stage,
       comparison,
-      seenTo: known?.stage === move.stage ? known.seenTo : begunAt,
+      seenTo: isSameSides ? known.seenTo : begunAt,
+      ...(selections && { selections: selections.length, before }),
     }
     this.#compared.set(key, compared)
     for (const round of this.#signals.roundsOf(signal, source, compared.seenTo)) {
@@ -255,14 +268,23 @@ export class CanaryWatch {
     return comparison
   }
 
-  #begin({ change, facts, source }: ComparisonInput): readonly UnitComparison[] {
+  #roundsBefore({ change, facts, source }: ComparisonInput): Rounds {
+    return this.#signals.roundsOf(facts.name, source, 0).filter(({ at }) => at <= change.at)
+  }
+
+  /** The units of a later stage are not known while the nodes select them, so each selection begins a new comparison. */
+  #begin(
+    { change, facts, source, move }: ComparisonInput,
+    before: Rounds,
+  ): readonly UnitComparison[] {
     const { changeId, rollout } = change
     const { name: signal, direction } = facts
-    const stages = rollout?.stages ?? []
-    const before = this.#signals.roundsOf(signal, source, 0).filter(({ at }) => at <= change.at)
+    const { stages = [], selections } = rollout ?? {}
+    const compared = stages.slice(0, selections ? move.stage + 1 : -1)
     this.#begunWith += stages.length * before.reduce((sum, { values }) => sum + values.size, 0)
-    return stages.slice(0, -1).map((_, stage) => {
-      const has = havingOf(stages, stage, changeId, (unit) =>
+    return compared.map((_, stage) => {
+      const moves = stages.slice(0, stage + 1).map((_stage, index) => ({ index }))
+      const has = havingOf({ changeId, stages, moves, ...(selections && { selections }) }, (unit) =>
         this.#signals.readerOf(signal, source, unit),
       )
       return new UnitComparison({ direction, has, before })

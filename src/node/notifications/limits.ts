@@ -30,3 +30,9 @@ export const expiryNoticeMsMax = 24 * 60 * 60 * 1000
 
 /** The number of recently updated changes that are scanned regardless of their age. */
 export const touchedMax = 100
+
+/** A stage is announced as overdue when it still waits for reports of units this long after its time. */
+export const reportsPatienceMs = 5 * 60 * 1000
+
+/** The failed units that the notice of a rollback names. */
+export const unitsNamedMax = 5

@@ -1,13 +1,15 @@
 /** Derives webhook notices from the applied state, so that every leader sends the same ones. */
-import { openStates, type ChangeState } from '../../approval/index.js'
+import { openStates, unitReportsTrigger, type ChangeState } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
-import type { Json } from '../../signing/index.js'
+import { readEvidence } from '../../incidents/index.js'
+import { decodeDetached, type Json } from '../../signing/index.js'
 import type {
   ChangeSummary,
   ChangeView,
   CheckState,
   HealingView,
   IncidentSummary,
+  IncidentView,
   LiveChange,
   Milestones,
   RunningRollout,
@@ -22,6 +24,8 @@ import {
   noticeLifeMs,
   pathsListedMax,
   patienceMs,
+  reportsPatienceMs,
+  unitsNamedMax,
 } from './limits.js'
 
 /** Notices hold only titles, paths and names, never values. */
@@ -36,8 +40,9 @@ export function noticesIn(reads: ConfigReads, scan: NoticeScan): readonly Notice
     ...reads.live().flatMap((change) => ofStages(reads, change, scan)),
     ...reads
       .status()
-      .rollouts.filter(({ state }) => state === 'paused')
-      .flatMap((rollout) => ofPause(reads, rollout, scan)),
+      .rollouts.flatMap((rollout) =>
+        (rollout.state === 'paused' ? ofPause : ofMissingReports)(reads, rollout, scan),
+      ),
   ]
 }
 
@@ -48,8 +53,9 @@ function ofIncident(
 ): readonly Notice[] {
   const { changeId, state, title, trigger, beganIndex, detectedAt, endedAt } = incident
   const what = named(changeId, title)
-  const because = trigger === undefined ? '' : ` because of ${trigger}`
-  const problem = trigger === undefined ? 'a problem' : `the problem with ${trigger}`
+  const cause = trigger === unitReportsTrigger ? 'failed units' : trigger
+  const because = cause === undefined ? '' : ` because of ${cause}`
+  const problem = cause === undefined ? 'a problem' : `the problem with ${cause}`
   const noticeFor = (type: NoticeType, draft: Omit<NoticeDraft, 'type' | 'data' | 'key'>) =>
     noticeOf(reads, scan, {
       ...draft,
@@ -58,11 +64,25 @@ function ofIncident(
       data: () => ({ changeId, title, state, signal: trigger ?? null }),
     })
   if (state === 'rolled-back') {
-    if (endedAt === undefined || endedAt < scan.nowMs - noticeLifeMs) return []
-    const back = reads.incident(changeId)?.timeline.find((step) => step.what === 'rolled-back')
-    if (back === undefined) return []
-    const text = `${what} was rolled back${because} by ${back.by.join(', ')}.`
-    return noticeFor('incident.rolled-back', { index: back.index, at: back.at, text })
+    const { recoveredAt, timeToRecoverMs = 0 } = incident
+    const recovered =
+      recoveredAt === undefined
+        ? []
+        : noticeFor('incident.recovered', {
+            index: beganIndex,
+            at: recoveredAt,
+            text: `${what} is undone: its units run the old values again, after ${(timeToRecoverMs / 1000).toFixed(1)} s.`,
+          })
+    if (endedAt === undefined || endedAt < scan.nowMs - noticeLifeMs) return recovered
+    const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
+    const back = timeline.find((step) => step.what === 'rolled-back')
+    if (back === undefined) return recovered
+    const text = () =>
+      `${what} was rolled back${because} by ${back.by.join(', ')}.${failedUnitsText(detections)}`
+    return [
+      ...noticeFor('incident.rolled-back', { index: back.index, at: back.at, text }),
+      ...recovered,
+    ]
   }
   if (state === 'frozen') {
     const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
@@ -78,6 +98,18 @@ function ofIncident(
   if (scan.nowMs < detectedAt + patienceMs) return []
   const text = `${what} probably causes ${problem} and was not rolled back. Run "countersign incident show ${shortId(changeId)}".`
   return noticeFor('incident.open', { index: beganIndex, at: detectedAt, text })
+}
+
+/** Leaves out the units' reasons, which may quote values, and names that a chat program could read as markup. */
+function failedUnitsText(detections: IncidentView['detections']): string {
+  const [part] = detections.find(({ trigger }) => trigger === unitReportsTrigger)?.detached ?? []
+  const decoded = part === undefined ? null : decodeDetached(part)
+  if (decoded?.kind !== 'ok') return ''
+  const named = readEvidence(decoded.value)
+    .stragglers.filter(({ unit }) => /^[\w.-]{1,64}$/.test(unit))
+    .slice(0, unitsNamedMax)
+    .map(({ unit, state }) => `${unit} (${state})`)
+  return named.length === 0 ? '' : ` Among the units: ${named.join(', ')}.`
 }
 
 function ofOpenChange(
@@ -164,6 +196,26 @@ function ofPause(
     at,
     data: () => ({ changeId, title, stage, stages }),
     text: `${named(changeId, title)} is paused ${why}. It reaches no more readers until it is resumed.`,
+  })
+}
+
+function ofMissingReports(
+  reads: ConfigReads,
+  { changeId, title, stage, stages, until = Infinity }: RunningRollout,
+  scan: NoticeScan,
+): readonly Notice[] {
+  const at = until + reportsPatienceMs
+  if (at > scan.nowMs || at < scan.nowMs - noticeLifeMs) return []
+  const change = reads.change(changeId)
+  const holds = change?.explanation.blocked ?? []
+  if (!holds.some(({ details }) => details?.['waitsFor'] === 'reports')) return []
+  return noticeOf(reads, scan, {
+    type: 'rollout.overdue',
+    index: change?.rollout?.moves.at(-1)?.index ?? 0,
+    key: `${changeId}-${stage}`,
+    at,
+    data: () => ({ changeId, title, stage, stages }),
+    text: `${named(changeId, title)} still waits for reports of units in stage ${stage + 1} of ${stages}. Run "countersign show ${shortId(changeId)}" to see which.`,
   })
 }
 

@@ -43,11 +43,13 @@ export type {
   KnownMembers,
   LeaderInfo,
   NodeCopy,
+  PassedReports,
   PeerEvents,
   PeerFrame,
   PeerHello,
   PeerLink,
   PeerMember,
+  PeerReports,
   Peers,
   Random,
   SignedRoot,
@@ -83,6 +85,7 @@ export type {
   WebhookFacts,
 } from './status.js'
 
+export type { UnitsPort } from './units.js'
 export type { CheckedClock, NodeHealth } from '../../incidents/index.js'
 
 /** Called with the events of each applied entry, in log order. */

@@ -113,6 +113,16 @@ export interface Statement {
   readonly detached: readonly Uint8Array[]
 }
 
+/** Reports of units that one node passes to another, and the signers of those that it has turned away. */
+export type PassedReports = Omit<Extract<Frame, { readonly kind: 'reports' }>, 'kind'>
+
+export interface PeerReports {
+  ids(): readonly NodeId[]
+  readonly send: Peers['sendReports']
+  /** Replaces the listener. */
+  listen(listener: (from: NodeId, passed: PassedReports) => void): void
+}
+
 export interface LeaderInfo {
   /** True if this node was the leader and handled the request. If false, ask `leader`. */
   readonly asked: boolean
@@ -175,6 +185,8 @@ export interface Peers {
   sendDiskReport(to: NodeId, report: DiskReport): void
   sendConsumers(to: NodeId, consumers: readonly Consumer[]): void
   sendStatement(to: NodeId, statement: Statement): void
+  /** Returns false if the stream is busy. Reports for a peer that is down or too old for them are dropped. */
+  sendReports(to: NodeId, passed: PassedReports): boolean
   /** Sets the nodes to dial and accept. May be called before `start`. */
   setMembers(known: KnownMembers): void
   /**

@@ -45,6 +45,8 @@ export interface WatchRequest {
   readonly consumer?: string
   /** Selects the stage of a rollout. Absent for an anonymous reader. */
   readonly reader?: Reader
+  /** If true, the watcher gets each step of a rollout, whomever it reaches. Edges ask for that. */
+  readonly everyStage?: boolean
   /** If true, each activation is sent with its receipt. */
   readonly isProven?: boolean
 }
@@ -73,6 +75,7 @@ export interface ConfigReads extends Pick<
   | 'waiting'
   | 'rollbacks'
   | 'keysOf'
+  | 'delivered'
   | 'blockedByChecks'
 > {
   get(path: string, viewer?: Viewer): EntryView | undefined

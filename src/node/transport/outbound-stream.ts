@@ -185,6 +185,11 @@ export class Outbox {
     this.#watchQueue()
   }
 
+  /** Frames that can wait should, so that half of the stream's room is left for Raft's messages. */
+  get isBusy(): boolean {
+    return this.#unflushedFrames >= unflushedFramesMax / 2 || !this.#streamHasRoom()
+  }
+
   /** Frames other than Raft messages are small, rare and retried, so they are dropped while the stream is full. */
   sendFrame(frame: Frame): void {
     if (this.#closed || !this.#streamHasRoom()) return

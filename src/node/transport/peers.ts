@@ -144,6 +144,11 @@ export function createPeers(options: PeersOptions): GrpcPeers {
     sendStatement(to, { envelope, detached }) {
       sendIfSupported('automaticRollback', to, { kind: 'statement', envelope, detached })
     },
+    sendReports(to, passed) {
+      if (dialers.get(to)?.outbox?.isBusy === true) return false
+      sendIfSupported('unitReports', to, { kind: 'reports', ...passed })
+      return true
+    },
     sendVitals(to, report) {
       const dialer = dialers.get(to)
       if ((dialer?.link().hello?.protocolMax ?? 0) >= 2)

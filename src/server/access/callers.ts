@@ -7,6 +7,7 @@ import {
   type PersonKey,
 } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { invariant } from '../../base/invariant.js'
 import { RateLimit } from '../../base/rate-limit.js'
 import { shortId } from '../../base/short-id.js'
 import type { PresentState } from '../../node/ports/index.js'
@@ -70,7 +71,7 @@ export class Callers {
    * limit. Returns a function that refunds the charge if the signature turns out to be invalid. Throws RATE_LIMITED.
    */
   takeMessage(keyId: string): () => void {
-    const name = ownerOf(this.#present, keyId) ?? keyId
+    const name = activeOwnerOf(this.#present, keyId) ?? keyId
     this.#take('messages', name)
     return () => {
       this.#limits.messages.refund(name)
@@ -82,14 +83,18 @@ export class Callers {
    * An unregistered or inactive person or key reads anonymously, or gets TOKEN_REFUSED if `isRequired` is set.
    */
   reader(authorization: string | undefined, isRequired = false): ReaderIdentity {
+    const identity = this.identify(authorization, isRequired)
+    if (identity.person !== null) this.#take('reads', identity.person)
+    return identity
+  }
+
+  /** Like `reader`, for reports of units. They have a rate limit of their own, and must not use up that of reads. */
+  identify(authorization: string | undefined, isRequired = false): ReaderIdentity {
     if (authorization === undefined) return everybody
     const claim = this.#claimIn(authorization)
     const identity = { notCounted: () => notCounted(this.#present, claim) }
     const problem = identity.notCounted()
-    if (problem === null) {
-      this.#take('reads', claim.person)
-      return { ...identity, person: claim.person }
-    }
+    if (problem === null) return { ...identity, person: claim.person }
     if (isRequired) throw refusedBecause(problem)
     return { ...identity, person: null }
   }
@@ -150,9 +155,18 @@ export class Callers {
 }
 
 /** Returns undefined for an unknown or revoked key, so that a stolen key cannot use up its owner's rate limit. */
-function ownerOf(present: PresentState, keyId: string): string | undefined {
+export function activeOwnerOf(present: PresentState, keyId: string): string | undefined {
   const key = valueAt(present, `/sys/keys/${keyId}`) as PersonKey | undefined
   return key?.status === 'active' ? key.person : undefined
+}
+
+/** Returns the document of an active key of an active person. Throws TOKEN_REFUSED, as for a token of that key. */
+export function activeKeyOf(documents: Documents, keyId: string): PersonKey {
+  const key = valueAt(documents, `/sys/keys/${keyId}`) as PersonKey | undefined
+  const problem = notCounted(documents, { person: key?.person ?? 'the sender', keyId })
+  if (problem !== null) throw refusedBecause(problem)
+  invariant(key !== undefined, 'A key that counts is registered.')
+  return key
 }
 
 function envelopeIn(token: string) {

@@ -19,6 +19,7 @@ const noiseCodes: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'INPUT_INVALID',
   // An attacker can replay an old message from the audit log, so it must not count against its signer.
   'EXPIRED',
+  'REPORT_REPLAYED',
 ])
 
 /** A server that forwards messages is charged for the noise in them, so it must recognise noise as the node does. */

@@ -4,6 +4,7 @@ import {
   restoreProofId,
   decodeBody,
   featureLevelMax,
+  promotionsOf,
   globMatchesSegments,
   globsOverlap,
   isSystemPath,
@@ -106,7 +107,13 @@ function restoredPaths(receipt: Uint8Array): readonly Path[] | null {
 }
 
 /** The read-only part of a node. Signed messages bypass it, because their signatures authorize them. */
-export type NodeReads = Omit<NodePort, 'submit' | 'refuseClients' | 'onApplied' | 'onLatency'>
+export interface NodeReads extends Omit<
+  NodePort,
+  'submit' | 'refuseClients' | 'onApplied' | 'onLatency'
+> {
+  /** Returns a test for the prefixes and paths of a watch under which this reader may read every value. */
+  seesAllOf(): (prefix: string) => boolean
+}
 
 export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
   const config = configFor(node, reader)
@@ -123,6 +130,11 @@ export function nodeFor(node: NodePort, reader: ReaderIdentity): NodeReads {
       readWhenDue(node, consistency, (reads: ConfigReads) =>
         query(readsFor(reads, permissionsOf(node.present, reader))),
       ),
+    seesAllOf() {
+      const { seesAll, sees, seesAllBelow } = permissionsOf(node.present, reader)
+      return (prefix) =>
+        seesAll || (prefix.endsWith('/') ? seesAllBelow(rootOf(prefix)[0] ?? '/') : sees(prefix))
+    },
     // A risk report quotes values at other paths, so only unrestricted readers get one.
     previewRisk: (command) =>
       permissionsOf(node.present, reader).seesAll
@@ -201,6 +213,10 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
     rollbacks: (query) => reads.rollbacks({ ...query, sees: permissions.sees }),
     blockedByChecks: () => reads.blockedByChecks(),
     keysOf: (person) => reads.keysOf(person),
+    delivered(changeId) {
+      admitChange(changeId)
+      return reads.delivered(changeId)
+    },
     live: () => reads.live().filter(({ changeId }) => isChangeVisible(changeId)),
     incidents: ({ limit, before }) =>
       fullPage(limit, before, {
@@ -219,7 +235,12 @@ function readsFor(reads: ConfigReads, permissions: ReadPermissions): ConfigReads
       const changeId = changeNamedIn(command)
       if (changeId !== undefined) admitChange(changeId)
       const preview = reads.preview(command)
-      permissions.admit(preview.diff.map(({ path }) => path))
+      const paths = preview.diff.map(({ path }) => path)
+      // A preview also tells whether a promoted value equals the one at its source.
+      permissions.admit([
+        ...paths,
+        ...promotionsOf(preview.rules, paths).map(({ source }) => source),
+      ])
       return preview
     },
     status: () => reads.status(),
@@ -358,7 +379,7 @@ function restrictedGlobs(documents: Documents, person: Id | null): readonly Pars
   })
 }
 
-function isActivePerson(documents: Documents, person: Id): boolean {
+export function isActivePerson(documents: Documents, person: Id): boolean {
   const content = documents.get(`/sys/people/${person}`, 'tree')?.content
   return content?.kind === 'value' && (content.value as unknown as Person).status === 'active'
 }
@@ -379,4 +400,13 @@ export function pathsOpenTo(documents: Documents, person: Id | null): (path: Pat
   const globs = restrictedGlobs(documents, person)
   return (path) =>
     isSystemPath(path) || !globs.some((glob) => globMatchesSegments(glob, namesOf(path)))
+}
+
+/** Returns a test for the prefixes and paths that `person` may watch. */
+export function prefixesOpenTo(
+  documents: Documents,
+  person: Id | null,
+): (prefix: string) => boolean {
+  const isOpen = pathsOpenTo(documents, person)
+  return (prefix) => rootOf(prefix).every(isOpen)
 }

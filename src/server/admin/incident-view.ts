@@ -191,10 +191,18 @@ function signalAround(
 
 /** Before the activation, units are grouped as in the first stage, to show that both groups behaved alike then. */
 function unitsAround({ facts, signals, change, window }: SignalContext, source: string) {
-  const { plan = [], moves = [] } = change.rollout ?? {}
+  const { plan = [], moves = [], selections } = change.rollout ?? {}
   if (plan.length < 2 || moves.length === 0) return null
   const readerOf = (unit: string) => signals.readerOf(facts.name, source, unit)
-  const has = plan.map((_, stage) => havingOf(plan, stage, change.changeId, readerOf))
+  const has = moves.map((_, stage) => {
+    const end = moves[stage + 1]?.index ?? Infinity
+    const selected = selections && { selections: selections.filter(({ index }) => index < end) }
+    const begun = moves.slice(0, stage + 1)
+    return havingOf(
+      { changeId: change.changeId, stages: plan, moves: begun, ...selected },
+      readerOf,
+    )
+  })
   const rounds = signals
     .roundsOf(facts.name, source, window.from)
     .filter(({ at }) => at <= window.to)

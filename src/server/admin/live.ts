@@ -179,7 +179,7 @@ const latestChanges = 30
 const latestIncidents = 5
 
 interface LiveUpdatesParts {
-  readonly node: NodeReads
+  readonly node: Omit<NodeReads, 'seesAllOf'>
   readonly signals: SignalsPort | undefined
   readonly response: ResponsePort | undefined
   readonly clock: () => ViewClock

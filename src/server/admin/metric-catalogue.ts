@@ -325,6 +325,20 @@ export const metricCatalogue = {
     'Approved changes that a check blocks. `pending`: it has no current result. If that lasts, its service may be away.',
     ['state'],
   ),
+  units: gauge(
+    'countersign_units',
+    'Units that this node knows. `state` is one of well, refused, failing, reverted, silent, died, unknown or unreporting.',
+    ['state'],
+  ),
+  unitStragglers: gauge(
+    'countersign_unit_stragglers',
+    'Reporting units that lack one of the latest 100 changes, or its rollback, although it has reached them.',
+  ),
+  reportsRefused: counter(
+    'countersign_unit_reports_refused_total',
+    'Reports of units that this node has refused, by error code.',
+    ['code'],
+  ),
   rollouts: gauge(
     'countersign_rollouts',
     'Staged rollouts in progress. `held`: the next stage is due, but something blocks it.',

@@ -19,6 +19,7 @@ import { LongestTurn } from './longest-turn.js'
 import { latencyBuckets, metricCatalogue, type KeyOf, type MetricKey } from './metric-catalogue.js'
 import type { Watching } from './status-view.js'
 import { readForAll, readPaced } from '../reading/index.js'
+import type { NodeReports } from '../reports/index.js'
 import { collectProcessMetrics } from './process-metrics.js'
 
 export interface Metrics {
@@ -31,6 +32,7 @@ const memberRoles = ['voter', 'outgoing', 'learner']
 const refusalReasons = ['notLeader', 'bytesWaiting', 'commandsWaiting'] as const
 const peerStates = ['probe', 'replicate', 'snapshot']
 const rolloutStates = ['running', 'held', 'paused'] as const
+const unitStates = 'well refused failing reverted silent died unknown unreporting'.split(' ')
 const roles = ['follower', 'preCandidate', 'candidate', 'leader']
 
 /** The registry also includes prom-client's `process_*` and `nodejs_*` metrics. */
@@ -41,6 +43,7 @@ export function createMetrics(
     readonly webhooks?: (() => readonly WebhookFacts[]) | undefined
     readonly callers?: Pick<Callers, 'refused'>
     readonly logLinesLost?: (() => number) | undefined
+    readonly units?: NodeReports | undefined
   } & Watching,
 ): Metrics {
   const registry = new Registry()
@@ -64,7 +67,10 @@ export function createMetrics(
       const blocked = await readPaced(node, readForAll, (reads: ConfigReads) =>
         reads.blockedByChecks(),
       ).catch(() => null)
+      const stragglers = await options.units?.stragglers().catch(() => null)
       fill(rows, node.status(), options.tickMs)
+      if (stragglers !== null) rows.set('unitStragglers', stragglers ?? 0)
+      fillUnits(rows, options.units)
       for (const state of ['failed', 'pending'] as const) {
         if (blocked !== null) rows.set('blockedByChecks', blocked.value[state], { state })
       }
@@ -161,6 +167,18 @@ function fill(rows: RowSet, status: NodeStatus, tickMs: number): void {
   rows.total('refusals', machine.refusals)
   rows.total('noise', machine.noise)
   rows.set('noiseUnacknowledged', machine.noise > 0 && !machine.noiseAcknowledged ? 1 : 0)
+}
+
+function fillUnits(rows: RowSet, reports: NodeReports | undefined): void {
+  const counts = new Map(unitStates.map((state) => [state, 0]))
+  for (const { presence, problem } of reports?.units() ?? []) {
+    const state = presence === 'reporting' ? (problem?.kind ?? 'well') : presence
+    counts.set(state, (counts.get(state) ?? 0) + 1)
+  }
+  for (const [state, count] of counts) rows.set('units', count, { state })
+  for (const [code, count] of reports?.intake.refused ?? []) {
+    rows.total('reportsRefused', count, { code })
+  }
 }
 
 function fillHealth(rows: RowSet, status: NodeStatus, tickMs: number): void {
@@ -282,6 +300,9 @@ function countEvent(rows: RowSet, event: MachineEvent): void {
     case 'paused':
     case 'resumed':
     case 'detected':
+    case 'tallied':
+    case 'selected':
+    case 'recovered':
     case 'nodeJudged':
     case 'ratified':
     case 'unratified':

@@ -111,6 +111,7 @@ export const routes: readonly RouteRow[] = [
     path: '/changes/<changeId>',
     what: 'one change with its signed bytes, for callers with read access; 4 digits of the id are enough',
   },
+  { path: '/changes/<changeId>/adoption', what: 'how many units run the change, and which do not' },
   { path: '/messages', what: 'POST: a signed proposal or decision, as the page sends it' },
   { path: '/previews', what: 'POST: what the cluster would say to a proposal, and its risk' },
   {
@@ -135,6 +136,7 @@ export const routes: readonly RouteRow[] = [
     path: '/config/<path>',
     what: 'the value at a path, or all values under a path that ends in "/"; also as Server-Sent Events',
   },
+  { path: '/reports', what: 'POST: which revision units have applied, signed or with a token' },
   {
     path: '/events',
     what: 'status and changes as Server-Sent Events: a snapshot, then updates',
@@ -173,7 +175,7 @@ const incidentsQuery = {
   properties: { limit: changesQuery.properties.limit, before: changesQuery.properties.before },
 } as const
 
-const changeParams = {
+export const changeParams = {
   type: 'object',
   properties: { changeId: { type: 'string', pattern: '^[0-9a-f]{32}$' } },
 } as const

@@ -22,6 +22,7 @@ import { addChangeRoute, addMessageRoutes, type MessagesPort } from './signing-r
 import {
   addConfigRoutes,
   addFailures,
+  addReportRoute,
   answerError,
   fastifyWithSchemasOnDemand,
   followRequests,
@@ -31,6 +32,8 @@ import {
   requestIdFor,
   securityHeaders,
 } from '../http/index.js'
+import { noUnits, type NodeReports } from '../reports/index.js'
+import { addAdoptionRoute } from './adoption-route.js'
 import { addDeploymentsRoute } from './find-routes.js'
 import { Live, LiveUpdates, OtherNodes, touchedBy, type AskNode } from './live.js'
 import { createMetrics } from './metrics.js'
@@ -47,6 +50,8 @@ export interface StatusOptions {
   /** Absent if the node collects no signals (metrics of the services that use the configuration). */
   readonly signals?: SignalsPort
   readonly response?: ResponsePort
+  /** If absent, the port takes no reports of units. */
+  readonly units?: NodeReports
   readonly webhooks?: () => readonly WebhookFacts[]
   /** Authentication and rate limits, shared by all ports of the process. If absent, this port creates its own. */
   readonly callers?: Callers
@@ -95,7 +100,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
   const node = nodeFor(options.node, everybody)
   const wallMs = options.wallMs ?? Date.now
   const clock = (): ViewClock => ({ nowMs: wallMs(), tickMs: options.tickMs ?? 10 })
-  const { webhooks, logLinesLost } = options
+  const { webhooks, logLinesLost, units } = options
   const metrics = createMetrics(options.node, {
     ...clock(),
     signals,
@@ -103,6 +108,7 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     webhooks,
     callers,
     logLinesLost,
+    units,
   })
   const others = options.askNode && new OtherNodes(options.askNode)
   const live = new Live({ look: new LiveUpdates({ node, signals, response, clock, others }).look })
@@ -132,17 +138,10 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     metrics.close()
     done()
   })
-  const config = addConfigRoutes(server, {
-    source: options.node,
-    access: callers,
-    callers: options.config ?? 'loopback',
-    limits: nodeConfigLimits,
-    refuse: () => {
-      options.node.refuseClients()
-    },
-  })
+  const config = addServiceRoutes(server, options, callers)
   const readers = { callers: options.config ?? 'loopback', of: pageReaders(options.node, callers) }
   addChangeRoute(server, readers.of, readers.callers)
+  addAdoptionRoute(server, readers, options.units ?? noUnits)
   addDeploymentsRoute(server, readers.of, readers.callers)
   addValueRoutes(server, readers.of, readers.callers)
   if (options.messages !== undefined) addMessageRoutes(server, node, options.messages, readers)
@@ -159,6 +158,18 @@ export function createStatusServer(options: StatusOptions): FastifyInstance {
     options.logger?.error(facts, 'status request failed')
   })
   return server
+}
+
+/** Adds the routes with which services read the configuration and report on it. */
+function addServiceRoutes(server: FastifyInstance, options: StatusOptions, access: Callers) {
+  const { node: source, config: callers = 'loopback' } = options
+  const reports = options.units?.intake
+  const refuse = (): void => {
+    source.refuseClients()
+  }
+  const shared = { access, callers, refuse }
+  if (reports !== undefined) addReportRoute(server, { ...shared, reports })
+  return addConfigRoutes(server, { ...shared, source, reports, limits: nodeConfigLimits })
 }
 
 function httpLimits(timeoutMs: number) {

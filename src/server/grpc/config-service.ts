@@ -6,8 +6,9 @@ import type { EntryReads } from '../../node/ports/index.js'
 import { configMethods } from '../../wire/index.js'
 import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
 import * as fields from './fields.js'
-import { joined, serverStream, unary, type ServiceContext } from './handlers.js'
+import { joined, serverStream, unary } from './handlers.js'
 import { listLimitMax } from './limits.js'
+import type { ReportContext } from './report-handlers.js'
 import type { Watches } from './watches.js'
 
 const defaultHistoryLimit = 100
@@ -15,7 +16,7 @@ const defaultHistoryLimit = 100
 type Now = () => EntryReads
 
 export function configService(
-  context: ServiceContext & { readonly pageBytesMax: number },
+  context: ReportContext & { readonly pageBytesMax: number },
   node: ReaderPort,
   watches: Watches,
 ): UntypedServiceImplementation {
@@ -64,6 +65,9 @@ export function configService(
         ...(reader !== undefined && { reader }),
       }
       watches.open(node, call, query, fields.watchReceipts(receipts), lineage)
+      const over = reader && context.reports?.reading(reader, query.prefix, context.reader.person)
+      // grpc-js reports every finished call as cancelled.
+      if (over !== undefined) call.once('cancelled', over)
     }),
     history: unary(context, configMethods.history, async (request, caller) => {
       const path = fields.path(request.path)

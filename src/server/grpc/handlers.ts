@@ -283,7 +283,7 @@ export class Gate {
 }
 
 /** Strips the port. A caller can easily open many connections, but not from many addresses. */
-function addressOf(peer: string): string {
+export function addressOf(peer: string): string {
   const at = peer.lastIndexOf(':')
   return at < 0 ? peer : peer.slice(0, at)
 }

@@ -10,7 +10,7 @@ import {
   type UntypedHandleCall,
   type UntypedServiceImplementation,
 } from '@grpc/grpc-js'
-import { Callers, configFor, everybody, nodeFor } from '../access/index.js'
+import { Callers, configFor, everybody, nodeFor, type ReaderIdentity } from '../access/index.js'
 import { isLoopback } from '../../base/address.js'
 import { CountersignError } from '../../base/errors.js'
 import type {
@@ -32,6 +32,7 @@ import {
   signalsMethods,
   writeNotCounted,
 } from '../../wire/index.js'
+import { noUnits, type NodeReports, type ReportIntake } from '../reports/index.js'
 import { auditService } from './audit-service.js'
 import { CallStreams } from './call-streams.js'
 import { changesService } from './changes-service.js'
@@ -50,6 +51,7 @@ import {
 import { defaultLimits, receiveBytesMax, type ApiLimits } from './limits.js'
 import { listen, splitAddress, UnfinishedRequests, type Listener } from './connections.js'
 import { incidentsService } from './incidents-service.js'
+import { reportHandlers, type AdoptionSource } from './report-handlers.js'
 import { signalsService } from './signals-service.js'
 import { addHealth, addReflection } from './standard-services.js'
 import { toGrpcStatus } from './to-grpc-status.js'
@@ -60,6 +62,8 @@ export interface ApiOptions extends PortOptions {
   /** If absent, the `Signals` service is not offered. */
   readonly signals?: SignalsPort
   readonly response?: ResponsePort
+  /** If absent, the node knows no units. */
+  readonly units?: NodeReports
   /** The wall time that the node uses for its checks. The default is the system clock. */
   readonly wallMs?: () => number
   /** The length of a Raft tick, used to show tick counts as milliseconds. The default is 10. */
@@ -76,6 +80,8 @@ export interface PortOptions {
   readonly callers?: Callers
   readonly logger?: Logger
   readonly tracing?: Tracing
+  /** If absent, reports of units are refused. */
+  readonly reports?: ReportIntake | undefined
   /** Default true. */
   readonly reflection?: boolean
 }
@@ -112,7 +118,12 @@ export function startApi(options: ApiOptions): Promise<Api> {
     node.refuseClients()
   }
   const isLeader = (): boolean => node.status().raft.role === 'leader'
-  return serve({ ...options, refuse, isLeader }, node, (addService, context) => {
+  const adoptionFor = (reader: ReaderIdentity): AdoptionSource => ({
+    node: nodeFor(node, reader),
+    units: options.units ?? noUnits,
+  })
+  const own = { refuse, isLeader, adoptionFor, reports: options.units?.intake }
+  return serve({ ...options, ...own }, node, (addService, context) => {
     const { submitStreamWindow } = context.limits
     addService(changesMethods, (reader) =>
       changesService({ ...context, submitStreamWindow }, node, nodeFor(node, reader)),
@@ -138,13 +149,14 @@ export function startConfigApi(
   return serve(options, options.source, () => undefined)
 }
 
+interface ServeOptions
+  extends PortOptions, Pick<ApiOptions, 'wallMs'>, Pick<ServiceContext, 'refuse'> {
+  readonly isLeader?: () => boolean
+  readonly adoptionFor?: (reader: ReaderIdentity) => AdoptionSource
+}
+
 async function serve(
-  {
-    refuse = neverRefuse,
-    ...options
-  }: PortOptions &
-    Pick<ApiOptions, 'wallMs'> &
-    Pick<ServiceContext, 'refuse'> & { readonly isLeader?: () => boolean },
+  { refuse = neverRefuse, ...options }: ServeOptions,
   source: ConfigPort,
   addOthers: (add: Add, context: ServiceContext & { readonly limits: ApiLimits }) => void,
 ): Promise<Api> {
@@ -198,9 +210,13 @@ async function serve(
     services.push(...serviceIn(methods))
     add(server, { callers, refuseSurplus }, methods, serviceFor)
   }
-  addService(configMethods, (reader) =>
-    configService({ ...context, pageBytesMax }, configFor(source, reader), watches),
-  )
+  addService(configMethods, (reader) => {
+    const own = { ...context, pageBytesMax, reader, reports: options.reports }
+    return {
+      ...configService(own, configFor(source, reader), watches),
+      ...reportHandlers(own, options.adoptionFor?.(reader)),
+    }
+  })
   addService(auditMethods, (reader) => auditService(context, configFor(source, reader)))
   addOthers(addService, context)
   addService(callsMethods, () => callStreams.service)
@@ -284,7 +300,8 @@ function forReader(
       refuseSurplus(call.getPeer())
       const [authorization] = call.metadata.get('authorization')
       const [readerMode] = call.metadata.get(readerHeader)
-      const reader = callers.reader(authorization?.toString(), isIdentityRequired(readerMode))
+      const how = name === 'report' ? 'identify' : 'reader'
+      const reader = callers[how](authorization?.toString(), isIdentityRequired(readerMode))
       const service = reader === everybody ? anonymousService : serviceFor(reader)
       const problem = reader.notCounted()
       if (problem !== null) {

@@ -10,6 +10,7 @@ import { CountersignError, errorTable } from '../../base/errors.js'
 import type { ConfigPort, EntryReads } from '../../node/ports/index.js'
 import { isIdentityRequired, readerHeader, writeNotCounted } from '../../wire/index.js'
 import { entriesPage, readInTurns, valueAt } from '../reading/index.js'
+import type { ReportIntake } from '../reports/index.js'
 import { answerError, securityHeaders } from './server.js'
 import { Encoded, sendJson } from './send-json.js'
 import { admit, readFor } from './requests.js'
@@ -98,6 +99,8 @@ export function addConfigRoutes(
     readonly limits: ConfigHttpLimits
     /** Throws if readers should use another node. */
     readonly refuse?: () => void
+    /** Is told of named readers. */
+    readonly reports?: ReportIntake | undefined
   },
 ): ConfigRoutes {
   const { callers, access, limits, refuse = () => undefined } = options
@@ -132,7 +135,19 @@ export function addConfigRoutes(
     const reader = access.reader(request.headers.authorization, isRequired)
     const problem = reader.notCounted()
     if (problem !== null) void reply.header(readerHeader, writeNotCounted(problem))
-    return { ...parseRequest(request), source: configFor(options.source, reader) }
+    return {
+      ...parseRequest(request),
+      source: configFor(options.source, reader),
+      person: reader.person,
+    }
+  }
+
+  function noteReader(
+    { reader, prefix, person = null }: ConfigRequest,
+    { raw }: FastifyReply,
+  ): void {
+    if (reader === undefined || options.reports === undefined || raw.destroyed) return
+    raw.once('close', options.reports.reading(reader, prefix, person))
   }
 
   /**
@@ -168,6 +183,7 @@ export function addConfigRoutes(
       gone.abort()
     })
     let answer = await look(request, reply, selection)
+    noteReader(selection, reply)
     while (isTagKnown(request, answer.tag)) {
       // Drop the body: the reader already has it, and thousands of readers may be waiting.
       answer.discard()
@@ -202,6 +218,7 @@ export function addConfigRoutes(
       })
       reply.raw.write(`retry: ${limits.retryMs}\n${positionEvent(start)}`)
     })
+    noteReader(selection, reply)
   }
 
   return {

@@ -22,6 +22,8 @@ export interface StreamPosition {
 export interface ConfigRequest extends Omit<WatchRequest, 'afterRevision'> {
   /** The node or edge, restricted to what this reader may see. */
   readonly source: ReaderPort
+  /** Null for an anonymous reader. */
+  readonly person?: string | null
 }
 
 interface Reader {
@@ -208,6 +210,7 @@ export class ConfigStreams {
 
 function requestOf({
   source: _port,
+  person: _person,
   ...request
 }: ConfigRequest): Omit<WatchRequest, 'afterRevision'> {
   return request

@@ -35,7 +35,7 @@ export function admit(
 }
 
 /** The address is not enough: a local proxy forwards for others, and a foreign page can use DNS rebinding. */
-function whyNotLocal({ ip, headers }: FastifyRequest): string | null {
+export function whyNotLocal({ ip, headers }: FastifyRequest): string | null {
   const added = ['Forwarded', 'X-Forwarded-For', 'Via'].find(
     (name) => name.toLowerCase() in headers,
   )

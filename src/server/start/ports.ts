@@ -8,7 +8,7 @@ import type { StopOrder } from '../stop-order.js'
 export async function startPorts(
   parts: NodeParts,
   { node, tracing }: Engine,
-  { signals, notifier, responder }: Watching,
+  { signals, notifier, units, responder }: Watching,
   stopOrder: StopOrder,
 ): Promise<{ readonly clientAddress: string; readonly statusUrl: string }> {
   const { config, log, certificates, connections } = parts
@@ -22,6 +22,7 @@ export async function startPorts(
   const shared = {
     node,
     signals,
+    units,
     callers,
     tickMs: config.raft.tickMs,
     wallMs: () => node.clock.wallMs(),

@@ -1,6 +1,8 @@
 import { durationMs } from '../../approval/index.js'
+import { turns } from '../../base/turns.js'
 import {
   Healer,
+  inRounds,
   Notifier,
   readServiceKey,
   ReplacedNodes,
@@ -9,8 +11,10 @@ import {
   showRestore,
   Signals,
   systemClock,
+  UnitResponder,
 } from '../../node/index.js'
 import type { OpenedStores } from '../../storage/index.js'
+import { NodeReports, reportTickMs } from '../reports/index.js'
 import type { Engine } from './engine.js'
 import { partLog, type NodeParts } from './parts.js'
 import type { StopOrder } from '../stop-order.js'
@@ -18,6 +22,7 @@ import type { StopOrder } from '../stop-order.js'
 export interface Watching {
   readonly signals: Signals
   readonly notifier: Notifier
+  readonly units: NodeReports
   /** Null if this node has no detector key and therefore does not respond to incidents. */
   readonly responder: Responder | null
 }
@@ -51,13 +56,34 @@ export async function startWatching(
   })
   replacedNodes.start()
 
-  return { signals, notifier, responder: await startDetector(parts, engine, signals, stopOrder) }
+  const units = await startUnits(parts, engine, stopOrder)
+  const responder = await startDetector(parts, engine, { signals, units }, stopOrder)
+  return { signals, notifier, units, responder }
+}
+
+async function startUnits(
+  { config }: NodeParts,
+  { node, machine }: Engine,
+  stopOrder: StopOrder,
+): Promise<NodeReports> {
+  const units = new NodeReports({
+    present: node.present,
+    clock: node.clock,
+    peers: node.peerReports,
+    deliveries: () => machine.reads.deliveries(),
+    key: await readServiceKey(config, 'detector'),
+  })
+  const endRounds = inRounds(node.clock, reportTickMs, () => void units.tick())
+  stopOrder.set('units', endRounds, () => {
+    units.stop()
+  })
+  return units
 }
 
 async function startDetector(
   { config, log, genesis, clusterId, self }: NodeParts,
   { node, machine }: Engine,
-  signals: Signals,
+  { signals, units }: Pick<Watching, 'signals' | 'units'>,
   stopOrder: StopOrder,
 ): Promise<Responder | null> {
   const key = await readServiceKey(config, 'detector')
@@ -76,6 +102,13 @@ async function startDetector(
   }
   const responder = new Responder(options)
   const healer = new Healer(options)
+  const unitResponder = new UnitResponder({
+    ...options,
+    units,
+    turns,
+    isInTouch: () => node.status().raft.leader !== null,
+    isSignalGood: (name) => responder.isSignalGood(name),
+  })
   stopOrder.set(
     'detector',
     () => {
@@ -84,9 +117,13 @@ async function startDetector(
     () => {
       healer.stop()
     },
+    () => {
+      unitResponder.stop()
+    },
   )
   responder.start()
   healer.start()
+  unitResponder.start()
   return responder
 }
 

@@ -163,10 +163,25 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
     case 'activated':
       return activated(event.activation, state)
     case 'staged': {
-      const { changeId, stage, stages, written } = event
+      const { changeId, index, stage, stages, delivery, written } = event
       const paths = written.map(({ path }) => path)
-      const body = { changeId, stage, stages: stages.length, paths }
+      const last = delivery.selections?.at(-1)
+      const selected = last?.index === index && { cutPpm: last.cutPpm, units: last.units }
+      const body = { changeId, stage, stages: stages.length, paths, ...selected }
       return { type: 'staged', subj: changeSubject(changeId), body }
+    }
+    case 'tallied': {
+      const { kind: _kind, counts, ...facts } = event
+      return { type: 'tallied', subj: changeSubject(facts.changeId), body: { ...facts, ...counts } }
+    }
+    case 'selected': {
+      const { changeId, stage, selection } = event
+      const body = { changeId, stage, ...selection }
+      return { type: 'selected', subj: changeSubject(changeId), body }
+    }
+    case 'recovered': {
+      const { changeId, by, counts } = event
+      return { type: 'recovered', subj: changeSubject(changeId), body: { changeId, by, ...counts } }
     }
     case 'paused': {
       const { changeId, by, emergency } = event
@@ -222,9 +237,9 @@ function contentOf(event: MachineEvent, state: State): LeafContent | null {
   }
 }
 
-/** The checks have leaves of their own. They stay out of this one, which clusters at older levels read as proof. */
+/** Checks and the terms of reports stay out of this leaf, because clusters at older levels read it as proof. */
 function activated(
-  { rulesDigest, counted, grant, stages, checks: _checks, ...facts }: Activation,
+  { rulesDigest, counted, grant, stages, checks: _checks, reports: _reports, ...facts }: Activation,
   { governance }: State,
 ): LeafContent {
   const changesNodes = facts.written.some(({ path }) => path.startsWith('/sys/nodes/'))

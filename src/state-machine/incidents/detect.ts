@@ -4,8 +4,10 @@
  */
 import {
   durationMs,
+  hasFeature,
   later,
   limits,
+  unitReportsTrigger,
   type DetectBody,
   type Hex16,
   type Id,
@@ -252,6 +254,8 @@ export function isAutomationOn({ state }: Pick<ReadContext, 'state'>): boolean {
 }
 
 function sourcesOf({ state }: ReadContext, signal: Id): readonly Id[] {
+  // A signal of the same name must not keep failed units from rolling a change back.
+  if (signal === unitReportsTrigger && hasFeature(state.governance, 'unitReports')) return []
   return state.governance.signals.get(signal)?.sources.map(({ id }) => id) ?? []
 }
 

@@ -1,6 +1,13 @@
 /** The view of an incident: an active change that detectors blamed, or that was rolled back. */
 import { shortId } from '../../base/short-id.js'
-import { beginningOf, type Hex16, type Id, type Ms, type Revision } from '../../approval/index.js'
+import {
+  beginningOf,
+  unitReportsTrigger,
+  type Hex16,
+  type Id,
+  type Ms,
+  type Revision,
+} from '../../approval/index.js'
 import type { DetectionRow } from '../state/records.js'
 
 /**
@@ -31,6 +38,12 @@ export interface IncidentSummary {
   readonly timeToDetectMs?: Ms
   /** Measured from the earliest bad sample, or else from `detectedAt`. Absent while the change is active. */
   readonly timeToRestoreMs?: Ms
+  /** When a majority of the nodes saw the units well again with the old values, by their clocks. */
+  readonly recoveredAt?: Ms
+  /** Measured from the first harm, or else from the activation, to `recoveredAt`. */
+  readonly timeToRecoverMs?: Ms
+  /** It is rolled back, its rules ask for reports of units, and they have not recovered yet. */
+  readonly awaitsRecovery?: boolean
 }
 
 export interface IncidentStep {
@@ -74,13 +87,16 @@ export interface TimelineLine {
   readonly at: number
   /** The log index. Absent for a line that no entry records. */
   readonly index?: number
-  readonly what: IncidentStep['what'] | 'went-bad'
+  readonly what: IncidentStep['what'] | 'went-bad' | 'recovered'
   /** Not escaped. */
   readonly text: string
 }
 
 /** The parts of an incident that the timeline needs, without the signed bytes. */
-export interface TimelineFacts extends Pick<IncidentView, 'timeline' | 'firstBadAt' | 'trigger'> {
+export interface TimelineFacts extends Pick<
+  IncidentView,
+  'timeline' | 'firstBadAt' | 'trigger' | 'recoveredAt'
+> {
   readonly detections: readonly Pick<
     DetectionView,
     'index' | 'node' | 'trigger' | 'action' | 'scorePpm'
@@ -88,17 +104,21 @@ export interface TimelineFacts extends Pick<IncidentView, 'timeline' | 'firstBad
 }
 
 export function describeTimeline(incident: TimelineFacts): readonly TimelineLine[] {
-  const { timeline, firstBadAt, trigger } = incident
+  const { timeline, firstBadAt, trigger, recoveredAt } = incident
   const lines: TimelineLine[] = timeline.map((step) => ({
     at: step.at,
     index: step.index,
     what: step.what,
     text: textOf(step, incident),
   }))
+  if (recoveredAt !== undefined) {
+    lines.push({ at: recoveredAt, what: 'recovered', text: 'the units run the old values again' })
+  }
   if (firstBadAt === undefined) return lines
   // Log time may lag behind the detectors' clocks, but the signal must go bad before the first blame.
   const after = lines.findIndex(({ at, what }) => at > firstBadAt || what === 'blamed')
-  const text = `${trigger ?? 'the signal'} goes bad`
+  const text =
+    trigger === unitReportsTrigger ? 'the first unit fails' : `${trigger ?? 'the signal'} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
   return lines.toSpliced(after < 0 ? lines.length : after, 0, began)
 }
@@ -122,7 +142,8 @@ function textOf(
       if (word === undefined) return `${who} blames it again`
       // A score of 0 means that the change is one of several suspects.
       const verb = word.scorePpm === 0 ? 'suspects' : 'blames'
-      return `${who} on ${word.node} ${verb} it for ${word.trigger} and asks for ${actionTexts[word.action]}`
+      const harm = word.trigger === unitReportsTrigger ? 'failed units' : word.trigger
+      return `${who} on ${word.node} ${verb} it for ${harm} and asks for ${actionTexts[word.action]}`
     }
     case 'asked':
       return through === undefined

@@ -75,11 +75,19 @@ function summaryOf(
   if (change === undefined || activation === undefined) return undefined
   const words = state.detectionIndex.of(changeId, reportsShownMax)
   const [first] = words
-  const said = [first, ...rollbackRequests(state, change), change.closed]
-  const detectedAt = Math.min(...said.flatMap((word) => word?.at ?? []))
+  const [earliest] = [
+    ...words.slice(0, 1),
+    ...rollbackRequests(state, change),
+    ...(change.closed ? [change.closed] : []),
+  ].sort((a, b) => a.index - b.index)
+  const detectedAt = earliest === undefined ? activation.at : timeOf(earliest, words)
   const firstBadAt = first === undefined ? undefined : Math.min(...words.map(({ from }) => from))
   const incidentState = stateOf(context, change)
-  const endedAt = endOf(change, incidentState, activation)
+  const { closed } = change
+  const endedAt =
+    incidentState === 'rolled-back'
+      ? closed && timeOf(closed, words)
+      : endOf(change, incidentState, activation)
   return {
     changeId,
     title: change.title,
@@ -97,7 +105,35 @@ function summaryOf(
       endedAt !== undefined && {
         timeToRestoreMs: Math.max(0, endedAt - (firstBadAt ?? detectedAt)),
       }),
+    ...(incidentState === 'rolled-back' && recoveryOf(change, activation, { firstBadAt, endedAt })),
   }
+}
+
+/** The most that log time lags when a command is applied. It limits what one detector's clock can add to a time. */
+const lagMsMax = 10_000
+
+/** Returns the time of an entry. Log time lags, but no entry is earlier than a sample that was reported before it. */
+function timeOf(
+  { index, at }: Pick<Activation, 'index' | 'at'>,
+  words: readonly DetectionRow[],
+): Ms {
+  const sampled = words.filter((word) => word.index <= index).map(({ to }) => to)
+  return Math.min(Math.max(at, ...sampled), at + lagMsMax)
+}
+
+function recoveryOf(
+  { recovery }: ChangeRow,
+  { at, reports }: Activation,
+  {
+    firstBadAt,
+    endedAt = at,
+  }: { readonly firstBadAt: Ms | undefined; readonly endedAt: Ms | undefined },
+): Pick<IncidentSummary, 'recoveredAt' | 'timeToRecoverMs' | 'awaitsRecovery'> {
+  if (recovery === undefined) return reports === undefined ? {} : { awaitsRecovery: true }
+  const recoveredAt = Math.max(endedAt, Math.min(recovery.since, recovery.at + lagMsMax))
+  const harms = [firstBadAt, recovery.harmedAt].flatMap((harm) => harm ?? [])
+  const from = harms.length === 0 ? at : Math.max(at, Math.min(...harms))
+  return { recoveredAt, timeToRecoverMs: Math.max(0, recoveredAt - from) }
 }
 
 function stateOf(context: ReadContext, change: ChangeRow): IncidentState {
@@ -108,7 +144,6 @@ function stateOf(context: ReadContext, change: ChangeRow): IncidentState {
 
 /** A freeze does not end an incident, because people still have to act. */
 function endOf(change: ChangeRow, state: IncidentState, { grant }: Activation): Ms | undefined {
-  if (state === 'rolled-back') return change.closed?.at
   return state === 'watched' && grant !== undefined ? grantUntil(change, grant) : undefined
 }
 

@@ -12,7 +12,7 @@ import {
 import type { Json } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
-import type { StageMove } from '../reads/views.js'
+import type { SelectionView, StageMove } from '../reads/views.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
 import { indexOfActivationRowId, writeRowId, type WriteRow } from '../state/records.js'
 import type { State } from '../state/state.js'
@@ -35,7 +35,11 @@ export interface LiveChange {
   /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
   readonly mayFreeze: boolean
   /** For a staged change: its stages, and when each began. */
-  readonly rollout?: { readonly stages: readonly Stage[]; readonly moves: readonly StageMove[] }
+  readonly rollout?: {
+    readonly stages: readonly Stage[]
+    readonly moves: readonly StageMove[]
+    readonly selections?: readonly SelectionView[]
+  }
 }
 
 /** The list is capped, because it is read whenever a signal goes bad and more suspects could not be told apart. */
@@ -64,6 +68,12 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
           index: move.index,
           at: recordedTime(state, move),
         })),
+        ...(change.rollout.selections && {
+          selections: change.rollout.selections.map((one) => ({
+            ...one,
+            at: recordedTime(state, one),
+          })),
+        }),
       }
     const at = recordedTime(state, activation)
     return [

@@ -8,12 +8,11 @@
 import type { Path, Revision } from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import type { Activation, WrittenPath } from '../events.js'
-import { stagedActivationOf, writtenAt, writtenByStage } from '../stages/rollout.js'
+import { deliveryOf, stagedActivationOf, writtenAt, writtenByStage } from '../stages/rollout.js'
 import type { StageStart } from '../state/change-index.js'
 import { activationRowId, writeOfRowId, writeRowId } from '../state/records.js'
 import type { State } from '../state/state.js'
-import type { Viewer } from './views.js'
-import { isFor, type WrittenBatch } from './watch.js'
+import { isFor, type Audience, type WrittenBatch } from './watch.js'
 
 /** All batches of one revision, stages first. Empty after a step that only searched. */
 export type CatchUpStep = readonly WrittenBatch[]
@@ -22,7 +21,7 @@ interface WatchScope {
   /** Called again after each step, because a snapshot may have replaced the state. */
   readonly current: () => State
   readonly prefix: Path
-  readonly viewer: Viewer | undefined
+  readonly viewer: Audience | undefined
 }
 
 /** Scanning this many ids costs about as much as reading one row. */
@@ -75,8 +74,9 @@ function* ownRevisions(
   }
   for (const written of hasStages ? [...found] : []) {
     for (const { changeId, stages } of activationsAt(current(), written)) {
-      const moves = stages && current().changes.get(changeId)?.rollout?.moves
-      for (const { index } of moves ?? []) found.add(index)
+      const rollout = stages && current().changes.get(changeId)?.rollout
+      const { moves = [], selections = [] } = rollout ?? {}
+      for (const { index } of [...moves, ...selections]) found.add(index)
     }
     yield
   }
@@ -151,18 +151,18 @@ function* batchesAt(
     }
     if (written.length > 0) batches.push({ ...head, written })
   }
-  for (const { changeId, at, stage } of startsAt(current(), revision)) {
+  for (const { changeId, at } of startsAt(current(), revision)) {
     const change = current().changes.get(changeId)
     invariant(change?.rollout !== undefined, 'The list of stages names a change without any.')
     const activation = stagedActivationOf(current(), change)
-    const reaches = { stages: activation.stages, stage }
+    const reaches = deliveryOf(activation, change, revision)
     yield* add({ revision, at, changeId, reaches }, activation, (one) =>
       writtenByStage(current(), { ...activation, written: [one] }, revision),
     )
   }
   for (const activation of activationsAt(current(), revision)) {
     const { at, changeId, stages } = activation
-    const reaches = stages && { reaches: { stages, stage: 0 } }
+    const reaches = stages && { reaches: deliveryOf(activation) }
     yield* add({ revision, at, changeId, ...reaches }, activation, ({ path, modRevision }) => [
       writtenAt(current(), path, modRevision),
     ])

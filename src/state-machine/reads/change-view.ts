@@ -155,10 +155,11 @@ function withinBudget(view: ChangeView): ChangeView {
   }
 }
 
-/** The grant and the checks are left out because they have views of their own. */
+/** The grant and the checks have views of their own, and the rules say whose reports count. */
 function shownActivation({
   grant: _grant,
   checks: _checks,
+  reports: _reports,
   ...activation
 }: Activation): Activation {
   return activation

@@ -36,6 +36,7 @@ import { mayActivateAt } from '../deadlines.js'
 import { eligible, evaluateApprovals, personWithoutVeto } from '../counted-approvals.js'
 import { checkWithdrawer } from '../ownership.js'
 import { holdsOn, nextStageAt } from '../stages/next-stage.js'
+import { stagesObstacle } from '../stages/required.js'
 import { isRollingOut } from '../state/change-index.js'
 import type { ChangeRow } from '../state/records.js'
 import type { Explanation, SeatView } from './views.js'
@@ -247,7 +248,8 @@ function nextOf(context: ReadContext, change: ChangeRow): Explanation['next'] {
   if (at !== undefined && at > context.state.logTime && at < (deadline ?? Infinity)) {
     const isManual = context.reader.body(change).activate === 'manual'
     const isChecked = standing(context, change).every(({ state }) => state === 'passed')
-    return { at, what: isManual || !isChecked ? 'opens' : 'activates' }
+    const isReady = isChecked && stagesObstacle(context, change) === null
+    return { at, what: isManual || !isReady ? 'opens' : 'activates' }
   }
   // Until the first Tick after a revision, only the much later `lifeMax` deadline is known.
   const own = change.state === 'APPROVED' ? change.useDeadline : change.openDeadline
@@ -262,6 +264,10 @@ export function explainRefusal(context: ReadContext, command: Command, refusal: 
   if (isTooEarly(context, refusal)) return withLevel(context, refusal)
   if (isCheckTooEarly(context, command, refusal)) {
     return withLevel(context, refusal, 'Checks and their keys', features.checks)
+  }
+  if (isRolloutTooEarly(context, refusal)) {
+    const what = 'Rules with `stages`, `promote`, `bake.reports` or `bake.overlap`'
+    return withLevel(context, refusal, what, features.requiredStages)
   }
   const isUncovered =
     refusal.code === 'AUTHOR_NOT_ALLOWED' && refusal.message.startsWith('no rule lets anybody')
@@ -314,6 +320,19 @@ function isCheckTooEarly({ state }: ReadContext, command: Command, refusal: Refu
   if (refusal.message.endsWith('].checks is not a known field')) return true
   if (command.kind !== 'submit' || !/uses\[\d\] must be one of/.test(refusal.message)) return false
   return new TextDecoder().decode(command.envelope.body).includes('"uses":["check"]')
+}
+
+function isRolloutTooEarly({ state }: ReadContext, { code, message }: Refusal): boolean {
+  if (code !== 'BODY_INVALID' || hasFeature(state.governance, 'requiredStages')) return false
+  const fields = [
+    '].stages',
+    'medium.stages',
+    'high.stages',
+    '].promote',
+    'bake.reports',
+    'bake.overlap',
+  ]
+  return fields.some((field) => message.endsWith(`${field} is not a known field`))
 }
 
 function withLevel(

@@ -36,7 +36,8 @@ export function previewOf(context: ReadContext, command: Command, attempt: Attem
   return attempt(command, verifyPreview, (step, result) => {
     const change = changeOf(step, signed)
     const wayBack = change && rollbackView(step, change)
-    const binding = change === undefined ? subject.binding : step.reader.binding(change)
+    // A refused revision leaves the previous one in the state, whose rules may be other ones.
+    const binding = subject.binding ?? (change && step.reader.binding(change))
     return {
       result:
         result?.kind === 'refused'

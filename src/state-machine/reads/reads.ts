@@ -23,6 +23,7 @@ import { changeView, milestonesOf, pathsOfAll, waitingReviews } from './change-v
 import { blockedByChecks } from '../checks/view.js'
 import type { Command } from '../commands.js'
 import { lostRevisions } from '../epoch/epoch-document.js'
+import { deliveredChange, deliveredChanges, type DeliveredChange } from './deliveries.js'
 import { explainRefusal } from './explain.js'
 import { autopilotOf, blockedFor, isolatedOf, type BlockedAction } from '../healing/autopilot.js'
 import { healingView, type HealingView } from '../healing/view.js'
@@ -135,6 +136,10 @@ export interface MachineReads {
   evidence(changeId: Hex16, withLineage?: boolean): FoundEvidence
   /** Returns the latest changes that are still active, for detectors. */
   live(): readonly LiveChange[]
+  /** Returns undefined for a change that was never activated. */
+  delivered(changeId: Hex16): DeliveredChange | undefined
+  /** Returns the running rollouts and the changes last activated or rolled back, in order of activation. */
+  deliveries(): readonly DeliveredChange[]
   /** Returns the documents under `/sys/services/` that are old enough for blame to rely on. */
   settledServices(): readonly (readonly [Path, Json])[]
   /** Counts how often people agreed with the detectors' blame, over the latest changes. */
@@ -193,6 +198,8 @@ export function createReads(current: () => ReadContext, attempt: Attempt): Machi
     lost: () => lostRevisions(current().state),
     evidence: (changeId, withLineage) => evidenceOf(current(), changeId, withLineage),
     live: () => liveChanges(current()),
+    delivered: (changeId) => deliveredChange(current(), changeId),
+    deliveries: () => deliveredChanges(current()),
     settledServices: () => settledServices(current()),
     blameRecord: () => blameRecord(current()),
     healing: () => healingView(current()),

@@ -17,7 +17,9 @@ import type {
   Reader,
   Revision,
   Seen,
+  Selection,
   Stage,
+  TallyBody,
   Tier,
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -88,6 +90,15 @@ export interface RolloutView extends RolloutSummary {
   }
   /** The people who have requested a pause (while paused, a resume), and are not enough yet. */
   readonly asked: readonly Id[]
+  /** The units that the nodes have selected, if the stages wait for reports. Absent before the first selection. */
+  readonly selections?: readonly SelectionView[]
+  /** The nodes' tallies about the current stage that count now. Absent if there are none. */
+  readonly tallies?: readonly TallyView[]
+}
+
+export interface SelectionView extends Selection {
+  readonly index: Revision
+  readonly at: Ms
 }
 
 /** A change that is not fully rolled out. */
@@ -95,6 +106,16 @@ export interface RunningRollout extends RolloutSummary {
   readonly changeId: Hex16
   readonly title: string
   readonly until?: Ms
+}
+
+/** A node's summary of the units' reports about a change. */
+export interface TallyView extends Pick<
+  TallyBody,
+  'person' | 'stage' | 'verdict' | 'selection' | 'counts' | 'since'
+> {
+  readonly node: Id
+  readonly index: Revision
+  readonly at: Ms
 }
 
 export interface StageMove {

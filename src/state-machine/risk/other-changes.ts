@@ -1,5 +1,6 @@
 /** Finds the open changes, and those still in their bake time, that overlap a change. They are looked up by path. */
 import { isOpen, type Hex16, type Path } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import type { Steps } from '../../base/steps.js'
 import { weightOfEdit, type BakingChange, type OpenChange } from '../../risk/index.js'
 import type { ReadContext } from '../apply-context.js'
@@ -160,15 +161,16 @@ export function* overlappingBaking(
     yield 0
     if (change?.bake === undefined) continue
     const { changeId, title, bake } = change
-    const { until } = bake
+    const { until, overlap } = bake
     if (until !== undefined && state.logTime >= until) continue
     const paths: Path[] = []
     for (const path of change.paths.filter(footprint.meets)) {
       if (lastWriter(state, path) === changeId) paths.push(path)
       yield 0
     }
-    if (paths.length > 0)
-      baking.push({ changeId, title, paths, ...(until !== undefined && { until }) })
+    if (paths.length > 0) {
+      baking.push({ changeId, title, paths, ...definedFields({ until, overlap }) })
+    }
   }
   return baking
 }

@@ -296,8 +296,9 @@ function notInverse(text: (values: { path: Path }) => string, path: Path): Refus
 }
 
 /** Compares values, whether they are inline or detached. */
-function isSame(a: EntryContent | undefined, b: EntryContent | undefined): boolean {
+export function isSame(a: EntryContent | undefined, b: EntryContent | undefined): boolean {
   if (a === undefined || b === undefined) return a === b
+  if (a.kind === 'detached' && b.kind === 'detached' && a.digest === b.digest) return true
   return canonicalText(meaning(a)) === canonicalText(meaning(b))
 }
 

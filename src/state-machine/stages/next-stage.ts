@@ -14,7 +14,16 @@ import { requestersOf, checkRequester, filledBy, grantInForce } from '../rollbac
 import { refuse, type Refused } from '../refused.js'
 import { isRollingOut, isUnfinished, stageOf } from '../state/change-index.js'
 import type { Accepted, ChangeRow, Staged } from '../state/records.js'
-import { stagedActivationOf, bakeOf, pause, resume, writtenByStage } from './rollout.js'
+import {
+  stagedActivationOf,
+  bakeOf,
+  deliveryOf,
+  isSelecting,
+  pause,
+  resume,
+  writtenByStage,
+} from './rollout.js'
+import { agreedSelection, awaitedReports, countingTallies } from './tallies.js'
 
 function isNextDue(context: ReadContext, change: Staged): boolean {
   const { until } = change.rollout
@@ -50,12 +59,13 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
     const when = opening === null ? undefined : { next: opening }
     holds.push(refusal('OUTSIDE_WINDOW', machineText.outsideWindow, when))
   }
-  return holds
+  const awaited = awaitedReports(context, change)
+  return awaited === null ? holds : [...holds, awaited]
 }
 
 /**
- * Returns when the next stage begins, as far as is known now. Undefined if it waits for people, or for a Tick to start
- * the current stage's time.
+ * Returns when the next stage begins, as far as is known now. Undefined if it waits for people, for a Tick to start
+ * the current stage's time, or only for reports.
  */
 export function nextStageAt(context: ReadContext, change: Staged): Ms | undefined {
   const { until, paused } = change.rollout
@@ -66,7 +76,8 @@ export function nextStageAt(context: ReadContext, change: Staged): Ms | undefine
     blamedUntil(context, change.changeId) ?? 0,
     frozenUntil(context, change) ?? 0,
   )
-  return nextOpening(context.reader.binding(change).rules, from) ?? undefined
+  const at = nextOpening(context.reader.binding(change).rules, from) ?? undefined
+  return at === context.state.logTime && awaitedReports(context, change) !== null ? undefined : at
 }
 
 /** Begins due stages in changeId order, before any write of the Tick, so that readers get values in order. */
@@ -92,19 +103,29 @@ function beginNext(context: ApplyContext, change: Staged): void {
   const at = state.logTime
   const activation = stagedActivationOf(state, change)
   const { until: _over, ...rest } = rollout
+  const { stages } = activation
+  const stage = stageOf(rollout) + 1
+  const { selections } = rollout
+  const selection =
+    selections && isSelecting(stages, stage)
+      ? agreedSelection(state, rollout, countingTallies(context, change, 'pass'))
+      : null
   const begun = {
     ...change,
     updatedIndex: index,
-    rollout: { ...rest, moves: [...rollout.moves, { index, at }] },
+    rollout: {
+      ...rest,
+      moves: [...rollout.moves, { index, at }],
+      ...(selections && selection && { selections: [...selections, { ...selection, index, at }] }),
+    },
   }
-  const stage = stageOf(begun.rollout)
   state.changes.put(
     changeId,
     isUnfinished(begun) ? startStageTime(context, begun) : baking(begun, at),
   )
-  const { stages } = activation
+  const delivery = deliveryOf(activation, begun)
   const written = writtenByStage(state, activation, index)
-  context.events.push({ kind: 'staged', changeId, index, at, stage, stages, written })
+  context.events.push({ kind: 'staged', changeId, index, at, stage, stages, delivery, written })
 }
 
 /** The change is fully rolled out, and now bakes like any other. */

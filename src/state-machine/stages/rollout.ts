@@ -1,4 +1,11 @@
-import { durationMs, later, type Ms, type Revision, type Stage } from '../../approval/index.js'
+import {
+  durationMs,
+  later,
+  type Delivery,
+  type Ms,
+  type Revision,
+  type Stage,
+} from '../../approval/index.js'
 import { invariant } from '../../base/invariant.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ApplyContext } from '../apply-context.js'
@@ -21,6 +28,27 @@ export function stagedActivationOf(
   return { ...activation, stages }
 }
 
+/** Returns how far the change was delivered at the log index `upTo`. Without `rollout`, that is its activation. */
+export function deliveryOf(
+  { changeId, index, at, stages, reports }: Activation,
+  { rollout }: Pick<ChangeRow, 'rollout'> = {},
+  upTo: Revision = Infinity,
+): Delivery {
+  const soFar = <Step extends { readonly index: Revision }>(steps: readonly Step[]): Step[] =>
+    steps.filter((step) => step.index <= upTo)
+  return {
+    changeId,
+    moves: soFar(rollout?.moves ?? [{ index, at }]),
+    ...(stages && { stages }),
+    ...(stages && reports && { selections: soFar(rollout?.selections ?? []) }),
+  }
+}
+
+/** Reports whether this stage is a share below 100 %, whose units the nodes select if the rules wait for reports. */
+export function isSelecting(stages: readonly Stage[], stage: number): boolean {
+  return stage < stages.length - 1 && 'share' in (stages[stage] ?? {})
+}
+
 export function bakeOf(stages: readonly Stage[], stage: number): Ms {
   return durationMs(stages[stage]?.bake ?? '0s')
 }
@@ -34,12 +62,14 @@ export function progressOf(stages: readonly Stage[], stage: number): RolloutProg
 export function rolloutOf(
   { state, index, isTick }: ApplyContext,
   stages: readonly Stage[],
+  { reports }: Activation,
 ): Rollout {
   const at = state.logTime
   const isTimed = isTick && stages.length > 1
   return {
     stages: stages.length,
     moves: [{ index, at }],
+    ...(reports && { selections: [] }),
     wordsFrom: index,
     ...(isTimed && { until: later(at, bakeOf(stages, 0)) }),
   }

@@ -1,4 +1,4 @@
-import { isOpen, isReached, type Path } from '../../approval/index.js'
+import { deliveredAt, isOpen, type Path } from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import type {
@@ -19,7 +19,8 @@ import {
   type WriteRow,
 } from '../state/records.js'
 import type { State } from '../state/state.js'
-import { stagedActivationOf, progressOf } from './rollout.js'
+import { deliveryOf, stagedActivationOf, progressOf } from './rollout.js'
+import { tallyViews } from './tallies.js'
 
 /** Returns undefined for a change that has no stages or was never active. */
 export function rolloutSummary(
@@ -37,7 +38,8 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
   const summary = rolloutSummary(context, change)
   if (summary === undefined || change.rollout === undefined) return plannedView(context, change)
   const { changeId, rollout } = change
-  const { moves, until, paused, wordsFrom } = rollout
+  const { moves, until, paused, wordsFrom, selections = [] } = rollout
+  const tallies = isRollingOut(change) ? tallyViews(context, change) : []
   const word = paused === undefined ? 'pause' : 'resume'
   const asked = isUnfinished(change) ? requestersOf(context, changeId, word, wordsFrom).keys() : []
   return {
@@ -47,6 +49,8 @@ export function rolloutView(context: ReadContext, change: ChangeRow): RolloutVie
     ...(until !== undefined && { until }),
     ...(paused && { paused }),
     asked: [...asked].sort(compareCodeUnits),
+    ...(selections.length > 0 && { selections }),
+    ...(tallies.length > 0 && { tallies }),
   }
 }
 
@@ -98,9 +102,8 @@ export function entryFor(
   if (found === undefined) return entry
   const { change, write } = found
   const rollout = rolloutAt(state, found)
-  const { stages } = stagedActivationOf(state, change)
-  const hasIt =
-    viewer === 'tree' || isReached(stages, stageOf(change.rollout), change.changeId, viewer)
+  const delivery = deliveryOf(stagedActivationOf(state, change), change)
+  const hasIt = viewer === 'tree' || deliveredAt(delivery, viewer) !== undefined
   if (hasIt) return entry && { ...entry, rollout }
   const before = state.writes.get(writeRowId(path, write.previousModRevision))
   if (before === undefined || before.content.kind === 'deleted') return undefined

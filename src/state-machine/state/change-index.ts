@@ -142,7 +142,7 @@ export interface StageStart {
   readonly at: Ms
 }
 
-/** Indexes the running rollouts, and the log indexes at which later stages began. */
+/** Indexes the running rollouts, and the log indexes at which they reached more readers. */
 export class StageIndex {
   /** In no defined order. */
   readonly rollingOut = new Set<Hex16>()
@@ -177,11 +177,17 @@ const stages = 'stages/'
 const keyOfStart = ({ index, changeId, stage }: StageStart): string =>
   `${stages}${padded(index, 16)} ${changeId} ${padded(stage, 4)}`
 
-/** Leaves out the first stage, which begins with the activation. */
+/** Leaves out the first stage, which begins with the activation. A selection within a stage counts as a start. */
 function startsOf(change: ChangeRow | undefined): readonly StageStart[] {
   if (change?.rollout === undefined) return []
   const { changeId, rollout } = change
-  return rollout.moves.slice(1).map((move, i) => ({ changeId, stage: i + 1, ...move }))
+  const { moves, selections = [] } = rollout
+  const within = selections.flatMap(({ index, at }) => {
+    const stage = moves.findLastIndex((move) => move.index <= index)
+    return moves[stage]?.index === index ? [] : { changeId, stage, index, at }
+  })
+  const begun = moves.slice(1).map((move, i) => ({ changeId, stage: i + 1, ...move }))
+  return [...begun, ...within].sort((a, b) => a.index - b.index)
 }
 
 interface IncidentStart {

@@ -17,7 +17,10 @@ import type {
   Path,
   Revision,
   Seen,
+  Selection,
+  TallyBody,
   Tier,
+  UnitCounts,
   UsedNode,
 } from '../../approval/index.js'
 import type { Refusal } from '../../base/errors.js'
@@ -108,13 +111,28 @@ export interface ChangeRow {
   readonly closed?: { readonly at: Ms; readonly index: Revision; readonly reason?: Refusal }
   /** The key of its activation row. */
   readonly activation?: string
-  readonly bake?: { readonly forMs: number; readonly until?: Ms }
+  /** With `overlap`, later changes to its paths wait only for its stages (feature level 13). */
+  readonly bake?: { readonly forMs: number; readonly until?: Ms; readonly overlap?: 'allow' }
   /** The key of the activation row that rolled it back (feature level 5). */
   readonly takenBack?: string
   /** Set when an emergency change is activated (feature level 6). */
   readonly review?: Review
   /** Set when a staged change is activated, and kept after its last stage (feature level 7). */
   readonly rollout?: Rollout
+  /** Set once a majority of the voters has seen the units recover from its rollback (feature level 13). */
+  readonly recovery?: Recovery
+}
+
+export interface Recovery {
+  readonly index: Revision
+  readonly at: Ms
+  /** The detectors of the first majority, sorted. */
+  readonly by: readonly Id[]
+  /** By when a majority had seen the units well, on their clocks. */
+  readonly since: Ms
+  /** By when a majority had seen a unit fail. */
+  readonly harmedAt?: Ms
+  readonly counts: UnitCounts
 }
 
 export type Staged = ChangeRow & { readonly rollout: Rollout }
@@ -124,6 +142,8 @@ export interface Rollout {
   readonly stages: number
   /** When each stage so far began. The first begins with the activation. */
   readonly moves: readonly { readonly index: Revision; readonly at: Ms }[]
+  /** Set if the stages wait for reports of units: whom the shares have reached, in log order (feature level 13). */
+  readonly selections?: readonly (Selection & { readonly index: Revision; readonly at: Ms })[]
   /** The end of the current stage. Absent until the next Tick, and in the last stage, where `bake` applies. */
   readonly until?: Ms
   /** Requests to pause or resume count from this log index on. Earlier ones are used up. */
@@ -262,6 +282,21 @@ export interface DetectionRow {
   readonly messageDigest: Hex32
   readonly envelope: Envelope
   readonly detached: readonly Uint8Array[]
+  readonly result: Accepted
+}
+
+/** `tally/<changeId>@<node>@<verdict>`: a node's latest tally (feature level 13). The audit log has its bytes. */
+export interface TallyRow extends Omit<
+  TallyBody,
+  'v' | 'clusterId' | 'notAfter' | 'contentDigest'
+> {
+  /** The node to which the detector is assigned. */
+  readonly node: Id
+  /** How many selections of this stage the node's tallies have completed. */
+  readonly selections?: number
+  readonly index: Revision
+  readonly at: Ms
+  readonly messageDigest: Hex32
   readonly result: Accepted
 }
 
@@ -479,6 +514,9 @@ export const checkRowsOf = ({ changeId, revision }: OfRevision): string =>
 
 export const checkRowId = (of: OfRevision & { readonly name: Id; readonly person: Id }): string =>
   `${checkRowsOf(of)}${of.name}@${of.person}`
+
+export const tallyRowId = (of: Pick<TallyRow, 'changeId' | 'node' | 'verdict'>): string =>
+  `${of.changeId}@${of.node}@${of.verdict}`
 
 /** The id of a decision, a risk report or a detection. Those of one change sort in log order. */
 export const entryOfChangeRowId = (changeId: Hex16, index: Revision): string =>

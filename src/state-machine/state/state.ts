@@ -49,6 +49,7 @@ import {
   type SeenRow,
   type SubjectRow,
   type TakenRow,
+  type TallyRow,
   type TreeRow,
   type WriteRow,
 } from './records.js'
@@ -85,6 +86,7 @@ export class State {
   readonly risks: Table<RiskRow>
   readonly checks: Table<CheckRow>
   readonly detections: Table<DetectionRow>
+  readonly tallies: Table<TallyRow>
   readonly nodeReports: Table<NodeReportRow>
   readonly episodes: Table<EpisodeRow>
   readonly experience: Table<ExperienceRow>
@@ -108,6 +110,7 @@ export class State {
   readonly decisionIndex: DecisionIndex
   readonly riskIndex: RowsByChange<RiskRow>
   readonly detectionIndex: RowsByChange<DetectionRow>
+  readonly tallyIndex: RowsByChange<TallyRow>
   readonly incidentIndex: IncidentIndex
   readonly seenIndex: SeenIndex
   readonly writeIndex: WriteIndex
@@ -151,6 +154,7 @@ export class State {
     this.risks = table('risk', signed('k'))
     this.checks = table('check', signed('h'))
     this.detections = table('detection', signed('t'))
+    this.tallies = table('tally', { layout: byChange('y') })
     this.nodeReports = table('word')
     this.episodes = table('episode')
     this.experience = table('experience')
@@ -186,6 +190,7 @@ export class State {
     this.decisionIndex = new DecisionIndex(this.decisions)
     this.riskIndex = new RowsByChange(this.risks)
     this.detectionIndex = new RowsByChange(this.detections)
+    this.tallyIndex = new RowsByChange(this.tallies)
     this.incidentIndex = new IncidentIndex(this.detections, this.changes, recordIndex)
     this.seenIndex = new SeenIndex(this.seen, recordIndex)
     this.writeIndex = new WriteIndex(this.entries, this.writes, this.activations)

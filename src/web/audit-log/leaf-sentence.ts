@@ -43,6 +43,14 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
     `its state changes to ${text(to).toLowerCase().replaceAll('_', ' ')}${because(message)}`,
   activated: ({ written, counted }) =>
     `it takes effect: ${pathsIn(written)}${byPeople('approved', counted)}`,
+  tallied: ({ person, verdict, stage, applied, reached }) =>
+    verdict === 'select'
+      ? `${text(person)} proposes the units of stage ${Number(stage) + 1}`
+      : verdict === 'pass'
+        ? `${text(person)} passes stage ${Number(stage) + 1}: applied by ${text(applied)} of ${text(reached)} units`
+        : `${text(person)} sees the old values again on ${text(applied)} of ${text(reached)} units`,
+  selected: ({ stage }) => `a majority of nodes selects units for stage ${Number(stage) + 1}`,
+  recovered: ({ by }) => `the units have recovered, as seen by ${names(by)}`,
   staged: ({ stage, stages }) => `stage ${Number(stage) + 1} of ${text(stages)} begins`,
   paused: ({ by }) =>
     names(by) === ''

@@ -10,6 +10,7 @@ import {
   requestersText,
   sealedTexts,
   stageText,
+  triggersOf,
   ungrantedPlanText,
   whyNoRollback,
 } from '../../client/review/index.js'
@@ -209,7 +210,8 @@ function RollbackTerms({
 }
 
 function Grant(grant: RollbackView & { readonly isStaged: boolean }) {
-  const { until, forMs, by, people, asked, steps, stays, triggers, expectedMs = 0 } = grant
+  const { until, forMs, by, people, asked, steps, stays, expectedMs = 0 } = grant
+  const { signals, reports } = triggersOf(grant)
   const from = grant.isStaged ? 'it reaches all units' : 'it takes effect'
   const names = (list: readonly string[]) => list.map(escapeLine).join(', ')
   const needs = by.map(({ lines }) =>
@@ -238,7 +240,8 @@ function Grant(grant: RollbackView & { readonly isStaged: boolean }) {
       `${needs.join(', and ')}. Can request it: ${names(people) || 'nobody at the moment'}`,
     ),
     ...row('Requested by', asked.length === 0 ? undefined : names(asked)),
-    ...row('Watched signals', triggers.length === 0 ? undefined : names(triggers)),
+    ...row('Watched signals', signals.length === 0 ? undefined : names(signals)),
+    ...row('Reports of units', reports),
     ...row('Usually takes', expectedMs < 1000 ? undefined : `Up to ${lengthInWords(expectedMs)}`),
   ]
   return <Facts label="Rollback" rows={rows} />

@@ -1,7 +1,7 @@
 /** Shows how a change ended or when it took effect, with the verified receipt. */
 import { restoreId } from '../../approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
-import { escapeLine, plainWords, stageText } from '../../client/review/index.js'
+import { escapeLine, plainWords, selectionText, stageText } from '../../client/review/index.js'
 import type { ChangeView, RolloutView } from '../../state-machine/index.js'
 import { Age } from '../parts/time.js'
 import { ReceiptButton } from '../values/receipt-button.js'
@@ -65,6 +65,7 @@ function Rollout({
 }) {
   const { state, stage, plan, asked } = rollout
   const isOver = state === 'everywhere' || state === 'ended'
+  const selected = selectionText(rollout)
   return (
     <>
       <p>{rolloutText(rollout)}</p>
@@ -79,6 +80,7 @@ function Rollout({
           </li>
         ))}
       </ol>
+      {selected !== undefined && <p>Selected units: {selected}</p>}
       {!isOver && <Obstacles change={change} obstacles={change.explanation.blocked} />}
       {asked.length > 0 && (
         <p>
@@ -91,7 +93,7 @@ function Rollout({
 }
 
 function rolloutText({ state, stage, stages }: RolloutView): string {
-  if (state === 'everywhere') return 'All units have it.'
+  if (state === 'everywhere') return 'It has reached all units.'
   if (state === 'ended') return 'It was rolled back before it reached all units.'
   return `Stage ${stage + 1} of ${stages}, ${state === 'held' ? 'on hold' : state}.`
 }

@@ -1,5 +1,5 @@
 /** Conditions that need an operator's attention now. Usually there are none. */
-import { plainWords } from '../../client/review/index.js'
+import { plainWords, triggerText } from '../../client/review/index.js'
 import { Notice } from '../parts/layout.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
@@ -53,7 +53,7 @@ export function Alarms({ status }: { readonly status: StatusView }) {
             <a href={linkTo(['incidents', changeId])}>
               <UserText of={title} />
             </a>{' '}
-            is {trigger === undefined ? 'an open incident.' : `blamed for ${trigger}.`}
+            is {trigger === undefined ? 'an open incident.' : `blamed for ${triggerText(trigger)}.`}
           </li>
         ))}
         {overdue.map(({ changeId, title }) => (

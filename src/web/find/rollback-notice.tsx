@@ -1,4 +1,4 @@
-import { escapeLine } from '../../client/review/index.js'
+import { escapeLine, triggerText } from '../../client/review/index.js'
 import type { RollbacksAnswer } from '../../server/admin/index.js'
 import { useAnswer } from '../http.js'
 import { useSigner } from '../keys/signer.js'
@@ -79,5 +79,5 @@ function Line({ rollback, isNamed }: { readonly rollback: Rollback; readonly isN
 function causeOf({ trigger, by, byRestore }: Rollback): string {
   if (byRestore) return 'because the cluster was restored before its last stage'
   if (by.length === 0) return 'because nobody ratified the emergency in time'
-  return trigger === null ? `by ${by.join(', ')}` : `because of ${trigger}`
+  return trigger === null ? `by ${by.join(', ')}` : `because of ${triggerText(trigger)}`
 }

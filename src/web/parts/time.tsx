@@ -1,3 +1,4 @@
+import { useEffect, useState } from 'preact/hooks'
 import { createState } from '../state.js'
 import { ageText, clockText, dayText, momentText, secondsText } from './moments.js'
 
@@ -7,6 +8,21 @@ if (typeof document !== 'undefined') setInterval(() => ticks.set(ticks.get() + 1
 /** Applies `select` to the current time, and rerenders only when the result changes. Select a string or a boolean. */
 export function useNow<T>(select: (nowMs: number) => T): T {
   return ticks.use(() => select(Date.now()))
+}
+
+/** Returns a counter that rises at this interval while the tab is visible, to trigger refreshes. Null stops it. */
+export function useBeat(everyMs: number | null): number {
+  const [beat, setBeat] = useState(0)
+  useEffect(() => {
+    if (everyMs === null) return undefined
+    const timer = setInterval(() => {
+      if (!document.hidden) setBeat((count) => count + 1)
+    }, everyMs)
+    return () => {
+      clearInterval(timer)
+    }
+  }, [everyMs])
+  return beat
 }
 
 /** Shows `5 min ago` or `in 3 h`, and keeps it current. The tooltip has the exact time. */

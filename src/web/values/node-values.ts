@@ -1,8 +1,9 @@
 /** Adapts the node's HTTP routes to the client's `get` and `history`, so that the page can reuse client code. */
 import { useEffect, useState } from 'preact/hooks'
 import { CountersignError } from '../../base/errors.js'
-import type { CountersignClient } from '../../client/index.js'
-import type { CurrentAnswer, HistoryAnswer } from '../../server/admin/index.js'
+import type { CountersignClient, Read } from '../../client/index.js'
+import type { CurrentAnswer, HistoryAnswer, ValuesAnswer } from '../../server/admin/index.js'
+import type { EntryView } from '../../state-machine/index.js'
 import { fetchJson, type Answer, type Failure, type Settled } from '../http.js'
 import { useSigner } from '../keys/signer.js'
 import { useLive } from '../store.js'
@@ -31,6 +32,19 @@ export const nodeValues: Pick<CountersignClient, 'get' | 'history'> = {
     const { writes, revision } = valueIn(await fetchJson<HistoryAnswer>(route))
     return { value: writes, revision }
   },
+}
+
+/** Lists a small folder without its subfolders. The listing shortens values, so each one is read by itself. */
+export async function listFolder(
+  prefix: string,
+  after?: string,
+): Promise<Read<readonly EntryView[]>> {
+  const { values, next, revision } = valueIn(
+    await fetchJson<ValuesAnswer>(routeWith('/values', { prefix, after, limit: 16 })),
+  )
+  const read = await Promise.all(values.map(({ path }) => nodeValues.get(path)))
+  const rest = next === null ? [] : (await listFolder(prefix, next)).value
+  return { value: [...read.map(({ value }) => value), ...rest], revision }
 }
 
 /** Carries a failed answer through code that expects errors to be thrown. */

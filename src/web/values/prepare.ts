@@ -7,11 +7,12 @@ import {
   type ProposalRequest,
 } from '../../client/in-browser.js'
 import { escapeLine, isSameWritten } from '../../client/review/index.js'
+import { readReport } from '../../risk/index.js'
 import type { PreviewAnswer } from '../../server/admin/index.js'
 import { verifyDiff } from '../changes/old-values.js'
 import { preview, type Signer } from '../keys/signer.js'
 import { opOf, type Edit } from './edits.js'
-import { nodeValues, valueIn } from './node-values.js'
+import { listFolder, nodeValues, valueIn } from './node-values.js'
 
 export interface Draft {
   readonly edits: readonly Edit[]
@@ -45,11 +46,13 @@ export async function prepare(
     ...(isManual && { activate: 'manual' as const }),
   }
   const notAfter = () => Promise.resolve(notAfterBy(Date.now(), logTimeMs))
+  const list = (prefix: string) => listFolder(prefix)
   const { clusterId, person, keyId } = signer
-  const proposal = await composeProposal({ ...nodeValues, notAfter }, request, {
+  const proposal = await composeProposal({ ...nodeValues, list, notAfter }, request, {
     clusterId,
     person,
     keyId,
+    rate: async (first) => readReport(valueIn(await preview(first, signer)).risk)?.tier,
   })
   if (proposal.diff.every(({ before, after }) => isSameWritten(before, after))) {
     throw new CountersignError(

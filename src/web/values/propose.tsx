@@ -1,6 +1,11 @@
 /** The view for a new proposal. It starts from a current or earlier value, from another change, or empty. */
 import { CountersignError } from '../../base/errors.js'
-import { readCurrent, requestOf, type ProposalRequest } from '../../client/in-browser.js'
+import {
+  earlierTierOf,
+  readCurrent,
+  requestOf,
+  type ProposalRequest,
+} from '../../client/in-browser.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import type { ChangeAnswer } from '../../server/admin/index.js'
 import { fetchJson } from '../http.js'
@@ -102,5 +107,9 @@ async function startLike(changeId: string, clusterId: string): Promise<Start> {
   const { sponsor: _sponsor, provenance: _provenance, ...request } = requestOf(opened, false)
   // The values of a rollback follow from the change that it undoes.
   if (request.target !== undefined) return { fixed: request, edits: [], like: change }
-  return { fixed: { ...request, ops: [] }, edits: request.ops.map(editOf), like: change }
+  return {
+    fixed: { ...request, ...earlierTierOf(change), ops: [] },
+    edits: request.ops.map(editOf),
+    like: change,
+  }
 }

@@ -9,6 +9,7 @@ import { useAnswer } from '../http.js'
 import { Answered, Empty } from '../parts/answered.js'
 import { Notice, PageHeader, Panel } from '../parts/layout.js'
 import { Age } from '../parts/time.js'
+import { Units } from '../parts/units.js'
 import { UserText } from '../parts/user-text.js'
 import { ValueDiff } from '../parts/value-diff.js'
 import { linkTo, type Query } from '../routes.js'
@@ -55,6 +56,9 @@ export function Value({ query: { path = '', before } }: { readonly query: Query 
             <Panel title="Current value">
               <Current path={path} latest={latest} />
             </Panel>
+            {latest !== undefined && ![restoreId, ''].includes(latest.changeId) && (
+              <Units changeId={latest.changeId} />
+            )}
             {latest !== undefined && (
               <Panel title="History">
                 <Answered answer={before === undefined ? newest : older}>

@@ -29,6 +29,7 @@ import { toneOfRating } from '../parts/risk-findings.js'
 import { Facts } from '../parts/table.js'
 import { momentText } from '../parts/moments.js'
 import { Age } from '../parts/time.js'
+import { Units } from '../parts/units.js'
 import { UserProse, UserText } from '../parts/user-text.js'
 import { updatedIndexOf, useLive } from '../store.js'
 
@@ -152,6 +153,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
       </aside>
       <div class="content stack">
         {change.state === 'ROLLED_BACK' && <RollbackNotice changeId={body.changeId} />}
+        {change.activation !== undefined && <Units changeId={body.changeId} rules={change.rules} />}
         <Objections shown={shown} />
         <About opened={opened} />
         <SinceRevision shown={shown} />

@@ -1,5 +1,5 @@
-import { useEffect, useState } from 'preact/hooks'
-import { escapeLine, plainWords } from '../../client/review/index.js'
+import { unitReportsTrigger } from '../../approval/index.js'
+import { escapeLine, plainWords, triggerText } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import type { ChangesView, IncidentAnswer, IncidentSignals } from '../../server/admin/index.js'
 import { describeTimeline, type IncidentSummary } from '../../state-machine/index.js'
@@ -8,7 +8,8 @@ import { Answered, Empty, FailureNote } from '../parts/answered.js'
 import { Badge, Id, type Tone } from '../parts/badge.js'
 import { PageHeader, Panel } from '../parts/layout.js'
 import { Table } from '../parts/table.js'
-import { duration, Time } from '../parts/time.js'
+import { duration, Time, useBeat } from '../parts/time.js'
+import { Stragglers, Units } from '../parts/units.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo } from '../routes.js'
 import { useLive } from '../store.js'
@@ -18,7 +19,7 @@ const trail = <a href={linkTo(['incidents'])}>Incidents</a>
 
 /** `id` is the change id or a prefix of it. */
 export function Incident({ id }: { readonly id: string }) {
-  const version = useLive(({ nodeState }) => nodeState?.version ?? 0)
+  const version = useIncidentsVersion()
   const isShort = /^[0-9a-f]{4,31}$/.test(id)
   const named = useAnswer<ChangesView>(
     isShort ? `/changes?id=${id}&state=ACTIVE,ROLLED_BACK` : null,
@@ -52,11 +53,25 @@ export function Incident({ id }: { readonly id: string }) {
   )
 }
 
+/** A recovery updates an incident without updating its change. */
+export function useIncidentsVersion(): string {
+  return useLive(({ nodeState }) => {
+    const recovered = nodeState?.incidents.map(({ recoveredAt }) => recoveredAt)
+    return [nodeState?.version, recovered].join()
+  })
+}
+
 function Page({ incident }: { readonly incident: IncidentAnswer }) {
   const { changeId, title, state, firstBadAt, detectedAt, endedAt } = incident
   const began = firstBadAt ?? detectedAt
-  const beat = useBeat(endedAt === undefined || Date.now() - endedAt < shownAfterMs)
+  const isRecent = endedAt === undefined || Date.now() - endedAt < shownAfterMs
+  const beat = useBeat(isRecent ? everyMs : null)
   const around = useAnswer<IncidentSignals>(`/incidents/${changeId}/signals`, beat)
+  const hasSignals = around.kind === 'ready' && around.value.signals.length > 0
+  const failed =
+    incident.detections
+      .map(({ evidence }) => readEvidence(evidence ?? undefined).stragglers)
+      .find(({ length }) => length > 0) ?? []
   const actions = (
     <>
       {state !== 'rolled-back' && (
@@ -80,16 +95,24 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
       <div class="stack">
         <Obstacle incident={incident} />
         <Facts incident={incident} began={began} />
+        <Units changeId={changeId} />
         <div class="incident-columns">
           <Panel title="What happened">
             <Timeline incident={incident} began={began} />
             <Proof incident={incident} />
           </Panel>
-          <Panel title="Signals measured by this node">
-            <Answered answer={around}>
-              {(found) => <Signals incident={incident} around={found} />}
-            </Answered>
-          </Panel>
+          {failed.length > 0 && (
+            <Panel title="Units that failed" class="units">
+              <Stragglers label="Units that failed" of={failed} />
+            </Panel>
+          )}
+          {(incident.trigger !== unitReportsTrigger || hasSignals) && (
+            <Panel title="Signals measured by this node">
+              <Answered answer={around}>
+                {(found) => <Signals incident={incident} around={found} />}
+              </Answered>
+            </Panel>
+          )}
         </div>
         <Panel title="What each node saw">
           <Detections incident={incident} />
@@ -103,28 +126,14 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
 const shownAfterMs = 300_000
 const everyMs = 5000
 
-/** Returns a counter that ticks while `isLive`, to trigger refreshes. */
-function useBeat(isLive: boolean): number {
-  const [beat, setBeat] = useState(0)
-  useEffect(() => {
-    if (!isLive) return undefined
-    const timer = setInterval(() => {
-      setBeat((count) => count + 1)
-    }, everyMs)
-    return () => {
-      clearInterval(timer)
-    }
-  }, [isLive])
-  return beat
-}
-
 function Facts({ incident, began }: { readonly incident: IncidentAnswer; readonly began: number }) {
   const { trigger, timeToDetectMs, timeToRestoreMs } = incident
+  const recovery = recoveryText(incident)
   return (
     <dl class="panel incident-figures">
       <div>
         <dt>Detected by</dt>
-        <dd>{trigger ?? 'people'}</dd>
+        <dd>{triggerText(trigger ?? 'people')}</dd>
       </div>
       <div>
         <dt>Started</dt>
@@ -140,6 +149,12 @@ function Facts({ incident, began }: { readonly incident: IncidentAnswer; readonl
         <dt>Time to roll back</dt>
         <dd>{tookText(timeToRestoreMs)}</dd>
       </div>
+      {recovery !== undefined && (
+        <div>
+          <dt>Time to recover</dt>
+          <dd>{recovery}</dd>
+        </div>
+      )}
     </dl>
   )
 }
@@ -287,4 +302,13 @@ const stateSentence = (state: IncidentSummary['state']): string => states[state]
 export function tookText(ms: number | undefined): string {
   if (ms === undefined) return '–'
   return ms < 1000 ? 'seconds' : duration(ms)
+}
+
+/** Returns undefined if no units report on the rollback. The nodes measure this time by their own clocks. */
+export function recoveryText({
+  awaitsRecovery,
+  timeToRecoverMs,
+}: Pick<IncidentSummary, 'awaitsRecovery' | 'timeToRecoverMs'>): string | undefined {
+  if (timeToRecoverMs !== undefined) return duration(timeToRecoverMs)
+  return awaitsRecovery === true ? 'not yet' : undefined
 }

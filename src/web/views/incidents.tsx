@@ -1,3 +1,4 @@
+import { triggerText } from '../../client/review/index.js'
 import type { IncidentSummary } from '../../state-machine/index.js'
 import { walk } from '../changes/change-table.js'
 import { Pages } from '../find/pages.js'
@@ -8,8 +9,7 @@ import { Table, type Column } from '../parts/table.js'
 import { Age } from '../parts/time.js'
 import { UserText } from '../parts/user-text.js'
 import { linkTo, type Query } from '../routes.js'
-import { useLive } from '../store.js'
-import { IncidentBadge, tookText } from './incident.js'
+import { IncidentBadge, recoveryText, tookText, useIncidentsVersion } from './incident.js'
 
 interface Page {
   readonly incidents: readonly IncidentSummary[]
@@ -28,7 +28,7 @@ const columns: readonly Column<IncidentSummary>[] = [
     ),
   },
   { title: 'State', of: ({ state }) => <IncidentBadge state={state} /> },
-  { title: 'Detected by', of: ({ trigger }) => trigger ?? 'people' },
+  { title: 'Detected by', of: ({ trigger }) => triggerText(trigger ?? 'people') },
   { title: 'Started', of: ({ firstBadAt, detectedAt }) => <Age ms={firstBadAt ?? detectedAt} /> },
   { title: 'Time to detect', of: ({ timeToDetectMs }) => tookText(timeToDetectMs), isNumber: true },
   {
@@ -38,8 +38,15 @@ const columns: readonly Column<IncidentSummary>[] = [
   },
 ]
 
+/** Only clusters whose units report get this column. */
+const recovery: Column<IncidentSummary> = {
+  title: 'Time to recover',
+  of: (incident) => recoveryText(incident) ?? '–',
+  isNumber: true,
+}
+
 export function Incidents({ query }: { readonly query: Query }) {
-  const version = useLive(({ nodeState }) => nodeState?.version ?? 0)
+  const version = useIncidentsVersion()
   const before = /^\d{1,15}$/.exec(query['before'] ?? '')?.[0]
   const below = before === undefined ? '' : `&before=${before}`
   const answer = useAnswer<Page>(`/incidents?limit=30${below}`, version)
@@ -59,7 +66,7 @@ export function Incidents({ query }: { readonly query: Query }) {
               ) : (
                 <Table
                   label="Incidents"
-                  columns={columns}
+                  columns={incidents.some(recoveryText) ? [...columns, recovery] : columns}
                   rows={incidents}
                   keyOf={({ changeId }) => changeId}
                 />

@@ -22,6 +22,7 @@ import {
   type Codec,
   type ValueOf,
 } from './message.js'
+import { reportMethods } from './reports.js'
 import { entryRollout, reader } from './rollout.js'
 import { content, liveContent } from './values.js'
 
@@ -154,6 +155,7 @@ export const configMethods = {
         /** The name of the watching service. The server validates it. */
         consumer: optional(text),
         reader: optional(reader),
+        everyStage: optional(flag),
         /** 0 means the whole history; absent means from now on. */
         afterRevision: named('after_revision', explicit(uint64)),
       }),
@@ -173,4 +175,5 @@ export const configMethods = {
     }),
     answer(() => v1.HistoryResponse, { items: list(historyItem), revision: uint64 }),
   ),
+  ...reportMethods,
 }

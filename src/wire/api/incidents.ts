@@ -39,6 +39,9 @@ const summary = message(() => v1.IncidentSummary, {
   endedAt: optional(uint64),
   timeToDetectMs: explicit(uint64),
   timeToRestoreMs: explicit(uint64),
+  recoveredAt: optional(uint64),
+  timeToRecoverMs: explicit(uint64),
+  awaitsRecovery: optional(flag),
 }) satisfies Converts<IncidentSummary>
 
 const step = message(() => v1.IncidentStep, {

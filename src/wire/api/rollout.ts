@@ -23,7 +23,7 @@ import {
 
 const v1 = countersign.v1
 
-const label = message(() => v1.Label, { name: text, value: text })
+export const label = message(() => v1.Label, { name: text, value: text })
 
 export const reader = message(() => v1.Reader, {
   unit: text,
@@ -51,6 +51,20 @@ const summary = {
 
 export const rolloutSummary = message(() => v1.Rollout, summary) satisfies Converts<RolloutSummary>
 
+const selection = { cutPpm: number, units: texts }
+
+const tally = message(() => v1.Tally, {
+  node: text,
+  person: text,
+  stage: number,
+  verdict: named('tally.verdict', word('select', 'pass', 'recovered')),
+  selection: optional(message(() => v1.UnitSelection, selection)),
+  counts: message(() => v1.TallyCounts, { reached: uint64, applied: uint64, failed: uint64 }),
+  since: uint64,
+  index: uint64,
+  at: uint64,
+})
+
 export const rollout = message(() => v1.Rollout, {
   ...summary,
   plan: list(stage),
@@ -70,6 +84,10 @@ export const rollout = message(() => v1.Rollout, {
     }),
   ),
   asked: texts,
+  selections: optional(
+    list(message(() => v1.UnitSelection, { ...selection, index: uint64, at: uint64 })),
+  ),
+  tallies: optional(list(tally)),
 }) satisfies Converts<RolloutView>
 
 export const runningRollout = message(() => v1.RunningRollout, {

@@ -38,6 +38,18 @@ export const ordinary = {
   checks: [{ name: 'nginx', by: ['runner', 'spare'] }],
 }
 
+const stages = [
+  { labels: [{ name: 'canary', value: 'yes' }], bake: '2h' },
+  { share: 10, bake: '2h' },
+  { share: 100, bake: '2h' },
+]
+
+export const staged = {
+  ...{ id: 'staged', paths: ['/prod/**'], stages, risk: { medium: { stages }, high: { stages } } },
+  promote: { from: '/staging/', to: '/prod/', stood: '2h' },
+  bake: { for: '2h', reports: { from: ['units'], applied: 95 }, overlap: 'allow' },
+}
+
 export const emergency = {
   ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['ops'] } },
   ...{ need: [line(2, 'ops')], ttl: '2h', rollback: { plan: 'none' } },
@@ -76,7 +88,10 @@ export const examples: Readonly<Record<DocumentName, readonly (readonly [string,
     [hardwareKey.keyId, hardwareKey],
   ],
   group: [['ops', { name: 'ops', purpose: 'Operators', members: ['al', 'bob'] }]],
-  policy: [['prod', { format: 1, rules: [ordinary, emergency] }]],
+  policy: [
+    ['prod', { format: 1, rules: [ordinary, emergency] }],
+    ['staged', { format: 1, rules: [staged] }],
+  ],
   freeze: [['x', { paths: ['/prod/**'], from: 2, until: 5, stops: ['rollback'], reason: 'Sale' }]],
   schema: [['x', { paths: ['/prod/**'], schema: { type: 'integer', maximum: 2 } }]],
   node: [['node-1', nodeOf('node-1')]],

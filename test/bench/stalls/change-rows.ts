@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   composeAck,
   composeCheck,
+  composeReport,
   composeSamples,
   composeStage,
   sign,
@@ -179,6 +180,15 @@ function exported(): RequestInit {
   }
 }
 
+/** Returns a relay's batch of as many units as a report holds. */
+async function unitsBatch(driver: ClusterDriver, batch: number): Promise<SignedMessage> {
+  const key = await keyOfNode(driver, 'node-1', 'detector')
+  const head = { clusterId: driver.people.clusterId, person: poster, keyId: key.keyId }
+  const source = { source: randomBytes(16).toString('hex'), at: Date.now(), everyMs: 60_000 }
+  const units = many(500, (n) => ({ unit: `u-${batch}-${n}`, reads: ['/prod/'], revision: 1 }))
+  return sign(composeReport({ ...head, ...source, relays: units.length, units }), key)
+}
+
 export const changeRows: readonly Row[] = [
   proposed('one value', one),
   proposed('200 values', twoHundred),
@@ -305,5 +315,25 @@ export const changeRows: readonly Row[] = [
     name: 'take in 8,192 points of OpenTelemetry',
     covers: ['POST /v1/metrics'],
     run: (driver) => driver.get('/v1/metrics', exported()),
+  },
+  {
+    name: 'reports of 10,000 units, and how many run a change',
+    covers: [
+      'Config.Report',
+      'POST /reports',
+      'Config.Adoption',
+      'GET /changes/:changeId/adoption',
+      'units',
+    ],
+    before: (driver) => driver.carry(one()),
+    run: async (driver) => {
+      for (let batch = 1; batch < 20; batch += 1) {
+        await driver.client.report(await unitsBatch(driver, batch))
+      }
+      const body = JSON.stringify(envelopeToJson((await unitsBatch(driver, 0)).envelope))
+      await driver.get('/reports', { method: 'POST', body })
+      await driver.client.adoption({ changeIds: [driver.changeId] })
+      await driver.get(`/changes/${driver.changeId}/adoption`)
+    },
   },
 ]

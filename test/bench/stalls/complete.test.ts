@@ -41,7 +41,8 @@ async function routes(): Promise<readonly string[]> {
     })
   })
   // No request is sent, so stubs are enough to register the routes.
-  const optional = { signals: {}, messages: {} } as Pick<StatusOptions, 'signals' | 'messages'>
+  const stubs: unknown = { signals: {}, messages: {}, units: { intake: {} } }
+  const optional = stubs as Pick<StatusOptions, 'signals' | 'messages' | 'units'>
   const { genesis } = new StateMachineHarness()
   const server = createStatusServer({ node: new FakeNode(), genesis, listen: '', ...optional })
   await server.ready()

@@ -4,7 +4,7 @@ import { titleOf } from '../../../src/client/index.js'
 import { mergeRequests } from '../../../src/client/changes/change-request.js'
 import { parseMoment } from '../../../src/formats/parse-moment.js'
 import { parseStage } from '../../../src/cli/shared-options.js'
-import { windowsInUtc } from '../../../src/formats/documents/policy-windows.js'
+import { policyAsSigned } from '../../../src/formats/documents/policy-spelling.js'
 import { parseTime } from '../../../src/base/time-text.js'
 import { parseYaml } from '../../../src/formats/documents/read-document.js'
 import type { Json } from '../../../src/signing/index.js'
@@ -201,7 +201,7 @@ await t.test('a sign that only looks like the usual one is refused with its line
 
 await t.test('windows of a policy may be written by the own clock, and are signed in UTC', (t) => {
   const inUtc = (window: Json): Json => {
-    const { rules } = windowsInUtc({ rules: [{ windows: [window] }] }) as {
+    const { rules } = policyAsSigned({ rules: [{ windows: [window] }] }) as {
       rules: { windows: Json }[]
     }
     return rules[0]?.windows ?? null

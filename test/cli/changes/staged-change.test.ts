@@ -43,7 +43,9 @@ async function activate(line: string): Promise<string> {
 }
 
 await t.test('without a way back nothing goes out in stages', async (t) => {
-  const { error } = await json('propose --as alice --title x --set /prod/pool=1 --stage 100%:1m')
+  const { error } = await json(
+    'propose --as alice --title x --set /admission/pool=1 --stage 100%:1m',
+  )
   t.match(error, { code: 'BODY_INVALID', message: /lets? (nobody|anybody)|take it back/ })
 })
 

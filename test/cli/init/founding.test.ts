@@ -60,6 +60,7 @@ await t.test('it asks for what it needs, and checks each answer at once', async 
     [/^Approvals/, '3'],
     [/^Cool-off: how long .*\[24h\]/, 'a day'],
     [/^Cool-off: how long/, '12h'],
+    [/^Roll every change out in stages\? \[y\/N\]/, ''],
     [/^Create the cluster\? \[Y\/n\]/, 'y'],
   ]
   const ran = await init(answers.map(([, answer]) => answer))
@@ -104,7 +105,7 @@ await t.test('it asks for what it needs, and checks each answer at once', async 
 
 await t.test('Enter takes what is usual, and the shown command says the same', async (t) => {
   const { folder, init, made } = await setup(t)
-  const ran = await init(['', '', '', '', '', '', '', ''])
+  const ran = await init(Array.from({ length: 9 }, () => ''))
   t.equal(ran.exit, 0, ran.stderr)
   const [line = ''] = /countersign init \\\n(?: {4}--\S+ \S+ \\\n)+ {4}--yes/.exec(ran.stderr) ?? []
   const words = line
@@ -125,12 +126,12 @@ await t.test('Enter takes what is usual, and the shown command says the same', a
 await t.test('cancelling at any question creates nothing', async (t) => {
   const { folder, init } = await setup(t)
   const before = await readdir(folder)
-  for (let answered = 0; answered < 8; answered++) {
+  for (let answered = 0; answered < 9; answered++) {
     const ran = await init(Array.from({ length: answered }, () => ''))
     t.equal(ran.exit, 130, String(answered))
     t.match(ran.stderr, /Nothing was created/)
   }
-  t.equal((await init([...Array.from({ length: 7 }, () => ''), 'n'])).exit, 130)
+  t.equal((await init([...Array.from({ length: 8 }, () => ''), 'n'])).exit, 130)
   t.same(await readdir(folder), before)
 })
 
@@ -174,7 +175,7 @@ await t.test('mistakes in options are named before anything is made', async (t) 
 
 await t.test('everybody can compare what the cluster was founded with', async (t) => {
   const { folder, codes, init, made } = await setup(t)
-  t.equal((await init(Array.from({ length: 8 }, () => ''))).exit, 0)
+  t.equal((await init(Array.from({ length: 9 }, () => ''))).exit, 0)
   const here = { workingDirectory: folder }
   const { stdout } = await run(['genesis'], here)
   const { json } = await run(['genesis', '--json'], here)
@@ -188,7 +189,7 @@ await t.test('everybody can compare what the cluster was founded with', async (t
 
 await t.test('three people with keys of their own change something', async (t) => {
   const { folder, init, made } = await setup(t)
-  t.equal((await init(Array.from({ length: 8 }, () => ''))).exit, 0)
+  t.equal((await init(Array.from({ length: 9 }, () => ''))).exit, 0)
   const client = await loneMachine(made)
   const as = async (person: string, ...words: string[]) => {
     const key = ['--as', person, '--key', `${person}.key.pem`, '--yes', '--json']

@@ -118,7 +118,7 @@ await t.test('a cluster is founded with the requests of security keys', async (t
   const requested = await Promise.all(people.map((person) => keyIds(`${person}.key-request.json`)))
   const files = people.map((person) => path.join(workingDirectory, `${person}.key-request.json`))
   const founders = await Promise.all(files.map((file) => readFounder(file, file)))
-  const draft = genesisFileText({ ...defaults, founders })
+  const draft = genesisFileText({ ...defaults, places: [], founders })
   await writeFile(path.join(workingDirectory, 'founding.yaml'), draft)
   const line = 'init --dir c --genesis-file founding.yaml --node a=127.0.0.1 --yes'
   const ran = await run(line.split(' '), { workingDirectory })

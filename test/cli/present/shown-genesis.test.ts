@@ -22,6 +22,12 @@ function passkey(algorithm: 'webauthn-es256' | 'webauthn-ed25519', given = {}): 
 
 const line = (count: number, name: string) => ({ count, group: name })
 
+const stages = [
+  { labels: [{ name: 'canary', value: 'yes' }], bake: '10m' },
+  { share: 10, bake: '5m' },
+  { share: 100, bake: '15m' },
+]
+
 const example = genesisOf({
   people: [
     exampleAgent,
@@ -45,9 +51,24 @@ const example = genesisOf({
       keys: 'device-bound',
       checks: [{ name: 'nginx', by: ['detector'] }],
     },
-    risk: { medium: { need: [line(3, 'operators')] }, high: { need: [line(1, 'oncall')] } },
+    risk: {
+      medium: { need: [line(3, 'operators')], stages },
+      high: { need: [line(1, 'oncall')], stages },
+    },
+    stages,
+    promote: { from: '/staging/', to: '/prod/', stood: '1h' },
     windows: [{ days: ['mon', 'tue'], from: '8h', to: '17h' }],
-    ...{ open: '4h', use: '2h', weakeningDelay: '12h', bake: { for: '15m', watch: ['errors'] } },
+    ...{
+      open: '4h',
+      use: '2h',
+      weakeningDelay: '12h',
+      bake: {
+        for: '15m',
+        watch: ['errors'],
+        reports: { from: ['oncall'], applied: 80 },
+        overlap: 'allow',
+      },
+    },
     rollback: { plan: 'inverse', by: [line(1, 'oncall'), line(2, 'operators')], freeze: '30m' },
     origins: [{ from: 'staging', stood: '2h', need: [line(1, 'operators')] }],
   },

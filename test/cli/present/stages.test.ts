@@ -2,11 +2,17 @@
 import t from 'tap'
 import type { Stage } from '../../../src/approval/index.js'
 import { parseStage, readerOf } from '../../../src/cli/shared-options.js'
-import { pendingRolloutText, rolloutLines, rolloutText } from '../../../src/cli/present/rollout.js'
+import {
+  pendingRolloutText,
+  rollbackLines,
+  rolloutLines,
+  rolloutText,
+} from '../../../src/cli/present/rollout.js'
 import { stageText } from '../../../src/client/review/index.js'
 import { plainStyle } from '../../../src/cli/terminal-text.js'
 import { refusal, type Refusal } from '../../../src/base/errors.js'
 import type { ChangeView, RolloutView } from '../../../src/state-machine/index.js'
+import { rolloutHarness } from '../../support/state-machine/required-rollouts.js'
 
 const eu = { name: 'region', value: 'eu' }
 
@@ -117,4 +123,16 @@ await t.test('an entry says what is on its way, or who does not have it yet', as
     pendingRolloutText(rollout, 20),
     'not all units have this value yet: change abcdef01, stage 1 of 3',
   )
+})
+
+await t.test('approvers read that reports of units can roll the change back', async (t) => {
+  const shownUnder = (bake: { for: string; reports?: { from: string[] } }): string => {
+    const harness = rolloutHarness({ bake })
+    const command = harness.proposeCommand({ by: 'alice', set: { '/prod/a': 1 } })
+    const { wayBack } = harness.machine.reads.preview(command)
+    return rollbackLines(wayBack, { ...options, isStaged: false }).join('\n')
+  }
+  const line = /Detectors request it when units refuse the change, fail or fall silent\./
+  t.match(shownUnder({ for: '5m', reports: { from: ['operators'] } }), line)
+  t.notMatch(shownUnder({ for: '5m' }), line)
 })

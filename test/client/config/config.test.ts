@@ -8,10 +8,12 @@ import {
   type Config,
   type ConfigEvents,
   type ConfigOptions,
+  type ConfigValues,
 } from '../../../src/client/config/index.js'
 import { generateIdentity, sealValue } from '../../../src/client/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
+import { generateSigner } from '../../../src/signing/key-file.js'
 import { upstream, edgeBelow, newHarness, type Upstream } from '../../daemons/edge/upstream.js'
 
 interface Setup extends Upstream {
@@ -195,3 +197,75 @@ await t.test(
     t.equal(await codeOf(on.open({ cacheDir: path.join(on.cacheDir, 'other') })), 'UNPROVEN')
   },
 )
+
+function validate(candidate: ConfigValues): void {
+  if (candidate.get('limit', 1) < 0) throw new Error('the limit is negative')
+}
+
+await t.test('refused values reach neither the service nor its cache', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/limit', 10)
+  const first = await on.open({ validate })
+  const refused = next(first, 'problem')
+  const revision = on.write('/prod/limit', -1)
+  t.equal((await refused).code, 'VALUES_REFUSED')
+  t.same(first.status.problem, { kind: 'refused', revision, why: 'the limit is negative' })
+  await first.close()
+  const elsewhere = { validate, cacheDir: path.join(on.cacheDir, 'other') }
+  t.equal(await codeOf(on.open(elsewhere)), 'VALUES_REFUSED', 'a start without good values')
+
+  const config = await on.open({ validate })
+  t.equal(config.get('limit', 5), 10)
+  t.equal((await next(config, 'problem')).code, 'VALUES_REFUSED', 'a late listener hears of it')
+  const changed = next(config, 'change')
+  on.write('/prod/limit', 11)
+  await changed
+  t.same([config.get('limit', 5), config.status.problem], [11, undefined])
+})
+
+await t.test('a restart gets the newest values, and none in between', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/limit', 10)
+  await (await on.open()).close()
+  for (const limit of [-1, -2, 12]) on.write('/prod/limit', limit)
+  const seen: number[] = []
+  const config = await on.open({ validate: (candidate) => seen.push(candidate.get('limit', 5)) })
+  t.same([config.get('limit', 5), seen.filter((limit) => limit < 0)], [12, []])
+})
+
+await t.test('the reason of a refusal does not quote an opened secret', async (t) => {
+  const on = await setup(t)
+  const { secret: identity, recipient } = await generateIdentity()
+  const services = [{ name: 'payments', recipient }]
+  on.write('/prod/token', { ...(await sealValue('/prod/token', 'open sesame', services)) })
+  const opening = on.open({
+    identity,
+    async validate(candidate) {
+      throw new Error(`"${await candidate.secret('token')}" is wrong`)
+    },
+  })
+  await t.rejects(opening, { message: /: "\(secret\)" is wrong$/ })
+})
+
+await t.test('options of a unit that cannot work are refused at once', async (t) => {
+  const on = await setup(t)
+  const service = 'shop'
+  const cases: readonly (readonly [Partial<ConfigOptions>, string])[] = [
+    [{ report: true }, 'INPUT_INVALID'],
+    [{ service, report: { everyMs: 1 } }, 'INPUT_INVALID'],
+    [{ service, report: { key: 'no key' } }, 'KEY_FILE'],
+    [{ revertAfterMs: 0 }, 'INPUT_INVALID'],
+  ]
+  for (const [options, code] of cases) t.equal(await codeOf(on.open(options)), code)
+})
+
+await t.test('a key that the cluster does not know is a problem, and values go on', async (t) => {
+  const on = await setup(t)
+  on.write('/prod/limit', 10)
+  const config = await on.open({ service: 'shop', report: { key: generateSigner() } })
+  t.match((await next(config, 'problem')).message, /report/)
+  const changed = next(config, 'change')
+  on.write('/prod/limit', 11)
+  await changed
+  t.equal(config.get('limit', 5), 11)
+})

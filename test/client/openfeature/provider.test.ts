@@ -1,7 +1,7 @@
 /** The provider through the SDK of OpenFeature, as a service has it. */
 import { OpenFeature, ProviderEvents, type EvaluationContext } from '@openfeature/server-sdk'
 import t from 'tap'
-import { Values } from '../../../src/client/config/values.js'
+import { Values } from '../../../src/client/unit/values.js'
 import { HeldConfig } from '../../../src/client/config/config.js'
 import { CountersignProvider } from '../../../src/client/openfeature/index.js'
 import { CountersignError } from '../../../src/base/errors.js'
@@ -107,7 +107,7 @@ await t.test('rules: attributes first, then a share that only grows', async (t) 
 })
 
 await t.test('what happens to the configuration is told', async (t) => {
-  config.change({ revision: 3, paths: ['/prod/limit', '/prod/flags/limit'] })
+  void config.change({ revision: 3, paths: ['/prod/limit', '/prod/flags/limit'] })
   config.fresh()
   config.stale(new CountersignError('UNREACHABLE', 'nobody answers'))
   await new Promise(setImmediate)

@@ -3,6 +3,7 @@ import { chmod, mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { decodeReport, type UnitReport } from '../../../src/approval/index.js'
 import type { CountersignClient, WatchEvent } from '../../../src/client/index.js'
 import { Memory } from '../../../src/daemons/file-agent/memory.js'
 import { putBack, putInPlace } from '../../../src/daemons/file-agent/put-in-place.js'
@@ -348,4 +349,84 @@ await t.test('it watches no more than its templates read', (t) => {
   t.equal(commonPrefix(['/a/bc/x', '/a/b/x']), '/a/')
   t.equal(commonPrefix(['/a', '/b']), '/')
   t.end()
+})
+
+/** A cluster that notes the reports that it gets. */
+function hearing(client: CountersignClient) {
+  const reports: UnitReport[] = []
+  let heard = (): void => undefined
+  const report: CountersignClient['report'] = (sent) => {
+    const decoded = 'envelope' in sent ? decodeReport(sent.envelope) : null
+    if (decoded !== null && decoded.kind !== 'refused') reports.push(...decoded.body.units)
+    heard()
+    return Promise.resolve()
+  }
+  async function until(isIt: (last: UnitReport) => boolean): Promise<void> {
+    while (!reports.slice(-1).some(isIt)) await new Promise<void>((resolve) => (heard = resolve))
+  }
+  return { reports, until, client: { ...client, report } }
+}
+
+function batchOf(value: Json): WatchEvent {
+  revision += 1
+  const written = [{ path: '/shop/a', content: { kind: 'value', value } }]
+  const batch = { kind: 'batch', revision, at: 0, changeId: '', written, more: false }
+  return batch as unknown as WatchEvent
+}
+
+await t.test('with a key it reports a refusal, its end, and that it has left', async (t) => {
+  const { agent, calls } = await shop(t)
+  const { client, reports, until } = hearing(standing(1))
+  let bad = 0
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield { kind: 'started', revision, address: '' }
+    yield* [batchOf('bad, and rolled back'), batchOf(2), { kind: 'progress', revision }]
+    yield batchOf('bad')
+    bad = revision
+    await until(({ problem }) => problem !== undefined)
+    yield batchOf(3)
+    await until((last) => last.revision === revision)
+  }
+  const ran = await agent({ ...client, watch }, '--as', 'alice', '--unit', 'shop-1')
+  t.equal(ran.exit, 0, ran.stderr)
+  const why = 'the reload command failed with exit code 3'
+  t.same(reports.find(({ problem }) => problem)?.problem, { kind: 'refused', revision: bad, why })
+  const last = { unit: 'shop-1', reads: ['/shop/a'], revision, presence: 'left' }
+  t.match(reports.at(-1), { ...last, problem: undefined })
+  t.same(await calls(), ['a = 1\n', 'a = 2\n', 'a = bad\n', 'a = 2\n', 'a = 3\n'])
+})
+
+await t.test('a single update leaves its refusal behind', async (t) => {
+  const { agent } = await shop(t)
+  await agent(standing(1), '--once', '--as', 'alice')
+  const good = revision
+  const { client, reports } = hearing(standing('bad'))
+  t.equal((await agent(client, '--once', '--as', 'alice')).exit, 4)
+  t.match(reports, [{ revision: good, problem: { revision }, presence: undefined, run: undefined }])
+})
+
+await t.test('it goes back from a change after which the cluster is lost', async (t) => {
+  // The agent's timers do not keep a process alive, and this watch has no connection that would.
+  const alive = setInterval(() => undefined, 60_000)
+  t.teardown(() => {
+    clearInterval(alive)
+  })
+  const health = `health: [${JSON.stringify(process.execPath)}, -e, 'process.exit(7)']`
+  const { agent, read } = await shop(t, `revertAfter: 1s\n${health}`)
+  const { client, reports, until } = hearing(standing(1))
+  const status = async (): Promise<never> => {
+    throw new CountersignError((await read()) === 'a = cut\n' ? 'UNREACHABLE' : 'ASK_A_NODE', 'no')
+  }
+  await agent(standing(1), '--once')
+  const seen: string[] = []
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    await until(({ problem }) => problem?.kind === 'reverted')
+    seen.push(await read())
+    yield batchOf(1)
+    await until(({ problem }) => problem?.kind === 'failing')
+  }
+  const list: typeof client.list = (...words) => standing('cut').list(...words)
+  await agent({ ...client, list, status, watch }, '--as', 'alice')
+  t.same(seen, ['a = 1\n'])
+  t.equal(reports.at(-1)?.problem?.why, 'the health command failed with exit code 7')
 })

@@ -19,6 +19,7 @@ const logs = [
   'level-10',
   'level-11',
   'level-12',
+  'level-13',
 ]
 
 const lines = logs.flatMap((name) =>

@@ -102,9 +102,11 @@ const plan: readonly Stage[] = [
 /** A change that `region=eu` gets at its revision, and everybody else at another one. */
 function staged(revision: number, later: number): readonly [WrittenBatch, WrittenBatch] {
   const batch = batchAt(revision, '/a/x')
+  const moves = [{ index: revision }, { index: later }]
+  const reaches = { changeId: batch.changeId, stages: plan, moves }
   return [
-    { ...batch, reaches: { stages: plan, stage: 0 } },
-    { ...batch, revision: later, reaches: { stages: plan, stage: 1 } },
+    { ...batch, reaches },
+    { ...batch, revision: later, reaches },
   ]
 }
 

@@ -1,7 +1,7 @@
 /** What a node concludes from its own samples while a change goes out, of fleets and changes that are made up. */
 import t from 'tap'
 import { havingOf, isReached, type Reader, type Stage } from '../../../src/approval/index.js'
-import type { LiveChange, StageMove } from '../../../src/state-machine/index.js'
+import type { LiveChange, SelectionView, StageMove } from '../../../src/state-machine/index.js'
 import type { SignalFacts } from '../../../src/node/ports/index.js'
 import { CanaryWatch } from '../../../src/node/incidents/signal-watches.js'
 import type { Round } from '../../../src/incidents/index.js'
@@ -36,6 +36,7 @@ class Fleet {
   harm: (unit: string) => number | null = () => 0
   now = start
   readonly moves: StageMove[] = []
+  selections?: SelectionView[]
   readonly #rounds: Round[] = []
   readonly #draw = noise(7)
 
@@ -80,7 +81,11 @@ class Fleet {
       {
         ...{ changeId, contentDigest: '', title: 'Raise the limit', paths: ['/prod/a'] },
         ...{ at: first.at, triggers: ['errors'], mayFreeze: true },
-        rollout: { stages, moves: this.moves },
+        rollout: {
+          stages,
+          moves: this.moves,
+          ...(this.selections && { selections: this.selections }),
+        },
       },
     ]
   }
@@ -95,6 +100,17 @@ await t.test('harm where the change is, and nowhere else', async (t) => {
   t.match(found?.why, /^prom: the \d units with the change measure (29|3\d)(\.\d)? 1\/s more/)
   t.match(fleet.watch.facts(), [{ changeId, signal: 'errors', stage: 0, verdict: 'worse' }])
   t.notOk(fleet.watch.isInnocent(changeId, 'errors', fleet.now - 3 * second))
+})
+
+await t.test('the units that the nodes have selected are compared, not the share', async (t) => {
+  const fleet = new Fleet()
+  const selected = units.filter((unit) => !has(unit, 0)).slice(0, 4)
+  fleet.selections = []
+  fleet.begin(0)
+  t.equal(fleet.pass(100), undefined, 'nobody has it yet')
+  fleet.selections.push({ cutPpm: 0, units: selected, index: 2, at: fleet.now })
+  fleet.harm = (unit) => (selected.includes(unit) ? 30 : 0)
+  t.match(fleet.pass(30), { why: /^prom: the 4 units with the change/, isBlamed: true })
 })
 
 await t.test('a later stage is held against what was before the first one', async (t) => {
@@ -145,7 +161,10 @@ await t.test('who has it, when a stage chooses by labels', async (t) => {
     us: { unit: 'us', labels: region('us') },
     mute: { unit: 'mute' },
   }
-  const having = havingOf(byRegion, 0, changeId, (unit) => readers[unit])
+  const having = havingOf(
+    { changeId, stages: byRegion, moves: [{ index: 1 }] },
+    (unit) => readers[unit],
+  )
   t.same(['eu', 'us', 'mute', 'new'].map(having), [true, false, undefined, undefined])
 })
 

@@ -1,6 +1,8 @@
 /** Notices from a real state machine to a real receiver; time is made by the test. */
 import t from 'tap'
 import { pino } from 'pino'
+import { unitReportsTrigger } from '../../../src/approval/index.js'
+import { encodeDetached } from '../../../src/signing/index.js'
 import { webhookEvents } from '../../../src/node/config/types.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { Notifier, type NotifierOptions } from '../../../src/node/notifications/notifier.js'
@@ -13,7 +15,8 @@ import { approved, check, checkedHarness } from '../../support/state-machine/che
 import { HealingHarness } from '../../support/state-machine/healing-harness.js'
 import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
-import { minute, second } from '../../support/state-machine/harness.js'
+import { straggler } from '../../support/adoptions.js'
+import { json, minute, second } from '../../support/state-machine/harness.js'
 import { ManualClock, startMs } from '../../support/manual-clock.js'
 import { receiver, secret, type Received, type Receiver } from './receiver.js'
 
@@ -248,6 +251,30 @@ await t.test(
     hook.close()
   },
 )
+
+await t.test('a rollback for failed units names them, without their reasons', async (t) => {
+  const hook = await receiver((_, response) => ok(response))
+  const harness = watchedHarness()
+  const changeId = takenBack(harness)
+  const stragglers = [straggler('shop-7', 'refused', 'secret value'), straggler('<!here>', 'died')]
+  const detached = [encodeDetached(json({ stragglers }), '00'.repeat(16)).bytes]
+  const { reads } = harness.machine
+  const found = reads.incident(changeId)
+  if (found === undefined) throw new Error('no incident')
+  const trigger = unitReportsTrigger
+  const detections = found.detections.map((one) => ({ ...one, trigger, detached }))
+  const recovery = { recoveredAt: harness.machine.logTime, timeToRecoverMs: 2700 }
+  const incident = { ...found, ...recovery, trigger, detections }
+  Object.assign(reads, { incident: () => incident, incidents: () => [incident] })
+  const told = new Told(harness, hook)
+  await told.until(() => told.facts?.taken === 2)
+  t.match(hook.received, [
+    { body: { text: /because of failed units by .* Among the units: shop-7 \(refused\)\.$/ } },
+    { body: { type: 'incident.recovered', text: /after 2\.7 s/ } },
+  ])
+  await told.notifier.stop()
+  hook.close()
+})
 
 const changeEvents = webhookEvents.filter((type) => type.startsWith('change.'))
 

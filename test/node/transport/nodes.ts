@@ -102,6 +102,7 @@ export class Recorder implements PeerEvents {
   readonly cosignatures: ({ from: string } & SignedRoot)[] = []
   readonly vitals: { from: string; told: VitalsReport }[] = []
   readonly stands: { from: string; stand: DiskReport }[] = []
+  readonly reports: { from: string; envelopes: readonly unknown[] }[] = []
   readonly statements: ({ from: string } & Statement)[] = []
   readonly fetches: { from: string; wanted: FetchQuery }[] = []
   /** Answers the fetches of peers. */
@@ -139,6 +140,9 @@ export class Recorder implements PeerEvents {
         break
       case 'statement':
         this.statements.push({ from, envelope: frame.envelope, detached: frame.detached })
+        break
+      case 'reports':
+        this.reports.push({ from, envelopes: frame.envelopes })
         break
       case 'diskReport':
         this.stands.push({ from, stand: frame.report })

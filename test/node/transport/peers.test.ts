@@ -127,10 +127,22 @@ await t.test('an older build is not asked for what it does not know', async (t) 
   await a.seen.until(() => a.seen.hellos.has('node-2'))
   a.peers.requestCosignature('node-2', 1)
   a.peers.sendStatement('node-2', { envelope: stamped, detached: [] })
+  a.peers.sendReports('node-2', { envelopes: [stamped], missed: [] })
   a.peers.requestStamp('node-2', { id: 1, lastIndex: 0 })
   await b.seen.until(() => b.seen.stampRequests.length === 1)
   t.same(b.seen.cosignRequests, [])
+  t.same(b.seen.reports, [])
   t.same(b.seen.statements, [])
+})
+
+await t.test('reports of units go to builds that know them', async (t) => {
+  const [first, second] = await pairOf()
+  const a = await startPeers(t, { ...first, featureLevelMax: 13 })
+  const b = await startPeers(t, { ...second, featureLevelMax: 13 })
+  await a.seen.until(() => a.seen.hellos.has('node-2'))
+  t.ok(a.peers.sendReports('node-2', { envelopes: [stamped], missed: [] }))
+  await b.seen.until(() => b.seen.reports.length === 1)
+  t.strictSame(b.seen.reports, [{ from: 'node-1', envelopes: [stamped] }])
 })
 
 await t.test('what a service has signed goes to builds that know what to do with it', async (t) => {

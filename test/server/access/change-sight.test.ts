@@ -5,14 +5,14 @@ import type { ConfigReads } from '../../../src/node/ports/index.js'
 import { LiveUpdates } from '../../../src/server/admin/live.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { json, signerOf } from '../../support/state-machine/harness.js'
+import { approved, rolloutHarness } from '../../support/state-machine/required-rollouts.js'
 import { FakeNode, openedAt } from '../../support/fake-admin-node.js'
 
 const quorum = ['bob', 'carol']
 const secret = '/prod/secret/limit'
 
-function setup() {
-  const harness = new AuditHarness({}, 8)
-  const closed = { paths: ['/prod/secret/**'], people: ['alice'], groups: [] }
+function setup(harness = new AuditHarness({}, 8), glob = '/prod/secret/**') {
+  const closed = { paths: [glob], people: ['alice'], groups: [] }
   const set = { '/sys/readers/secret': json(closed) }
   harness.carry({ by: 'alice', set, kind: 'policy' }, quorum)
   const node = Object.assign(new FakeNode(), { machine: harness.machine })
@@ -98,4 +98,20 @@ await t.test('a short page does not cost a look for each thing that is closed', 
   t.match(value, [{ changeId }])
   t.equal(value.length, 1)
   t.equal(looks, 1)
+})
+
+await t.test('a preview of a promotion does not confirm a guess of its source', async (t) => {
+  const { harness, ask } = setup(rolloutHarness({}), '/staging/**')
+  approved(harness, { set: { '/staging/a': 1 } })
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/a': 1 } })
+  const revising = { changeId, revision: 2, previousDigest: harness.change(changeId).contentDigest }
+  for (const fields of [{}, revising]) {
+    for (const guess of [1, 2]) {
+      const forged = harness.proposeCommand({ by: 'alice', set: { '/live/a': guess }, ...fields })
+      await t.rejects(
+        ask((reads) => reads.preview(forged)),
+        { code: 'TOKEN_NEEDED', details: { path: '/staging/a' } },
+      )
+    }
+  }
 })

@@ -40,6 +40,7 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
     'config.list': () => each(['/', '/prod/', '/prod/secret/', ...paths], (at) => client.list(at)),
     'config.history': () => each(paths, (path) => client.history(path)),
     'config.watch': () => each(['/', '/prod/', ...paths], (prefix) => firstOf(client, prefix)),
+    'config.adoption': () => each(changeIds, (id) => client.adoption({ changeIds: [id] })),
     'changes.get': () => each(changeIds, (id) => client.getChange(id)),
     'changes.list': () => each(['/', ...paths], (prefix) => client.listChanges({ prefix })),
     'changes.preview': message,
@@ -54,7 +55,7 @@ function readsOf(client: CountersignClient, changeIds: readonly string[], messag
 /** They write, or hold nothing of the configuration. */
 const others = [
   ...['propose', 'proposeStream', 'decide', 'withdraw', 'activate', 'rollback', 'stage'],
-  ...['acknowledge', 'attachRisk', 'reportCheck', 'getCheckpoint'],
+  ...['acknowledge', 'attachRisk', 'reportCheck', 'report', 'getCheckpoint'],
 ]
 
 async function firstOf(client: CountersignClient, prefix: string): Promise<unknown> {

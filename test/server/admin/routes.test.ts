@@ -285,7 +285,7 @@ await t.test('every route of the list answers', async (t) => {
   }>()
   for (const { path } of error.details.routes) {
     // One never ends, the others take what is posted.
-    if (['/events', '/v1/metrics', '/messages', '/previews'].includes(path)) continue
+    if (['/events', '/v1/metrics', '/messages', '/previews', '/reports'].includes(path)) continue
     const url = path
       .replace('<changeId>', changeId)
       .replace('<path>', '')

@@ -58,7 +58,7 @@ await t.test('it gets what it would have got live', (t) => {
     }
   }
   const late = [...harness.machine.writtenSince(staged, '/prod/own/staged')]
-  t.match(late, [{ reaches: { stage: 2 } }], 'also a stage of what was written before')
+  t.match(late, [{ reaches: { moves: { length: 3 } } }], 'also a stage of what was written before')
   t.end()
 })
 

@@ -7,6 +7,7 @@ import { findConflicts, type Subject } from '../../../src/risk/index.js'
 import { encodeDetached, verifyStrict } from '../../../src/signing/index.js'
 import '../../support/property-seed.js'
 import { StateMachineHarness, day, minute } from '../../support/state-machine/harness.js'
+import { approved, rolloutHarness } from '../../support/state-machine/required-rollouts.js'
 
 const quorum = ['bob', 'carol']
 
@@ -93,6 +94,15 @@ await t.test(
     t.ok(seen.waits > 3 && seen.free > 3, JSON.stringify(seen))
   },
 )
+
+await t.test('a change that may overlap a bake is not told that it waits for it', async (t) => {
+  const harness = rolloutHarness({ bake: { for: '15m', overlap: 'allow' } })
+  approved(harness, { set: { '/prod/a': 1 } })
+  const { changeId } = harness.propose({ by: 'alice', set: { '/prod/a': 2 } })
+  const subject = atOnce(harness.machine.reads.subject(changeId))
+  t.match(subject && findConflicts(subject), [{ advice: /ends its pre-approved rollback/ }])
+})
+
 await t.test('what is remembered of other changes is what a new machine reads', (t) => {
   const harness = new StateMachineHarness()
   harness.tick(minute)

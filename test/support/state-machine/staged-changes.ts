@@ -1,5 +1,5 @@
 /** A harness in which changes under `/prod/` can roll out in stages, be blamed by detectors and be overwritten. */
-import type { Reader, Stage } from '../../../src/approval/index.js'
+import type { Reader, Rule, Stage } from '../../../src/approval/index.js'
 import { AuditHarness } from './audit-harness.js'
 import { breakGlass } from './emergencies.js'
 import { detectors, watched } from './watched-changes.js'
@@ -14,7 +14,7 @@ export const plan: readonly Stage[] = [
   { share: 100, bake: '20m' },
 ]
 
-export function stagedHarness(level = 7): AuditHarness {
+export function stagedHarness(level = 7, prod: Partial<Rule> = watched): AuditHarness {
   const beside = detectors.map((id) =>
     person(id, { kind: 'service', node: id.replace('detector', 'node') }),
   )
@@ -27,7 +27,7 @@ export function stagedHarness(level = 7): AuditHarness {
         group('leads', ['alice', 'carol']),
         group('oncall', ['dave', 'erin']),
       ],
-      prod: watched,
+      prod,
       policies: [
         { name: 'break-glass', document: breakGlass },
         { name: 'plain', document: policy(rule('plain', ['/plain/**'])) },

@@ -3,7 +3,7 @@
  * each run, so a change of the rules shows in the clients' tests.
  */
 import fc from 'fast-check'
-import type { Rule, Tier } from '../../../src/approval/index.js'
+import type { Rule, Stage, Tier } from '../../../src/approval/index.js'
 import { renderReceipt, type Receipt } from '../../../src/audit/receipt/index.js'
 import {
   canonicalText,
@@ -124,6 +124,7 @@ async function honestReceipts() {
     undone: await undone(),
     ...{ afterLeave: await afterLeave(), moved: await moved(), ...(await emergencies()) },
     movedAtOnce: await movedAtOnce(),
+    underRequiredStages: await underRequiredStages(),
     ...{ ofAgent: await ofAgent(), withZeroId: await withZeroId(), checked: await checked() },
   }
 }
@@ -136,6 +137,17 @@ async function checked(): Promise<Receipt> {
   check(harness, other, 'fail')
   harness.certify()
   return harness.receipt(changeId)
+}
+
+async function underRequiredStages(): Promise<Receipt> {
+  const prod: Partial<Rule> = {
+    stages: requiredStages,
+    promote: { from: '/staging/', to: '/prod/copied/', stood: '1h' },
+    bake: { for: '5m', reports: { from: ['operators'] }, overlap: 'allow' },
+    rollback: { plan: 'inverse', by: byOperators(1) },
+  }
+  const harness = begun({ prod }, 13)
+  return harness.receipt(harness.activated({ '/prod/limit': 1 }, { stages: requiredStages }))
 }
 
 async function ofAgent(): Promise<Receipt> {
@@ -417,6 +429,12 @@ const proposalFields: readonly JsonObject[] = [
   { kind: 'emergency', rationaleDigest: hex32 },
 ]
 
+const requiredStages: readonly Stage[] = [
+  { labels: [{ name: 'canary', value: 'yes' }], bake: '5m' },
+  { share: 10, bake: '5m' },
+  { share: 100, bake: '15m' },
+]
+
 /** Together they have every field of a rule. */
 const fullRules: readonly Rule[] = [
   {
@@ -428,6 +446,12 @@ const fullRules: readonly Rule[] = [
     rollback: { plan: 'inverse', by: byOperators(1), freeze: '1h' },
     origins: [{ from: 'staging', stood: '1h', need: byOperators(1) }],
     checks: [{ name: 'nginx', by: ['runner', 'spare'] }],
+  },
+  {
+    ...{ id: 'staged', paths: ['/prod/**'], stages: requiredStages.slice(1) },
+    risk: { high: { stages: requiredStages } },
+    promote: { from: '/staging/', to: '/prod/', stood: '1h' },
+    bake: { for: '5m', reports: { from: ['operators'], applied: 100 }, overlap: 'allow' },
   },
   {
     ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['operators'] } },

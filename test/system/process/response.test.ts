@@ -8,7 +8,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json, JsonObject } from '../../../src/signing/index.js'
 
 const timeout = '/prod/payments/timeout_ms'
 const colour = '/prod/shop/colour'
@@ -73,6 +73,11 @@ const watched = (paths: readonly string[], bake: string): Json => ({
   ],
 })
 
+// The example's own bake time would keep the shop's change a suspect for 15 minutes.
+const example = (await client.get('/sys/policies/prod')).value.content
+const { rules } = (example.kind === 'value' ? example.value : {}) as { rules: JsonObject[] }
+const unwatched = rules.map(({ bake: _bake, rollback: _rollback, ...rule }) => rule)
+await carry({ '/sys/policies/prod': { format: 1, rules: unwatched } })
 await carry({ [timeout]: 2500, [colour]: 'blue' })
 await carry({
   '/sys/signals/errors': {

@@ -4,10 +4,11 @@ from ._client import Batch, Client, Entry, Listing, Result
 from ._envelope import Signer, cluster_id_of
 from ._errors import CountersignError
 from ._receipt import Rollback, UndoingChange, VerifiedChange, verify_receipt
+from ._reporter import Reporter
 from ._review import Review
 from ._values import DELETED, Sealed
 
 __all__ = [
-    'DELETED', 'Batch', 'Client', 'CountersignError', 'Entry', 'Listing', 'Result', 'Review', 'Rollback', 'Sealed',
-    'Signer', 'UndoingChange', 'VerifiedChange', 'canonical_json', 'cluster_id_of', 'verify_receipt',
+    'DELETED', 'Batch', 'Client', 'CountersignError', 'Entry', 'Listing', 'Reporter', 'Result', 'Review', 'Rollback',
+    'Sealed', 'Signer', 'UndoingChange', 'VerifiedChange', 'canonical_json', 'cluster_id_of', 'verify_receipt',
 ]

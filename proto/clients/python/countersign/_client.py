@@ -14,6 +14,7 @@ from ._canonical import canonical_json
 from ._envelope import Signer, detached_part, digest
 from ._errors import CountersignError, require
 from ._nodes import Nodes, is_passing
+from ._reporter import Reporter
 from ._review import Review, review_of
 from ._values import DELETED, Sealed
 from .v1 import audit_pb2, changes_pb2, cluster_pb2, config_pb2, envelope_pb2
@@ -68,16 +69,19 @@ class Client:
     """Finds the leader, and retries each request for `timeout` seconds. Threads can share one client.
 
     `read_as` signs read tokens, for paths with restricted read access. `reader` is the name of this process in
-    staged rollouts; without one, new values arrive with the last stage.
+    staged rollouts; without one, new values arrive with the last stage. `labels` describe it for stages that select by label.
     """
 
     def __init__(
         self, addresses: Sequence[str], *, ca: bytes, cluster_id: str,
         timeout: float = 30, read_as: Signer | None = None, reader: str | None = None,
+        labels: Mapping[str, str] | None = None,
     ):
+        require(reader is not None or not labels, 'INPUT_INVALID', '`labels` needs `reader`.')
         self.cluster_id = cluster_id
         self._read_as = read_as
-        self._reader = None if reader is None else config_pb2.Reader(unit=reader)
+        self._labels = [{'name': name, 'value': value} for name, value in sorted((labels or {}).items())]
+        self._reader = None if reader is None else config_pb2.Reader(unit=reader, labels=self._labels)
         self._nodes = Nodes(addresses, ca, timeout, self._authorization)
 
     @classmethod
@@ -139,6 +143,23 @@ class Client:
                 complete = message.revision
                 delivered.clear()
 
+    def reporter(self, *reads: str, revision: int = 0, every: float = 2) -> Reporter:
+        """Starts to report for `reader`, signed by `read_as`.
+
+        `reads` are the prefixes and paths that it watches, `revision` the one that it runs with at its start, and `every`
+        the seconds between heartbeats.
+        """
+        signer, reader = self._read_as, self._reader
+        if signer is None or reader is None:
+            raise CountersignError('INPUT_INVALID', 'A reporter needs a client with `reader` and `read_as`.')
+        require(reads and 0.1 <= every <= 600, 'INPUT_INVALID', 'A reporter needs a prefix or a path, and `every` must be from 0.1 to 600.')
+
+        def send(fields: dict[str, Any], within: float) -> None:
+            envelope = envelope_pb2.Envelope(**asdict(signer._sign('report', {**fields, 'clusterId': self.cluster_id})))
+            self._nodes.call('Config/Report', config_pb2.ReportRequest(envelope=envelope), config_pb2.ReportResponse, within)
+
+        return Reporter(send, {'unit': reader.unit, 'labels': self._labels, 'reads': [*reads]}, revision, every)
+
     def receipt(self, change_id: str, *, lineage: bool = False) -> bytes:
         """The receipt of an active change. It is not verified yet: pass it to `verify_receipt`.
 
@@ -156,6 +177,7 @@ class Client:
 
         `base` has the `mod_revision` of values that you have read. If one was changed since, this raises STALE_BASE.
         `fields` are more fields of the body, such as `deploy` or `stages` (docs/protocol.md#message-bodies).
+        Without `stages`, the change gets those that its rules require at low risk.
         `requested_by` has the accounts of those who started this job, such as `github:bob`. Their owners cannot approve.
         """
         require(writes, 'INPUT_INVALID', 'A change needs at least one path.')
@@ -179,7 +201,13 @@ class Client:
             body['requestedBy'] = accounts
         if reason:
             body['rationaleDigest'] = _detach(reason, parts)
-        return self._submit('Changes/Propose', signer, 'propose', body, parts)
+        try:
+            return self._submit('Changes/Propose', signer, 'propose', body, parts)
+        except CountersignError as error:
+            if error.code != 'STAGES_REQUIRED' or 'stages' in body or body['kind'] != 'config':
+                raise
+            stages = error.details['stages']
+        return self._submit('Changes/Propose', signer, 'propose', {**body, 'stages': stages}, parts)
 
     def review(self, change_id: str) -> Review:
         """The current revision of a change, to show to a person or to check. The id needs all 32 hex digits."""

@@ -13,7 +13,7 @@ from ._shapes import (
     Form, any_value, base64_of, either, integer, list_of, matching, one_of, record, rises, set_of, text, unique_list_of,
 )
 
-FEATURE_LEVEL_MAX = 12
+FEATURE_LEVEL_MAX = 13
 #: A cluster that was founded at this level has never made a receipt without its lineage.
 LEVEL_OF_LINEAGE = 11
 EPOCH_PATH = '/sys/cluster/epoch'
@@ -112,12 +112,15 @@ _decision = {
 }
 
 
+def _reaches_all(stages: list[dict[str, Any]]) -> bool:
+    return stages[-1].get('share') == 100 and rises([each['share'] for each in stages if 'share' in each])
+
+
 def _is_consistent(body: dict[str, Any]) -> bool:
     """What no field of a proposal can say alone."""
     kind, paths = body['kind'], [op['path'] for op in body['ops']]
     kinds = {kind_of(each) for each in paths}
     rollback_paths = {op['path'] for op in body.get('rollback', {}).get('ops', ())}
-    stages = body.get('stages', [{'share': 100}])
     return all((
         None not in kinds if kind == 'rollback' else kinds == {'config' if kind == 'emergency' else kind},
         (body['revision'] > 1) == ('previousDigest' in body),
@@ -127,7 +130,7 @@ def _is_consistent(body: dict[str, Any]) -> bool:
         paths == [each['path'] for each in body['base']],
         rollback_paths <= set(paths),
         'stages' not in body or kind == 'config',
-        stages[-1].get('share') == 100 and rises([each['share'] for each in stages if 'share' in each]),
+        'stages' not in body or _reaches_all(body['stages']),
         'origin' not in body or (
             kind in ('config', 'rollback') and not rollback_paths
             and any(each['path'] == f"/sys/federation/{body['origin']['from']}" for each in body.get('asserts', ()))
@@ -179,11 +182,25 @@ _window = record(
     {'days': unique_list_of(one_of('mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'), 1, 7), 'from': duration, 'to': duration},
     lambda window: duration_ms(window['from']) < duration_ms(window['to']) <= duration_ms('24h'),
 )
+_tier = record({'need?': _lines, 'stages?': list_of(_stage, 2, 8)}, bool)
+
+
+def _is_prefix(value: Any) -> bool:
+    return isinstance(value, str) and value.endswith('/') and bool(path(value[:-1])) and not value.startswith('/sys/')
+
+
+_promotion = record(
+    {'from': _is_prefix, 'to': _is_prefix, 'stood': duration},
+    lambda one: not one['from'].startswith(one['to']) and not one['to'].startswith(one['from']),
+)
 
 
 def _fits_its_kind(rule: dict[str, Any]) -> bool:
     is_only_system = all(each == '/sys' or each.startswith('/sys/') for each in rule['paths'])
-    if 'checks' in rule and (rule.get('kind', 'ordinary') != 'ordinary' or is_only_system):
+    plans = [each['stages'] for each in (rule, *rule.get('risk', {}).values()) if 'stages' in each]
+    if not all(map(_reaches_all, plans)):
+        return False
+    if (plans or 'checks' in rule or 'promote' in rule) and (rule.get('kind', 'ordinary') != 'ordinary' or is_only_system):
         return False
     if rule.get('kind') != 'emergency':
         return rule.keys().isdisjoint({'ttl', 'ratify'})
@@ -204,12 +221,17 @@ _rule = {
     'keys?': one_of('device-bound'),
     'checks?': unique_list_of(record({'name': name, 'by': unique_list_of(name, 1, 4)}), 1, 8, by='name'),
     'distinct?': one_of('rule', 'global'),
-    'risk?': record({'medium?': record({'need': _lines}), 'high?': record({'need': _lines})}, bool),
+    'risk?': record({'medium?': _tier, 'high?': _tier}, bool),
     'windows?': list_of(_window, 1, 16),
     'open?': duration,
     'use?': duration,
     'weakeningDelay?': duration,
-    'bake?': record({'for': duration, 'watch?': _names}),
+    'bake?': record({
+        'for': duration, 'watch?': _names, 'overlap?': one_of('allow'),
+        'reports?': record({'from': _names, 'applied?': integer(1, 100)}),
+    }),
+    'stages?': list_of(_stage, 2, 8),
+    'promote?': _promotion,
     'rollback?': either(record({'plan': one_of('none')}), record({'plan': one_of('inverse'), 'by': _lines, 'freeze?': duration})),
     'ttl?': duration,
     'ratify?': record({'need': _lines, 'within': duration, 'else': one_of('inverse')}),

@@ -54,14 +54,18 @@ class Nodes:
             for channel in self._channels.values():
                 channel.close()
 
-    def call(self, method: str, request: Any, response_class: Any) -> Any:
-        """Raises the refusal of a node. When the time is over, raises the last failure with `is_passing` true."""
-        data, deadline = request.SerializeToString(), time.monotonic() + self._timeout
+    def call(self, method: str, request: Any, response_class: Any, within: float | None = None) -> Any:
+        """Raises the refusal of a node. When the time is over, raises the last failure with `is_passing` true.
+
+        `within` replaces the timeout. One node then gets half of it, so that another is tried if it hangs.
+        """
+        attempt_seconds = _ATTEMPT_SECONDS if within is None else within / 2
+        data, deadline = request.SerializeToString(), time.monotonic() + (within or self._timeout)
         address, others = self._leader, self._in_turn()
         has_no_effect = True
         for attempt in itertools.count():
             try:
-                seconds = min(_ATTEMPT_SECONDS, deadline - time.monotonic())
+                seconds = min(attempt_seconds, deadline - time.monotonic())
                 with self._lock:
                     require(not self._closed.is_set(), 'CANCELLED', 'The client is closed.')
                     if address not in self._channels:

@@ -13,6 +13,7 @@ from unittest import mock
 
 from countersign import DELETED, Client, CountersignError, Sealed, Signer, verify_receipt
 from countersign._review import review_of
+from countersign.v1 import config_pb2
 
 FOLDER, FAULTS = Path(os.environ.get('COUNTERSIGN_DIR', '')), os.environ.get('COUNTERSIGN_FAULTS')
 WAIT_SECONDS = 90
@@ -71,6 +72,34 @@ class Cluster(unittest.TestCase):
         self.assertEqual(verified.keys_from, 'genesis')
         self.assertEqual((entry.value, entry.change_id, entry.mod_revision), (writes[entry.path], change_id, verified.index))
 
+    def test_a_unit_reports_what_it_has_applied(self):
+        change_id = self.activated({'/prod/reported/a': 1})
+        unit = self.connect(read_as=self.alice, reader='shop-1', labels={'zone': 'b', 'region': 'eu'})
+        revision = unit.get('/prod/reported/a').mod_revision
+
+        def until(*expected):
+            request, deadline = config_pb2.AdoptionRequest(change_ids=[change_id]), time.monotonic() + WAIT_SECONDS
+            while True:
+                [adoption] = self.client._nodes.call('Config/Adoption', request, config_pb2.AdoptionResponse).adoptions
+                found = (adoption.units, adoption.applied, [(each.state, each.why) for each in adoption.stragglers])
+                if found == expected:
+                    return
+                self.assertLess(time.monotonic(), deadline, found)
+                time.sleep(0.05)
+
+        reporter = unit.reporter('/prod/reported/', every=10)
+        reporter.refused(revision, 'x' + 'é' * 300)
+        until(1, 0, [('refused', 'x' + 'é' * 249)])
+        reporter.applied(revision)
+        reporter.failing('no database')
+        until(1, 0, [('failing', 'no database')])
+        reporter.healthy()
+        until(1, 1, [])
+        reporter.close()
+        until(0, 0, [])
+        with self.refused('INPUT_INVALID'):
+            self.client.reporter('/prod/')
+
     def test_a_deletion_and_a_stale_base(self):
         self.activated({'/prod/gone': 1})
         entry = self.client.get('/prod/gone')
@@ -92,6 +121,13 @@ class Cluster(unittest.TestCase):
         with self.refused('WRONG_REVISION'):
             self.client.approve(self.bob, first)
         self.assertEqual(self.client.approve(self.carol, second).state, 'OPEN')
+
+    def test_required_stages_are_filled_in(self):
+        stages = [{'share': 10, 'bake': '5m'}, {'share': 100, 'bake': '15m'}]
+        self.activated({'/sys/policies/staged': {'format': 1, 'rules': [{'id': 'staged', 'paths': ['/prod/staged'], 'stages': stages}]}})
+        self.assertEqual(self.proposed({'/prod/staged': 1}).proposal['stages'], stages)
+        with self.refused('STAGES_REQUIRED'):
+            self.client.propose(self.alice, 'Bold', {'/prod/staged': 1}, fields={'stages': stages[1:]})
 
     def test_reasons_and_rejections(self):
         review = self.proposed({'/prod/rejected': 1}, reason='Why not')

@@ -127,6 +127,12 @@ export class Links {
           at.events.frame(self, { kind: 'statement', envelope, detached })
         })
       },
+      sendReports: (to, passed) => {
+        this.post(self, to, 'statement', (at) => {
+          at.events.frame(self, { kind: 'reports', ...passed })
+        })
+        return true
+      },
       links: () => this.linksOf(self),
       stop: () => {
         if (endpoint !== null) this.close(endpoint)

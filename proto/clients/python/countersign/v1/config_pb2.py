@@ -11,57 +11,76 @@ from google.protobuf import symbol_database as _symbol_database
 _sym_db = _symbol_database.Default()
 
 
+from countersign.v1 import envelope_pb2 as countersign_dot_v1_dot_envelope__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63ountersign/v1/config.proto\x12\x0e\x63ountersign.v1\"\xa4\x01\n\x0c\x45ntryContent\x12\x14\n\nvalue_json\x18\x01 \x01(\x0cH\x00\x12\x31\n\x08\x64\x65tached\x18\x02 \x01(\x0b\x32\x1d.countersign.v1.DetachedValueH\x00\x12-\n\x06sealed\x18\x03 \x01(\x0b\x32\x1b.countersign.v1.SealedValueH\x00\x12\x11\n\x07\x64\x65leted\x18\x04 \x01(\x08H\x00\x42\t\n\x07\x63ontent\"A\n\rDetachedValue\x12\x0e\n\x06\x64igest\x18\x01 \x01(\t\x12\x0c\n\x04size\x18\x02 \x01(\x04\x12\x12\n\nvalue_json\x18\x03 \x01(\x0c\"8\n\x0bSealedValue\x12\x12\n\nciphertext\x18\x01 \x01(\t\x12\x15\n\rkey_reference\x18\x02 \x01(\t\"\xdf\x01\n\x05\x45ntry\x12\x0c\n\x04path\x18\x01 \x01(\t\x12-\n\x07\x63ontent\x18\x02 \x01(\x0b\x32\x1c.countersign.v1.EntryContent\x12\x17\n\x0f\x63reate_revision\x18\x03 \x01(\x04\x12\x14\n\x0cmod_revision\x18\x04 \x01(\x04\x12\x11\n\tchange_id\x18\x05 \x01(\t\x12(\n\x03key\x18\x06 \x01(\x0b\x32\x1b.countersign.v1.KeyStanding\x12-\n\x07rollout\x18\x07 \x01(\x0b\x32\x1c.countersign.v1.EntryRollout\"=\n\x06Reader\x12\x0c\n\x04unit\x18\x01 \x01(\t\x12%\n\x06labels\x18\x02 \x03(\x0b\x32\x15.countersign.v1.Label\"$\n\x05Label\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t\"e\n\x0c\x45ntryRollout\x12\x11\n\tchange_id\x18\x01 \x01(\t\x12\x14\n\x0cmod_revision\x18\x02 \x01(\x04\x12\r\n\x05stage\x18\x03 \x01(\r\x12\x0e\n\x06stages\x18\x04 \x01(\r\x12\r\n\x05share\x18\x05 \x01(\r\"a\n\x0bKeyStanding\x12\r\n\x05state\x18\x01 \x01(\t\x12\x15\n\rregistered_at\x18\x02 \x01(\x04\x12\x17\n\x0f\x61\x63knowledged_at\x18\x03 \x01(\x04\x12\x13\n\x0b\x63ounts_from\x18\x04 \x01(\x04\"d\n\x0fGetEntryRequest\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\r\n\x05local\x18\x02 \x01(\x08\x12&\n\x06reader\x18\x03 \x01(\x0b\x32\x16.countersign.v1.Reader\x12\x0c\n\x04tree\x18\x04 \x01(\x08\"J\n\x10GetEntryResponse\x12$\n\x05\x65ntry\x18\x01 \x01(\x0b\x32\x15.countersign.v1.Entry\x12\x10\n\x08revision\x18\x02 \x01(\x04\"\x87\x01\n\x12ListEntriesRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\r\n\x05local\x18\x02 \x01(\x08\x12\r\n\x05limit\x18\x03 \x01(\r\x12\r\n\x05\x61\x66ter\x18\x04 \x01(\t\x12&\n\x06reader\x18\x05 \x01(\x0b\x32\x16.countersign.v1.Reader\x12\x0c\n\x04tree\x18\x06 \x01(\x08\"]\n\x13ListEntriesResponse\x12&\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x15.countersign.v1.Entry\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x0c\n\x04next\x18\x03 \x01(\t\"\xab\x01\n\x0cWatchRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\x1b\n\x0e\x61\x66ter_revision\x18\x02 \x01(\x04H\x00\x88\x01\x01\x12\x10\n\x08receipts\x18\x03 \x01(\t\x12\x10\n\x08\x63onsumer\x18\x04 \x01(\t\x12&\n\x06reader\x18\x05 \x01(\x0b\x32\x16.countersign.v1.Reader\x12\x0f\n\x07lineage\x18\x06 \x01(\x08\x42\x11\n\x0f_after_revision\"\xab\x01\n\rWatchResponse\x12/\n\x07started\x18\x01 \x01(\x0b\x32\x1c.countersign.v1.WatchStartedH\x00\x12+\n\x05\x62\x61tch\x18\x02 \x01(\x0b\x32\x1a.countersign.v1.WatchBatchH\x00\x12\x31\n\x08progress\x18\x03 \x01(\x0b\x32\x1d.countersign.v1.WatchProgressH\x00\x42\t\n\x07message\" \n\x0cWatchStarted\x12\x10\n\x08revision\x18\x01 \x01(\x04\"!\n\rWatchProgress\x12\x10\n\x08revision\x18\x01 \x01(\x04\"\x8a\x01\n\nWatchBatch\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\n\n\x02\x61t\x18\x02 \x01(\x04\x12\x11\n\tchange_id\x18\x03 \x01(\t\x12,\n\x07written\x18\x04 \x03(\x0b\x32\x1b.countersign.v1.WrittenPath\x12\x0c\n\x04more\x18\x05 \x01(\x08\x12\x0f\n\x07receipt\x18\x06 \x01(\x0c\"\x98\x01\n\x0bWrittenPath\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x14\n\x0cmod_revision\x18\x02 \x01(\x04\x12\x1d\n\x15previous_mod_revision\x18\x03 \x01(\x04\x12\x17\n\x0f\x63reate_revision\x18\x04 \x01(\x04\x12-\n\x07\x63ontent\x18\x05 \x01(\x0b\x32\x1c.countersign.v1.EntryContent\"L\n\x0eHistoryRequest\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\r\n\x05local\x18\x02 \x01(\x08\x12\r\n\x05limit\x18\x03 \x01(\r\x12\x0e\n\x06\x62\x65\x66ore\x18\x04 \x01(\x04\"O\n\x0fHistoryResponse\x12*\n\x05items\x18\x01 \x03(\x0b\x32\x1b.countersign.v1.HistoryItem\x12\x10\n\x08revision\x18\x02 \x01(\x04\"\xff\x01\n\x0bHistoryItem\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x14\n\x0cmod_revision\x18\x02 \x01(\x04\x12\x1d\n\x15previous_mod_revision\x18\x03 \x01(\x04\x12\n\n\x02\x61t\x18\x04 \x01(\x04\x12\x11\n\tchange_id\x18\x05 \x01(\t\x12\r\n\x05title\x18\x06 \x01(\t\x12\x0e\n\x06\x61uthor\x18\x07 \x01(\t\x12\x11\n\tapprovers\x18\x08 \x03(\t\x12-\n\x07\x63ontent\x18\t \x01(\x0b\x32\x1c.countersign.v1.EntryContent\x12-\n\x07rollout\x18\n \x01(\x0b\x32\x1c.countersign.v1.EntryRollout2\xb7\x02\n\x06\x43onfig\x12H\n\x03Get\x12\x1f.countersign.v1.GetEntryRequest\x1a .countersign.v1.GetEntryResponse\x12O\n\x04List\x12\".countersign.v1.ListEntriesRequest\x1a#.countersign.v1.ListEntriesResponse\x12\x46\n\x05Watch\x12\x1c.countersign.v1.WatchRequest\x1a\x1d.countersign.v1.WatchResponse0\x01\x12J\n\x07History\x12\x1e.countersign.v1.HistoryRequest\x1a\x1f.countersign.v1.HistoryResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1b\x63ountersign/v1/config.proto\x12\x0e\x63ountersign.v1\x1a\x1d\x63ountersign/v1/envelope.proto\"\xa4\x01\n\x0c\x45ntryContent\x12\x14\n\nvalue_json\x18\x01 \x01(\x0cH\x00\x12\x31\n\x08\x64\x65tached\x18\x02 \x01(\x0b\x32\x1d.countersign.v1.DetachedValueH\x00\x12-\n\x06sealed\x18\x03 \x01(\x0b\x32\x1b.countersign.v1.SealedValueH\x00\x12\x11\n\x07\x64\x65leted\x18\x04 \x01(\x08H\x00\x42\t\n\x07\x63ontent\"A\n\rDetachedValue\x12\x0e\n\x06\x64igest\x18\x01 \x01(\t\x12\x0c\n\x04size\x18\x02 \x01(\x04\x12\x12\n\nvalue_json\x18\x03 \x01(\x0c\"8\n\x0bSealedValue\x12\x12\n\nciphertext\x18\x01 \x01(\t\x12\x15\n\rkey_reference\x18\x02 \x01(\t\"\xdf\x01\n\x05\x45ntry\x12\x0c\n\x04path\x18\x01 \x01(\t\x12-\n\x07\x63ontent\x18\x02 \x01(\x0b\x32\x1c.countersign.v1.EntryContent\x12\x17\n\x0f\x63reate_revision\x18\x03 \x01(\x04\x12\x14\n\x0cmod_revision\x18\x04 \x01(\x04\x12\x11\n\tchange_id\x18\x05 \x01(\t\x12(\n\x03key\x18\x06 \x01(\x0b\x32\x1b.countersign.v1.KeyStanding\x12-\n\x07rollout\x18\x07 \x01(\x0b\x32\x1c.countersign.v1.EntryRollout\"=\n\x06Reader\x12\x0c\n\x04unit\x18\x01 \x01(\t\x12%\n\x06labels\x18\x02 \x03(\x0b\x32\x15.countersign.v1.Label\"$\n\x05Label\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t\"e\n\x0c\x45ntryRollout\x12\x11\n\tchange_id\x18\x01 \x01(\t\x12\x14\n\x0cmod_revision\x18\x02 \x01(\x04\x12\r\n\x05stage\x18\x03 \x01(\r\x12\x0e\n\x06stages\x18\x04 \x01(\r\x12\r\n\x05share\x18\x05 \x01(\r\"a\n\x0bKeyStanding\x12\r\n\x05state\x18\x01 \x01(\t\x12\x15\n\rregistered_at\x18\x02 \x01(\x04\x12\x17\n\x0f\x61\x63knowledged_at\x18\x03 \x01(\x04\x12\x13\n\x0b\x63ounts_from\x18\x04 \x01(\x04\"d\n\x0fGetEntryRequest\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\r\n\x05local\x18\x02 \x01(\x08\x12&\n\x06reader\x18\x03 \x01(\x0b\x32\x16.countersign.v1.Reader\x12\x0c\n\x04tree\x18\x04 \x01(\x08\"J\n\x10GetEntryResponse\x12$\n\x05\x65ntry\x18\x01 \x01(\x0b\x32\x15.countersign.v1.Entry\x12\x10\n\x08revision\x18\x02 \x01(\x04\"\x87\x01\n\x12ListEntriesRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\r\n\x05local\x18\x02 \x01(\x08\x12\r\n\x05limit\x18\x03 \x01(\r\x12\r\n\x05\x61\x66ter\x18\x04 \x01(\t\x12&\n\x06reader\x18\x05 \x01(\x0b\x32\x16.countersign.v1.Reader\x12\x0c\n\x04tree\x18\x06 \x01(\x08\"]\n\x13ListEntriesResponse\x12&\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x15.countersign.v1.Entry\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x0c\n\x04next\x18\x03 \x01(\t\"\xc0\x01\n\x0cWatchRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\x1b\n\x0e\x61\x66ter_revision\x18\x02 \x01(\x04H\x00\x88\x01\x01\x12\x10\n\x08receipts\x18\x03 \x01(\t\x12\x10\n\x08\x63onsumer\x18\x04 \x01(\t\x12&\n\x06reader\x18\x05 \x01(\x0b\x32\x16.countersign.v1.Reader\x12\x0f\n\x07lineage\x18\x06 \x01(\x08\x12\x13\n\x0b\x65very_stage\x18\x07 \x01(\x08\x42\x11\n\x0f_after_revision\"\xab\x01\n\rWatchResponse\x12/\n\x07started\x18\x01 \x01(\x0b\x32\x1c.countersign.v1.WatchStartedH\x00\x12+\n\x05\x62\x61tch\x18\x02 \x01(\x0b\x32\x1a.countersign.v1.WatchBatchH\x00\x12\x31\n\x08progress\x18\x03 \x01(\x0b\x32\x1d.countersign.v1.WatchProgressH\x00\x42\t\n\x07message\" \n\x0cWatchStarted\x12\x10\n\x08revision\x18\x01 \x01(\x04\"!\n\rWatchProgress\x12\x10\n\x08revision\x18\x01 \x01(\x04\"\x8a\x01\n\nWatchBatch\x12\x10\n\x08revision\x18\x01 \x01(\x04\x12\n\n\x02\x61t\x18\x02 \x01(\x04\x12\x11\n\tchange_id\x18\x03 \x01(\t\x12,\n\x07written\x18\x04 \x03(\x0b\x32\x1b.countersign.v1.WrittenPath\x12\x0c\n\x04more\x18\x05 \x01(\x08\x12\x0f\n\x07receipt\x18\x06 \x01(\x0c\"\x98\x01\n\x0bWrittenPath\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x14\n\x0cmod_revision\x18\x02 \x01(\x04\x12\x1d\n\x15previous_mod_revision\x18\x03 \x01(\x04\x12\x17\n\x0f\x63reate_revision\x18\x04 \x01(\x04\x12-\n\x07\x63ontent\x18\x05 \x01(\x0b\x32\x1c.countersign.v1.EntryContent\"L\n\x0eHistoryRequest\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\r\n\x05local\x18\x02 \x01(\x08\x12\r\n\x05limit\x18\x03 \x01(\r\x12\x0e\n\x06\x62\x65\x66ore\x18\x04 \x01(\x04\"O\n\x0fHistoryResponse\x12*\n\x05items\x18\x01 \x03(\x0b\x32\x1b.countersign.v1.HistoryItem\x12\x10\n\x08revision\x18\x02 \x01(\x04\"\xff\x01\n\x0bHistoryItem\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x14\n\x0cmod_revision\x18\x02 \x01(\x04\x12\x1d\n\x15previous_mod_revision\x18\x03 \x01(\x04\x12\n\n\x02\x61t\x18\x04 \x01(\x04\x12\x11\n\tchange_id\x18\x05 \x01(\t\x12\r\n\x05title\x18\x06 \x01(\t\x12\x0e\n\x06\x61uthor\x18\x07 \x01(\t\x12\x11\n\tapprovers\x18\x08 \x03(\t\x12-\n\x07\x63ontent\x18\t \x01(\x0b\x32\x1c.countersign.v1.EntryContent\x12-\n\x07rollout\x18\n \x01(\x0b\x32\x1c.countersign.v1.EntryRollout\"x\n\rReportRequest\x12*\n\x08\x65nvelope\x18\x01 \x01(\x0b\x32\x18.countersign.v1.Envelope\x12\x10\n\x08\x65very_ms\x18\x02 \x01(\r\x12)\n\x05units\x18\x03 \x03(\x0b\x32\x1a.countersign.v1.UnitReport\"\x10\n\x0eReportResponse\"\xaf\x01\n\nUnitReport\x12\x0c\n\x04unit\x18\x01 \x01(\t\x12%\n\x06labels\x18\x02 \x03(\x0b\x32\x15.countersign.v1.Label\x12\r\n\x05reads\x18\x03 \x03(\t\x12\x10\n\x08revision\x18\x04 \x01(\x04\x12\x0b\n\x03run\x18\x05 \x01(\t\x12,\n\x07problem\x18\x06 \x01(\x0b\x32\x1b.countersign.v1.UnitProblem\x12\x10\n\x08presence\x18\x07 \x01(\t\"J\n\x0bUnitProblem\x12\x0c\n\x04kind\x18\x01 \x01(\t\x12\x10\n\x08revision\x18\x02 \x01(\x04\x12\x0b\n\x03why\x18\x03 \x01(\t\x12\x0e\n\x06\x66or_ms\x18\x04 \x01(\x04\"C\n\x0f\x41\x64optionRequest\x12\x12\n\nchange_ids\x18\x01 \x03(\t\x12\r\n\x05paths\x18\x02 \x03(\t\x12\r\n\x05local\x18\x03 \x01(\x08\"Q\n\x10\x41\x64optionResponse\x12+\n\tadoptions\x18\x01 \x03(\x0b\x32\x18.countersign.v1.Adoption\x12\x10\n\x08revision\x18\x02 \x01(\x04\"\xee\x01\n\x08\x41\x64option\x12\x11\n\tchange_id\x18\x01 \x01(\t\x12\n\n\x02of\x18\x02 \x01(\t\x12\r\n\x05units\x18\x03 \x01(\r\x12\x0f\n\x07reached\x18\x04 \x01(\r\x12\x0f\n\x07\x61pplied\x18\x05 \x01(\r\x12\x0e\n\x06\x66\x61iled\x18\x06 \x01(\r\x12.\n\x06states\x18\x07 \x03(\x0b\x32\x1e.countersign.v1.StragglerCount\x12-\n\nstragglers\x18\x08 \x03(\x0b\x32\x19.countersign.v1.Straggler\x12\x10\n\x08\x63omplete\x18\t \x01(\x08\x12\x11\n\twaits_for\x18\n \x01(\t\".\n\x0eStragglerCount\x12\r\n\x05state\x18\x01 \x01(\t\x12\r\n\x05units\x18\x02 \x01(\r\"f\n\tStraggler\x12\x0c\n\x04unit\x18\x01 \x01(\t\x12\x0e\n\x06person\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\x12\x10\n\x08revision\x18\x04 \x01(\x04\x12\r\n\x05since\x18\x05 \x01(\x04\x12\x0b\n\x03why\x18\x06 \x01(\t2\xcf\x03\n\x06\x43onfig\x12H\n\x03Get\x12\x1f.countersign.v1.GetEntryRequest\x1a .countersign.v1.GetEntryResponse\x12O\n\x04List\x12\".countersign.v1.ListEntriesRequest\x1a#.countersign.v1.ListEntriesResponse\x12\x46\n\x05Watch\x12\x1c.countersign.v1.WatchRequest\x1a\x1d.countersign.v1.WatchResponse0\x01\x12J\n\x07History\x12\x1e.countersign.v1.HistoryRequest\x1a\x1f.countersign.v1.HistoryResponse\x12G\n\x06Report\x12\x1d.countersign.v1.ReportRequest\x1a\x1e.countersign.v1.ReportResponse\x12M\n\x08\x41\x64option\x12\x1f.countersign.v1.AdoptionRequest\x1a .countersign.v1.AdoptionResponseb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'countersign.v1.config_pb2', globals())
 if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
-  _ENTRYCONTENT._serialized_start=48
-  _ENTRYCONTENT._serialized_end=212
-  _DETACHEDVALUE._serialized_start=214
-  _DETACHEDVALUE._serialized_end=279
-  _SEALEDVALUE._serialized_start=281
-  _SEALEDVALUE._serialized_end=337
-  _ENTRY._serialized_start=340
-  _ENTRY._serialized_end=563
-  _READER._serialized_start=565
-  _READER._serialized_end=626
-  _LABEL._serialized_start=628
-  _LABEL._serialized_end=664
-  _ENTRYROLLOUT._serialized_start=666
-  _ENTRYROLLOUT._serialized_end=767
-  _KEYSTANDING._serialized_start=769
-  _KEYSTANDING._serialized_end=866
-  _GETENTRYREQUEST._serialized_start=868
-  _GETENTRYREQUEST._serialized_end=968
-  _GETENTRYRESPONSE._serialized_start=970
-  _GETENTRYRESPONSE._serialized_end=1044
-  _LISTENTRIESREQUEST._serialized_start=1047
-  _LISTENTRIESREQUEST._serialized_end=1182
-  _LISTENTRIESRESPONSE._serialized_start=1184
-  _LISTENTRIESRESPONSE._serialized_end=1277
-  _WATCHREQUEST._serialized_start=1280
-  _WATCHREQUEST._serialized_end=1451
-  _WATCHRESPONSE._serialized_start=1454
-  _WATCHRESPONSE._serialized_end=1625
-  _WATCHSTARTED._serialized_start=1627
-  _WATCHSTARTED._serialized_end=1659
-  _WATCHPROGRESS._serialized_start=1661
-  _WATCHPROGRESS._serialized_end=1694
-  _WATCHBATCH._serialized_start=1697
-  _WATCHBATCH._serialized_end=1835
-  _WRITTENPATH._serialized_start=1838
-  _WRITTENPATH._serialized_end=1990
-  _HISTORYREQUEST._serialized_start=1992
-  _HISTORYREQUEST._serialized_end=2068
-  _HISTORYRESPONSE._serialized_start=2070
-  _HISTORYRESPONSE._serialized_end=2149
-  _HISTORYITEM._serialized_start=2152
-  _HISTORYITEM._serialized_end=2407
-  _CONFIG._serialized_start=2410
-  _CONFIG._serialized_end=2721
+  _ENTRYCONTENT._serialized_start=79
+  _ENTRYCONTENT._serialized_end=243
+  _DETACHEDVALUE._serialized_start=245
+  _DETACHEDVALUE._serialized_end=310
+  _SEALEDVALUE._serialized_start=312
+  _SEALEDVALUE._serialized_end=368
+  _ENTRY._serialized_start=371
+  _ENTRY._serialized_end=594
+  _READER._serialized_start=596
+  _READER._serialized_end=657
+  _LABEL._serialized_start=659
+  _LABEL._serialized_end=695
+  _ENTRYROLLOUT._serialized_start=697
+  _ENTRYROLLOUT._serialized_end=798
+  _KEYSTANDING._serialized_start=800
+  _KEYSTANDING._serialized_end=897
+  _GETENTRYREQUEST._serialized_start=899
+  _GETENTRYREQUEST._serialized_end=999
+  _GETENTRYRESPONSE._serialized_start=1001
+  _GETENTRYRESPONSE._serialized_end=1075
+  _LISTENTRIESREQUEST._serialized_start=1078
+  _LISTENTRIESREQUEST._serialized_end=1213
+  _LISTENTRIESRESPONSE._serialized_start=1215
+  _LISTENTRIESRESPONSE._serialized_end=1308
+  _WATCHREQUEST._serialized_start=1311
+  _WATCHREQUEST._serialized_end=1503
+  _WATCHRESPONSE._serialized_start=1506
+  _WATCHRESPONSE._serialized_end=1677
+  _WATCHSTARTED._serialized_start=1679
+  _WATCHSTARTED._serialized_end=1711
+  _WATCHPROGRESS._serialized_start=1713
+  _WATCHPROGRESS._serialized_end=1746
+  _WATCHBATCH._serialized_start=1749
+  _WATCHBATCH._serialized_end=1887
+  _WRITTENPATH._serialized_start=1890
+  _WRITTENPATH._serialized_end=2042
+  _HISTORYREQUEST._serialized_start=2044
+  _HISTORYREQUEST._serialized_end=2120
+  _HISTORYRESPONSE._serialized_start=2122
+  _HISTORYRESPONSE._serialized_end=2201
+  _HISTORYITEM._serialized_start=2204
+  _HISTORYITEM._serialized_end=2459
+  _REPORTREQUEST._serialized_start=2461
+  _REPORTREQUEST._serialized_end=2581
+  _REPORTRESPONSE._serialized_start=2583
+  _REPORTRESPONSE._serialized_end=2599
+  _UNITREPORT._serialized_start=2602
+  _UNITREPORT._serialized_end=2777
+  _UNITPROBLEM._serialized_start=2779
+  _UNITPROBLEM._serialized_end=2853
+  _ADOPTIONREQUEST._serialized_start=2855
+  _ADOPTIONREQUEST._serialized_end=2922
+  _ADOPTIONRESPONSE._serialized_start=2924
+  _ADOPTIONRESPONSE._serialized_end=3005
+  _ADOPTION._serialized_start=3008
+  _ADOPTION._serialized_end=3246
+  _STRAGGLERCOUNT._serialized_start=3248
+  _STRAGGLERCOUNT._serialized_end=3294
+  _STRAGGLER._serialized_start=3296
+  _STRAGGLER._serialized_end=3398
+  _CONFIG._serialized_start=3401
+  _CONFIG._serialized_end=3864
 # @@protoc_insertion_point(module_scope)

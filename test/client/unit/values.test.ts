@@ -1,6 +1,6 @@
 /** What a service holds, when somebody lists all that stands. */
 import t from 'tap'
-import { Values } from '../../../src/client/config/values.js'
+import { Values } from '../../../src/client/unit/values.js'
 
 const entry = (path: string, value: number, modRevision: number) => ({
   ...{ path, content: { kind: 'value' as const, value } },

@@ -1,0 +1,156 @@
+/**
+ * The shop's processes, their supervisor, their database and their customers. Harm is what the customers see, so it is
+ * measured without Countersign.
+ */
+import { fork, type ChildProcess } from 'node:child_process'
+import { once, setMaxListeners } from 'node:events'
+import http from 'node:http'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { loopbackHosts } from '../harness/loopback.js'
+
+export const fleetSize = 20
+const port = 7900
+const askEveryMs = 250
+const restartAfterMs = 1000
+/** The database takes this many queries a second. The fleet sends 7, or 80 without its cache. */
+const queriesMax = 55
+/** A query string of ordinary length, on which a careless pattern backtracks for years. */
+const customerUrl = `/search?q=${'a'.repeat(64)}!`
+
+export interface FleetOptions {
+  readonly directory: string
+  readonly prefix: string
+  readonly keyFile: string
+  /** The units' heartbeat. A unit that does not answer a customer for 1.5 of these is killed. */
+  readonly everyMs: number
+}
+
+export interface UnitPlan extends FleetOptions {
+  readonly name: string
+  readonly host: string
+  readonly port: number
+  readonly cacheDir: string
+  readonly database: string
+  readonly releases: readonly number[]
+}
+
+export interface Harm {
+  readonly units: number
+  /** From the first failed request to the end of the last one. */
+  readonly lastedMs: number
+}
+
+export class Fleet {
+  readonly #children = new Map<string, ChildProcess>()
+  readonly #stop = new AbortController()
+  readonly #agent = new http.Agent({ keepAlive: true })
+  readonly #database = databaseServer()
+  /** The good answers in a row of each unit. */
+  readonly #good = new Map<string, number>()
+  readonly #harmed = new Set<string>()
+  #harm = { fromMs: Infinity, toMs: -Infinity }
+  #loops: readonly Promise<void>[] = []
+
+  async start(options: FleetOptions): Promise<void> {
+    const [host = ''] = loopbackHosts(1)
+    await once(this.#database.listen(port, host), 'listening')
+    const plans = Array.from({ length: fleetSize }, (_, n): UnitPlan => {
+      const name = `shop-${n + 1}`
+      const cacheDir = path.join(options.directory, 'units', options.prefix, name)
+      // The installation of release 2 has missed one host.
+      const releases = name === 'shop-8' ? [1] : [1, 2]
+      const place = { host, port: port + n + 1, database: `http://${host}:${port}/` }
+      return { ...options, ...place, name, cacheDir, releases }
+    })
+    setMaxListeners(0, this.#stop.signal)
+    // A unit in an endless loop cannot notice that this process has gone.
+    process.once('exit', this.#killAll)
+    this.#loops = plans.flatMap((plan) => [this.#supervise(plan), this.#use(plan)])
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    this.#killAll()
+    process.off('exit', this.#killAll)
+    await Promise.all(this.#loops)
+    this.#agent.destroy()
+    this.#database.closeAllConnections()
+    this.#database.close()
+  }
+
+  /** True if each unit has answered well for two seconds. */
+  get isWell(): boolean {
+    return [...this.#good.values()].filter((count) => count >= 8).length === fleetSize
+  }
+
+  /** The harm since `forgetHarm`. */
+  get harm(): Harm {
+    const { fromMs, toMs } = this.#harm
+    return { units: this.#harmed.size, lastedMs: Math.max(0, toMs - fromMs) }
+  }
+
+  forgetHarm(): void {
+    this.#harmed.clear()
+    this.#harm = { fromMs: Infinity, toMs: -Infinity }
+  }
+
+  readonly #killAll = (): void => {
+    for (const child of this.#children.values()) child.kill('SIGKILL')
+  }
+
+  async #supervise(plan: UnitPlan): Promise<void> {
+    while (!this.#stop.signal.aborted) {
+      const child = fork(path.join(import.meta.dirname, 'unit.js'), [JSON.stringify(plan)])
+      this.#children.set(plan.name, child)
+      await once(child, 'exit')
+      await this.#pause(restartAfterMs)
+    }
+  }
+
+  async #use(plan: UnitPlan): Promise<void> {
+    const { name } = plan
+    while (!this.#stop.signal.aborted) {
+      const askedMs = performance.now()
+      const child = this.#children.get(name)
+      const answer = await this.#ask(plan)
+      if (answer === 'hangs') child?.kill('SIGKILL')
+      this.#good.set(name, answer === 200 ? (this.#good.get(name) ?? 0) + 1 : 0)
+      if (answer !== 200) {
+        this.#harmed.add(name)
+        const fromMs = Math.min(this.#harm.fromMs, askedMs)
+        this.#harm = { fromMs, toMs: performance.now() + askEveryMs }
+      }
+      await this.#pause(askEveryMs)
+    }
+  }
+
+  #ask({ host, port, everyMs }: UnitPlan): Promise<number | 'down' | 'hangs'> {
+    return new Promise((resolve) => {
+      const how = { host, port, path: customerUrl, agent: this.#agent, timeout: 1.5 * everyMs }
+      const request = http.get(how, (response) => {
+        resolve(response.resume().statusCode ?? 0)
+      })
+      request.once('timeout', () => {
+        resolve('hangs')
+        request.destroy()
+      })
+      request.on('error', () => {
+        resolve('down')
+      })
+    })
+  }
+
+  async #pause(ms: number): Promise<void> {
+    await delay(ms, undefined, { signal: this.#stop.signal }).catch(() => undefined)
+  }
+}
+
+function databaseServer(): http.Server {
+  let queries: readonly number[] = []
+  return http.createServer((_request, response) => {
+    const nowMs = performance.now()
+    queries = [...queries.filter((at) => at > nowMs - 1000), nowMs]
+    response.writeHead(queries.length > queriesMax ? 503 : 200).end()
+  })
+}

@@ -1,0 +1,92 @@
+"""Tells the cluster what this unit has applied (docs/rollouts.md#reports-of-units)."""
+import logging
+import os
+import threading
+import time
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ._errors import CountersignError
+from ._nodes import is_passing
+
+_WHY_BYTES_MAX = 500
+
+
+class Reporter:
+    """Reports at once after each call, and as a heartbeat from a daemon thread. Only `close` waits for a node.
+
+    Other people read `why`, so keep secrets out of it.
+    """
+
+    def __init__(self, send: Callable[[dict[str, Any], float], None], unit: Mapping[str, Any], revision: int, every: float):
+        self._send, self._every = send, every
+        self._source = os.urandom(16).hex()
+        self._unit = {**unit, 'run': self._source}
+        self._revision = revision
+        self._refusal: dict[str, Any] | None = None
+        self._failure: dict[str, Any] | None = None
+        self._at = 0
+        self._is_refused = self._is_closed = False
+        self._lock, self._wake = threading.Lock(), threading.Event()
+        self._thread = threading.Thread(target=self._run, name='countersign-reporter', daemon=True)
+        self._thread.start()
+
+    def applied(self, revision: int) -> None:
+        """The service runs with everything up to this revision. That ends a refusal."""
+        with self._lock:
+            self._revision, self._refusal = revision, None
+        self._wake.set()
+
+    def refused(self, revision: int, why: str) -> None:
+        """The service keeps its last good values. The first refused revision stays the one to blame until `applied`."""
+        with self._lock:
+            self._refusal = _problem('refused', self._refusal['revision'] if self._refusal else revision, why)
+        self._wake.set()
+
+    def failing(self, why: str) -> None:
+        """The service is unhealthy, until `healthy`."""
+        with self._lock:
+            self._failure = _problem('failing', self._failure['revision'] if self._failure else self._revision, why)
+        self._wake.set()
+
+    def healthy(self) -> None:
+        with self._lock:
+            self._failure = None
+        self._wake.set()
+
+    def close(self) -> None:
+        """Reports that the unit has left. Call it only for an orderly end, and before the client's `close`."""
+        self._is_closed = True
+        self._wake.set()
+        self._thread.join()
+
+    def _run(self) -> None:
+        while True:
+            self._wake.clear()
+            has_left, due = self._is_closed, time.monotonic() + self._every
+            try:
+                self._send(self._body(has_left), max(1.0, self._every))
+                self._is_refused = False
+            except CountersignError as error:
+                if error.code == 'CANCELLED':
+                    return
+                if not is_passing(error) and not self._is_refused:
+                    self._is_refused = True
+                    logging.getLogger('countersign').warning('The reports of this unit are refused: %s', error)
+            if has_left:
+                return
+            self._wake.wait(max(0.0, due - time.monotonic()))
+
+    def _body(self, has_left: bool) -> dict[str, Any]:
+        with self._lock:
+            unit, problem = {**self._unit, 'revision': self._revision}, self._refusal or self._failure
+        if problem:
+            unit['problem'] = problem
+        if has_left:
+            unit['presence'] = 'left'
+        self._at = max(self._at + 1, time.time_ns() // 1_000_000)
+        return {'source': self._source, 'at': self._at, 'everyMs': round(self._every * 1000), 'units': [unit]}
+
+
+def _problem(kind: str, revision: int, why: str) -> dict[str, Any]:
+    return {'kind': kind, 'revision': revision, 'why': why.encode(errors='replace')[:_WHY_BYTES_MAX].decode(errors='ignore')}

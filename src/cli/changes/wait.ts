@@ -1,0 +1,229 @@
+/** `--wait`: follows changes until all reporting units run them, or run the old values again after a rollback. */
+import { setTimeout as delay } from 'node:timers/promises'
+import { isOpen } from '../../approval/index.js'
+import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { cancelled } from '../../base/failures.js'
+import { shortId } from '../../base/short-id.js'
+import { parseTime, timeText } from '../../base/time-text.js'
+import { adoptionIfKnown, type CountersignClient } from '../../client/index.js'
+import { plainWords, recoveredText, waitsForText } from '../../client/review/index.js'
+import type { Adoption } from '../../incidents/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { waitsFor } from '../deployments/progress.js'
+import { explain } from '../failure-text.js'
+import { createOutput, type Output } from '../output.js'
+import { adoptionSentence } from '../present/adoption.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+
+export interface WaitOptions {
+  /** In milliseconds. */
+  readonly wait?: number
+}
+
+export function waitOption(until = 'all reporting units run it') {
+  const parse = (text: string): number => (text === '0' ? 0 : parseTime(text))
+  return ['--wait <time>', `wait at most this long until ${until}`, parse] as const
+}
+
+export const recoveryWaitOption = waitOption('all reporting units run the old values again')
+
+export interface Awaited {
+  readonly changeId: string
+  /** `either`: the values that count now, which are the old ones if the change was rolled back. */
+  readonly of: Adoption['of'] | 'either'
+}
+
+/**
+ * Runs a signing command, and then waits for the changes that it returns. With `--json` the command's result is held
+ * back, because the one line has to tell how the wait ended.
+ */
+export async function thenWait(
+  session: Session,
+  { wait }: WaitOptions,
+  command: (session: Session) => Promise<readonly Awaited[]>,
+): Promise<void> {
+  const { output } = session
+  if (wait === undefined) {
+    await command(session)
+    return
+  }
+  let held: object = {}
+  const result: Output['result'] = (value, lines) => {
+    if (output.json) held = value
+    else output.result(value, lines)
+  }
+  // Otherwise a closed pipe ends the program with 0, which here means "live".
+  session.environment.outliveOutput()
+  const awaited = await command({ ...session, output: { ...output, result } })
+  const adoptions = await waitFor(session, awaited, wait)
+  if (output.json) output.result({ ...held, adoptions }, () => [])
+}
+
+/** Waits for the changes in turn, within one time limit. Resolves only if reporting units run all of them. */
+export async function waitFor(
+  session: Session,
+  awaited: readonly Awaited[],
+  waitMs: number,
+): Promise<readonly Adoption[]> {
+  if (awaited.length === 0) {
+    const message = 'No change wrote these values, so no unit has reported on them.'
+    throw new CountersignError('NOT_LIVE', message, { details: { next: 'Leave out --wait.' } })
+  }
+  const client = await session.client()
+  const { stop, done } = session.abortOnInterrupt()
+  session.environment.outliveOutput()
+  const context = { session, client, signal: stop.signal, endMs: performance.now() + waitMs }
+  const adoptions: Adoption[] = []
+  try {
+    for (const one of awaited) adoptions.push(await new Wait(context, one).finish())
+  } finally {
+    done()
+  }
+  return adoptions
+}
+
+interface Context {
+  readonly session: Session
+  readonly client: CountersignClient
+  readonly signal: AbortSignal
+  /** On the clock of `performance.now()`. */
+  readonly endMs: number
+}
+
+interface Standing {
+  readonly change: ChangeView
+  /** Absent until the change, or the rollback that is awaited, has taken effect. */
+  readonly adoption?: Adoption
+}
+
+/** Reports are not in the log, so no watch tells of them. */
+const pauseMs = { first: 50, most: 1000 }
+/** Some CI systems kill a job that prints nothing for ten minutes. */
+const quietMsMax = 60_000
+/** The nodes record a recovery a moment after the last unit has reported it. */
+const recordingMs = 3000
+
+class Wait {
+  readonly #context: Context
+  readonly #awaited: Awaited
+  readonly #id: string
+  /** Progress is printed even with `--json`, as that of `gate` is. */
+  readonly #log: Output
+  #said = { text: '', atMs: 0 }
+
+  constructor(context: Context, awaited: Awaited) {
+    this.#context = context
+    this.#awaited = awaited
+    this.#id = shortId(awaited.changeId)
+    this.#log = createOutput(context.session.environment, { json: false, command: () => '' })
+  }
+
+  async finish(): Promise<Adoption> {
+    const { signal, endMs } = this.#context
+    for (let pause = pauseMs.first; ; pause = Math.min(2 * pause, pauseMs.most)) {
+      const found = await this.#read().catch((thrown: unknown) => CountersignError.from(thrown))
+      if (signal.aborted) throw cancelled(`Interrupted. Change ${this.#id} goes on.`)
+      const isError = found instanceof CountersignError
+      if (isError && !errorTable[found.code].retryable) throw found
+      if (!isError && found.adoption?.isComplete === true) return this.#succeed(found.adoption)
+      const leftMs = endMs - performance.now()
+      if (leftMs <= 0) throw isError ? found : this.#timedOut(found)
+      this.#say(isError ? `${escapeLine(explain(found).message)} Trying again.` : this.#text(found))
+      await delay(Math.min(pause, leftMs), undefined, { signal }).catch(() => undefined)
+    }
+  }
+
+  /** Throws if the change can no longer become what is awaited. */
+  async #read(): Promise<Standing> {
+    const { client, signal } = this.#context
+    const { changeId, of } = this.#awaited
+    const { value: change } = await client.getChange(changeId, { signal })
+    if (isOpen(change)) return { change }
+    if (change.activation === undefined) throw this.#closed(change)
+    if (change.state === 'ROLLED_BACK' && of === 'change') throw await this.#rolledBack(change)
+    const [adoption] = (await client.adoption({ changeIds: [changeId] }, { signal })).value
+    if (adoption === undefined) return { change }
+    // A rollback may come between the two reads.
+    return of === 'either' || adoption.of === of ? { change, adoption } : { change }
+  }
+
+  #text({ change, adoption }: Standing): string {
+    if (isOpen(change)) return escapeLine(waitsFor(change))
+    if (adoption === undefined) {
+      const isAsked = this.#awaited.of === 'rollback' && change.state === 'ACTIVE'
+      return isAsked ? 'It is still active.' : 'The node does not say which units run it.'
+    }
+    const { rollout, explanation } = change
+    const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
+    if (rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)) return sentence
+    const holds = explanation.blocked.map(({ message }) => escapeLine(plainWords(message)))
+    const stage = `stage ${rollout.stage + 1} of ${rollout.stages}`
+    const why = rollout.state === 'paused' ? holds[0] : (waitsForText(adoption) ?? holds[0])
+    return [`${stage}: ${sentence}`, why ?? []].flat().join('. ')
+  }
+
+  /** Redraws one line at a terminal. A log gets a line for each difference, and one a minute without any. */
+  #say(text: string): void {
+    const { environment } = this.#context.session
+    const atMs = environment.wallMs()
+    if (text === this.#said.text && atMs - this.#said.atMs < quietMsMax) return
+    this.#said = { text, atMs }
+    if (environment.stderr.isTerminal) this.#log.progress(`${this.#id}  ${text}`)
+    else this.#log.note(`${timeText(atMs)}  ${this.#id}  ${text}`)
+  }
+
+  async #succeed(adoption: Adoption): Promise<Adoption> {
+    const sentence = adoptionSentence(adoption, this.#context.session.environment.wallMs())
+    const head =
+      adoption.of === 'change'
+        ? `Change ${this.#id} is live`
+        : `The rollback of change ${this.#id} is finished${await this.#recovered()}`
+    this.#log.note(`${this.#log.remarkStyle.green(head)}: ${sentence}`)
+    return adoption
+  }
+
+  async #recovered(): Promise<string> {
+    const { client, signal, endMs } = this.#context
+    const untilMs = Math.min(endMs, performance.now() + recordingMs)
+    for (;;) {
+      const read = await client.getIncident(this.#awaited.changeId, { signal }).catch(() => null)
+      const text = read === null ? undefined : recoveredText(read.value)
+      if (text !== undefined) return `, recovered ${text}`
+      if (read?.value.awaitsRecovery !== true || performance.now() >= untilMs) return ''
+      await delay(4 * pauseMs.first)
+    }
+  }
+
+  #timedOut(standing: Standing): CountersignError {
+    const isRollback = this.#awaited.of === 'rollback'
+    const head = isRollback
+      ? `The rollback of change ${this.#id} is not finished`
+      : `Change ${this.#id} is not known to be live`
+    const next =
+      standing.adoption?.units === 0
+        ? 'Have the units that read its paths report: see docs/rollouts.md#reports-of-units.'
+        : `Wait longer: countersign ${isRollback ? 'incident ' : ''}show ${this.#id} --wait 10m`
+    return this.#failure('NOT_LIVE', `${head}: ${this.#text(standing)}`, next, standing)
+  }
+
+  async #rolledBack(change: ChangeView): Promise<CountersignError> {
+    const adoption = await adoptionIfKnown(this.#context.client, change.changeId)
+    const standing = { change, ...(adoption && { adoption }) }
+    const now = adoption === undefined || adoption.units === 0 ? '.' : `: ${this.#text(standing)}`
+    const message = `Change ${this.#id} was rolled back${now}`
+    const next = `See why: countersign incident show ${this.#id}`
+    return this.#failure('CHANGE_ROLLED_BACK', message, next, standing)
+  }
+
+  #closed(change: ChangeView): CountersignError {
+    const message = `Change ${this.#id} is ${change.state.toLowerCase()}, so it will not go live.`
+    return this.#failure('NOT_ACTIVE', message, `See why: countersign show ${this.#id}`, { change })
+  }
+
+  #failure(code: ErrorCode, message: string, next: string, { change, adoption }: Standing) {
+    const { changeId, state } = change
+    const details = { changeId, state, adoption: adoption ?? null, next }
+    return new CountersignError(code, message, { details })
+  }
+}

@@ -1,0 +1,19 @@
+import { timeText } from '../../base/time-text.js'
+import { stragglerStateText } from '../../client/review/index.js'
+import type { Straggler } from '../../incidents/index.js'
+import { table } from '../columns.js'
+import { escapeLine } from '../terminal-text.js'
+
+/** Lists units with their reporter and whole reason. Any key can report, so the reporter tells whom to believe. */
+export function stragglerLines(stragglers: readonly Straggler[]): string[] {
+  return table(
+    ['UNIT', 'STATE', 'SINCE', 'REPORTER', 'REASON'],
+    stragglers
+      .filter(({ state }) => state !== 'unreporting')
+      .map(({ unit, state, since, person, why = '' }) => [
+        ...[escapeLine(unit), stragglerStateText(state), timeText(since)],
+        ...[escapeLine(person), escapeLine(why)],
+      ]),
+    { indent: 2 },
+  )
+}

@@ -1,0 +1,120 @@
+/** Compares the values under two prefixes, and finds what a promotion from one to the other would write. */
+import {
+  effectiveRules,
+  promotionsOf,
+  type Duration,
+  type Ms,
+  type Path,
+  type Rule,
+} from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
+import type { DiffView, EntryView } from '../../state-machine/index.js'
+import type { CountersignClient, readPolicies } from '../index.js'
+import { isSameWritten } from '../review/index.js'
+
+/** Two prefixes that end with a slash, or two paths. */
+export interface Environments {
+  readonly from: string
+  readonly to: string
+}
+
+export interface Comparison {
+  /** By path under `to`, sorted. `before` is the value there, and `after` the one under `from`. */
+  readonly differences: readonly DiffView[]
+  readonly same: number
+  /** Paths under `to` that have a sealed value on both sides. Ciphertexts say nothing about what they hold. */
+  readonly sealed: readonly Path[]
+  /** The entries under `from`, by their path under `to`. */
+  readonly sources: ReadonlyMap<Path, EntryView>
+  readonly revision: number
+}
+
+/** Compares the latest writes, even those that are still being rolled out. */
+export async function compareEnvironments(
+  client: Pick<CountersignClient, 'list'>,
+  { from, to }: Environments,
+): Promise<Comparison> {
+  const [there, here] = await Promise.all([
+    client.list(from, { reader: 'tree' }),
+    client.list(to, { reader: 'tree' }),
+  ])
+  const sources = new Map(there.value.map((entry) => [to + entry.path.slice(from.length), entry]))
+  const targets = new Map(here.value.map((entry) => [entry.path, entry]))
+  const paths = [...new Set([...targets.keys(), ...sources.keys()])].sort()
+  const differences: DiffView[] = []
+  const sealed: Path[] = []
+  for (const path of paths) {
+    const { content: before, modRevision = 0 } = targets.get(path) ?? {}
+    const after = sources.get(path)?.content
+    if (before?.kind === 'sealed' && after?.kind === 'sealed') sealed.push(path)
+    else if (!isSameWritten(before, after)) {
+      differences.push({ path, modRevision, ...(before && { before }), ...(after && { after }) })
+    }
+  }
+  const same = paths.length - differences.length - sealed.length
+  return { differences, same, sealed, sources, revision: Math.min(there.revision, here.revision) }
+}
+
+type Policies = Awaited<ReturnType<typeof readPolicies>>
+
+/** Finds both sides of a path or prefix, by the rules with `promote`. It may be given on either side. */
+export function environmentsOf(governed: Policies, place: string): Environments {
+  const pairs = governed.policies().flatMap(({ document }) => document.rules.flatMap(promotionIn))
+  const sideOf = (side: keyof Environments): Environments[] =>
+    pairs
+      .filter((pair) => place.startsWith(pair[side]))
+      .map((pair) => {
+        const rest = place.slice(pair[side].length)
+        return { from: pair.from + rest, to: pair.to + rest }
+      })
+  // In a chain of environments the middle one is both, and then means the target.
+  const [first, ...others] = sideOf('to').length > 0 ? sideOf('to') : sideOf('from')
+  if (first === undefined) {
+    const known = [...new Set(pairs.map(({ from, to }) => `${from} to ${to}`))]
+    throw badInput(
+      `No rule promotes values to or from ${place}.`,
+      known.length === 0
+        ? 'Add `promote` to a rule: docs/rollouts.md#promote-from-another-environment.'
+        : `Rules promote from ${known.join(', ')}. A prefix ends with a slash.`,
+    )
+  }
+  const other = others.find(({ from, to }) => from !== first.from || to !== first.to)
+  if (other === undefined) return first
+  throw badInput(
+    `Rules promote ${first.from} to ${first.to}, and also ${other.from} to ${other.to}.`,
+    first.to === other.to
+      ? 'Set the values with --set.'
+      : 'Name the path or prefix that is to change.',
+  )
+}
+
+function promotionIn({ promote }: Rule): readonly Environments[] {
+  return promote === undefined ? [] : [promote]
+}
+
+/** Returns how long the value for each path must have stood. Paths that no rule promotes are absent. */
+export function requiredStanding(
+  governed: Policies,
+  paths: readonly Path[],
+): Map<Path, Duration[]> {
+  const required = new Map<Path, Duration[]>()
+  for (const { path, stood } of promotionsOf(
+    effectiveRules(governed, { kind: 'config', paths }),
+    paths,
+  )) {
+    required.set(path, [...(required.get(path) ?? []), stood])
+  }
+  return required
+}
+
+/** Returns since when all readers have had the value, or undefined while it is being rolled out. */
+export async function standingSince(
+  client: Pick<CountersignClient, 'history' | 'getChange'>,
+  { path, modRevision, changeId, rollout }: EntryView,
+): Promise<Ms | undefined> {
+  if (rollout !== undefined) return undefined
+  const [write] = (await client.history(path, { limit: 1, before: modRevision + 1 })).value
+  // The reader may not see the change, if it has other paths too. The time of the write is then the best known.
+  const writer = await client.getChange(changeId).catch(() => undefined)
+  return Math.max(write?.at ?? 0, writer?.value.rollout?.moves.at(-1)?.at ?? 0)
+}

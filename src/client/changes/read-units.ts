@@ -1,0 +1,29 @@
+import { definedFields } from '../../base/defined-fields.js'
+import type { Adoption } from '../../incidents/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { adoptionIfKnown, type CountersignClient } from '../index.js'
+import { isWorthShowing, recoveredText } from '../review/index.js'
+
+export interface UnitsOfChange {
+  /** Absent if the change never took effect, the node cannot say, or the cluster does not use reports. */
+  readonly adoption?: Adoption
+  /** A phrase such as `after 2.7s`, once the units have recovered from its rollback. */
+  readonly recovered?: string
+}
+
+/** Reads what the units say of a change. It never fails, because the change is worth showing without them. */
+export async function readUnits(
+  client: CountersignClient,
+  { changeId, activation, state, rules }: ChangeView,
+  read: { readonly local?: boolean } = {},
+): Promise<UnitsOfChange> {
+  if (activation === undefined) return {}
+  const [adoption, incident] = await Promise.all([
+    adoptionIfKnown(client, changeId, read),
+    state === 'ROLLED_BACK' ? client.getIncident(changeId, read).catch(() => null) : null,
+  ])
+  return {
+    ...(adoption !== undefined && isWorthShowing(adoption, rules) && { adoption }),
+    ...definedFields({ recovered: incident === null ? undefined : recoveredText(incident.value) }),
+  }
+}

@@ -1,0 +1,314 @@
+/** Connects the parts that keep the configuration of a service up to date. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { isDrillName, type Reader } from '../../approval/index.js'
+import { CountersignError, messageOf } from '../../base/errors.js'
+import { sha256Hex } from '../../signing/index.js'
+import {
+  connect,
+  readClusterDirectory,
+  type CountersignClient,
+  type ReadAs,
+  type TrustOptions,
+} from '../index.js'
+import {
+  OpenedSecrets,
+  reachOf,
+  Reporter,
+  Uptake,
+  Values,
+  withinTime,
+  type Service,
+  type ValuesView,
+} from '../unit/index.js'
+import { CacheFile, type CachedValues } from './cache-file.js'
+import { HeldConfig, type Config, type ConfigValues, type Source } from './config.js'
+import { Follower } from './follower.js'
+import { keepConfirmedEveryMs, usualStartMs, validateMsMax } from './limits.js'
+import {
+  checkUnitOptions,
+  reportKeyOf,
+  type ReportKey,
+  type ReportOptions,
+} from './unit-options.js'
+
+/** Where the configuration is served: nodes, edges, or both. */
+export interface ClusterPlace {
+  /** `host:port` of their client ports. */
+  readonly addresses: readonly string[]
+  /**
+   * The cluster's CA as PEM, or a function that returns it for each new connection. Without it there is no TLS, which
+   * is allowed for loopback addresses only.
+   */
+  readonly ca?: Uint8Array | string | (() => Uint8Array | string)
+}
+
+export interface ConfigOptions {
+  /** A folder with `cluster.json`, `genesis.json` and `ca.pem`, as `countersign init` writes them; or addresses. */
+  readonly cluster: string | ClusterPlace
+  /**
+   * If set, every value is verified against its receipt, so no node or edge has to be trusted. Default: the
+   * `genesis.json` of the folder. With addresses and no `trust`, values are not verified.
+   */
+  readonly trust?: TrustOptions
+  /** The prefix that the service reads, such as `/prod/payments/`. Default: everything. */
+  readonly prefix?: string
+  /** The name of the service (`a-z`, `0-9`, `-`). Risk reports list the services that a change affects. */
+  readonly service?: string
+  /** The process, for staged rollouts: `{ unit: 'payments-7' }`. Default: the service as a whole. */
+  readonly reader?: Reader
+  /** A folder in which this service caches the last values. It starts from them if no node or edge answers. */
+  readonly cacheDir?: string
+  /** The text of the service's identity file (docs/security.md#sealed-values). `secret` needs it. */
+  readonly identity?: string
+  /** How long the cluster may take to answer at the start. Default 5 000 ms. */
+  readonly startWithinMs?: number
+  /**
+   * Checks new values before the service gets them. If it throws or rejects, the service keeps its last good values.
+   * It may be called several times for one change, and must not change anything.
+   */
+  readonly validate?: (candidate: ConfigValues) => unknown
+  /**
+   * Tells the cluster what this unit has applied or refused (docs/rollouts.md). It needs `reader` or `service`. `true`
+   * reports without a key, which only an edge on the same machine accepts.
+   */
+  readonly report?: boolean | ReportOptions
+  /** Asked at each heartbeat of `report`. If it throws, rejects or takes too long, the unit is reported as failing. */
+  readonly health?: () => unknown
+  /**
+   * If the cluster is lost within this time after a change, and stays so for as long again, the service goes back to
+   * the values before that change. Default: never.
+   */
+  readonly revertAfterMs?: number
+}
+
+/**
+ * Resolves with the current values, or with the cached ones if no node or edge answers in time. Without a cache it
+ * then rejects with the cause (UNREACHABLE, UNPROVEN ...). It rejects with VALUES_REFUSED if `validate` accepts neither
+ * the current nor the cached values.
+ */
+export async function openConfig(options: ConfigOptions): Promise<Config> {
+  const { prefix = '/', service, cacheDir } = options
+  if (!prefix.startsWith('/') || !prefix.endsWith('/')) {
+    throw new CountersignError(
+      'INPUT_INVALID',
+      `The prefix "${prefix}" must begin and end with "/".`,
+    )
+  }
+  // Without a `reader`, staged rollouts treat the whole service as one unit, as the nodes do.
+  const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
+  checkUnitOptions({ ...options, ...(reader && { reader }) })
+  const { trust, ...place } = await placeOf(options)
+  const key = await reportKeyOf(options, trust)
+  const belongsTo = [hashOf(trust?.genesis), hashOf(trust?.policy), JSON.stringify(reader ?? '')]
+  // A cache written during a restore drill must not be used in production.
+  belongsTo.push(...(trust?.restores ?? []).filter(isDrillName))
+  const cache = cacheDir === undefined ? null : new CacheFile(cacheDir, prefix, belongsTo)
+  const kept = (await cache?.read()) ?? null
+  const where = { ...place, ...(place.ca === undefined && { plaintext: true }) }
+  const dial = (notCounted: NonNullable<ReadAs['notCounted']>): CountersignClient =>
+    connect({
+      ...where,
+      // A stale first read is fine, because a watch follows. Edges serve local reads only.
+      local: true,
+      ...(trust && { trust }),
+      ...(reader && { reader }),
+      ...(key && { readAs: { ...key, notCounted } }),
+    })
+  const aside = connect(where)
+  const source = new ConfigSource({ options, prefix, reader, key, cache, kept, dial, aside })
+  try {
+    await source.start()
+    return source.config
+  } catch (thrown) {
+    await source.abandon()
+    throw thrown
+  }
+}
+
+async function placeOf({
+  cluster,
+  trust,
+}: ConfigOptions): Promise<ClusterPlace & Pick<ConfigOptions, 'trust'>> {
+  if (typeof cluster !== 'string') return { ...cluster, ...(trust && { trust }) }
+  const { nodes, caNow: ca, genesisBytes, restores } = await readClusterDirectory(cluster)
+  const addresses = nodes.map(({ client }) => client)
+  return { addresses, ca, trust: trust ?? { genesis: genesisBytes, restores } }
+}
+
+function hashOf(file: Uint8Array | string | undefined): string {
+  return file === undefined ? '' : sha256Hex(Buffer.from(file))
+}
+
+interface Parts {
+  readonly options: ConfigOptions
+  readonly prefix: string
+  readonly reader: Reader | undefined
+  readonly key: ReportKey | undefined
+  readonly cache: CacheFile | null
+  readonly kept: CachedValues | null
+  readonly dial: (notCounted: (why: string) => void) => CountersignClient
+  /** For reports and for asking whether the cluster is there. A call that times out closes its connection. */
+  readonly aside: CountersignClient
+}
+
+class ConfigSource implements Source {
+  readonly config: HeldConfig
+  readonly #parts: Parts
+  readonly #client: CountersignClient
+  readonly #secrets: OpenedSecrets
+  readonly #received: Values
+  readonly #reporter: Reporter | undefined
+  readonly #uptake: Uptake
+  readonly #follower: Follower
+  #isKeyRefused = false
+  #cachedAt = 0
+  #closed: Promise<void> | undefined
+
+  constructor(parts: Parts) {
+    const { options, prefix, reader, kept } = parts
+    const { service, revertAfterMs } = options
+    this.#parts = parts
+    const client = parts.dial((why) => {
+      const message = `${why}. The service reads only what everybody may read, and cannot report.`
+      this.#keyRefused(new CountersignError('TOKEN_REFUSED', message))
+    })
+    this.#client = client
+    this.#secrets = new OpenedSecrets(options.identity ?? '')
+    this.#received = new Values(kept?.revision, kept?.values)
+    this.#reporter = this.#newReporter()
+    this.#uptake = new Uptake({
+      kept,
+      service: this.#service(),
+      reporter: this.#reporter,
+      wayBack:
+        revertAfterMs === undefined
+          ? undefined
+          : { afterMs: revertAfterMs, reach: reachOf(parts.aside) },
+    })
+    this.config = new HeldConfig(prefix, this.#uptake.running, this.#secrets)
+    this.config.followedBy(this)
+    this.#follower = new Follower({
+      ...{ client, prefix, values: this.#received, uptake: this.#uptake, listener: this.config },
+      ...(service !== undefined && { service }),
+      ...(reader && { reader }),
+      confirmedAt: kept?.confirmedAt ?? Date.now(),
+      confirmed: () => {
+        if (Date.now() - this.#cachedAt >= keepConfirmedEveryMs) void this.#keep()
+      },
+    })
+  }
+
+  async start(): Promise<void> {
+    const { options, prefix, kept } = this.#parts
+    const { startWithinMs = usualStartMs } = options
+    const uptake = this.#uptake
+    this.#reporter?.start()
+    if (kept === null) {
+      const listed = await this.#client.list(prefix, { deadlineMs: startWithinMs })
+      const { revision, paths } = this.#received.replace({ ...listed, entries: listed.value })
+      uptake.receive(revision, this.#received.editsOf(paths), { isListed: true })
+    }
+    await this.#follower.start(startWithinMs)
+    if (this.#follower.isFresh) await this.#reporter?.announced()
+    const isReached = this.#follower.isFresh || (await this.#isReachedInTime())
+    const refusal = await uptake.start({ isReached })
+    if (refusal !== null) throw refusal
+  }
+
+  /** A first attempt that fails, as on a busy host, is no reason to go back from a change that is on trial. */
+  async #isReachedInTime(): Promise<boolean> {
+    const { options, kept, aside } = this.#parts
+    if (options.revertAfterMs === undefined || (kept?.trials ?? []).length === 0) return false
+    return reachOf(aside)(options.revertAfterMs, new AbortController().signal)
+  }
+
+  /** Ends a start that has failed. The unit does not say that it has left, so that its refusal stays known. */
+  async abandon(): Promise<void> {
+    await Promise.all([this.#follower.stop(), this.#uptake.stop()])
+    await this.#reporter?.stop({ hasLeft: this.#uptake.problem === undefined })
+    this.#client.close()
+    this.#parts.aside.close()
+  }
+
+  status(): ReturnType<Source['status']> {
+    const { problem } = this.#uptake
+    const ageMs = Math.max(0, Date.now() - this.#follower.confirmedAt)
+    return { isFresh: this.#follower.isFresh, ageMs, ...(problem && { problem }) }
+  }
+
+  close(): Promise<void> {
+    return (this.#closed ??= this.#close())
+  }
+
+  async #close(): Promise<void> {
+    await Promise.all([this.#follower.stop(), this.#uptake.stop()])
+    await Promise.all([this.#keep(), this.#reporter?.stop({ hasLeft: true })])
+    this.#client.close()
+    this.#parts.aside.close()
+  }
+
+  #newReporter(): Reporter | undefined {
+    const { options, prefix, reader, key } = this.#parts
+    const { report = false, health } = options
+    if (report === false || reader === undefined) return undefined
+    return new Reporter({
+      ...{ client: this.#parts.aside, reader, reads: [prefix], key },
+      everyMs: report === true ? undefined : report.everyMs,
+      health: health && { ask: health },
+      hide: (why) => this.#secrets.hiddenIn(why),
+      refused: (error) => {
+        if (!this.#isKeyRefused) this.config.problem(error)
+      },
+    })
+  }
+
+  #keyRefused(error: CountersignError): void {
+    if (!this.#isKeyRefused && this.#reporter?.isRefused !== true) this.config.problem(error)
+    this.#isKeyRefused = true
+  }
+
+  #service(): Service {
+    return {
+      isRepeatable: true,
+      accept: (candidate, isNew) => (isNew ? this.#validate(candidate) : Promise.resolve()),
+      use: async (change, isStart) => {
+        const done = isStart || change.paths.length === 0 ? [] : this.config.change(change)
+        // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
+        await nextTurn()
+        void this.#keep()
+        const failures = await done
+        if (failures.length > 0) throw new Error(`a listener failed: ${messageOf(failures[0])}`)
+      },
+      keep: () => this.#keep(),
+      problem: (error) => {
+        this.config.problem(error)
+      },
+    }
+  }
+
+  async #validate(values: ValuesView): Promise<void> {
+    const { options, prefix } = this.#parts
+    const { validate } = options
+    if (validate === undefined) return
+    const candidate = new HeldConfig(prefix, values, this.#secrets)
+    try {
+      await withinTime(() => validate(candidate), validateMsMax, '`validate`')
+    } catch (cause) {
+      const why = await this.#secrets.hiddenIn(messageOf(cause))
+      const message = `The service has refused the values of revision ${values.revision}: ${why}`
+      throw new CountersignError('VALUES_REFUSED', message, { details: { why } })
+    }
+  }
+
+  async #keep(): Promise<void> {
+    const { cache, kept: before } = this.#parts
+    const kept = cache && this.#uptake.kept()
+    if (!cache || !kept) return
+    const { confirmedAt } = this.#follower
+    this.#cachedAt = confirmedAt
+    const received = Math.max(this.#received.revision, before?.received ?? 0)
+    await cache.write({ ...kept, received, confirmedAt }).catch((thrown: unknown) => {
+      this.config.problem(CountersignError.from(thrown))
+    })
+  }
+}

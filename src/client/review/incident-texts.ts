@@ -1,0 +1,26 @@
+/** The cause and the times of an incident in words, the same for the terminal, the page and MCP. */
+import { unitReportsTrigger } from '../../approval/index.js'
+import { lengthText } from '../../base/time-text.js'
+import type { IncidentSummary } from '../../state-machine/index.js'
+import { escapeLine } from './escape.js'
+
+export function triggerText(trigger: string): string {
+  return trigger === unitReportsTrigger ? 'unit reports' : escapeLine(trigger)
+}
+
+/**
+ * Formats a length as `274ms`, `2.7s` or `3m`. Returns undefined for 0, which is no measurement: log time stands still
+ * between Ticks, and a rollback by one person is also the first sign of its incident.
+ */
+export function measuredText(ms: number | undefined): string | undefined {
+  if (ms === undefined || ms <= 0) return undefined
+  if (ms < 1000) return `${Math.round(ms)}ms`
+  return ms < 10_000 ? `${Number((ms / 1000).toFixed(1))}s` : lengthText(Math.round(ms / 1000))
+}
+
+/** Returns a phrase such as `after 2.7s`, or undefined until a majority of the nodes has recorded the recovery. */
+export function recoveredText({ timeToRecoverMs }: IncidentSummary): string | undefined {
+  return timeToRecoverMs === undefined
+    ? undefined
+    : `after ${measuredText(timeToRecoverMs) ?? 'no measurable time'}`
+}

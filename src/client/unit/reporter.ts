@@ -1,0 +1,192 @@
+/**
+ * Tells the cluster what one unit runs with: at once after each change of its state, and as a heartbeat. A report that
+ * fails changes nothing for the unit.
+ */
+import { randomBytes } from 'node:crypto'
+import {
+  reasonOf,
+  type Reader,
+  type ReportBody,
+  type UnitProblem,
+  type UnitReport,
+} from '../../approval/index.js'
+import { CountersignError, errorTable, messageOf } from '../../base/errors.js'
+import type { AsyncSigner } from '../../signing/index.js'
+import { composeReport, signAsync, type CountersignClient } from '../index.js'
+import { announceMsMax, heartbeatMsMin, leaveMsMax, usualReportEveryMs } from './limits.js'
+import { realClock, withinTime, type Clock } from './time.js'
+
+export interface ReporterOptions {
+  readonly client: Pick<CountersignClient, 'report'>
+  readonly reader: Reader
+  readonly reads: readonly string[]
+  /** Without a key the reports are plain, which only an edge on the same machine accepts. */
+  readonly key:
+    (Pick<ReportBody, 'clusterId' | 'person'> & { readonly signer: AsyncSigner }) | undefined
+  readonly everyMs: number | undefined
+  /** `ask` throws or rejects if the service is unwell. It has as long as a heartbeat, or `withinMs`. */
+  readonly health: { readonly ask: () => unknown; readonly withinMs?: number } | undefined
+  /** Removes secrets from a reason. */
+  readonly hide: (why: string) => Promise<string>
+  /** Called when reports begin to be refused, and not when they only get no answer. */
+  readonly refused: (error: CountersignError) => void
+  /** For a process that ends after one update while its service goes on. Its next start is then not taken for a crash. */
+  readonly isOnce?: boolean
+  readonly clock?: Clock
+}
+
+export class Reporter {
+  readonly #options: ReporterOptions
+  readonly #clock: Clock
+  readonly #everyMs: number
+  readonly #source = randomBytes(16).toString('hex')
+  readonly #stop = new AbortController()
+  /** Aborted when there is something new to report. */
+  #wake = new AbortController()
+  #revision = 0
+  #problem: UnitProblem | undefined
+  #unwell: UnitProblem | undefined
+  #reason = { given: '', shown: '' }
+  #at = 0
+  #isRefused = false
+  #isAsking = false
+  #first: Promise<void> = Promise.resolve()
+  #runs: Promise<void> = Promise.resolve()
+
+  constructor(options: ReporterOptions) {
+    this.#options = options
+    this.#clock = options.clock ?? realClock
+    this.#everyMs = options.everyMs ?? usualReportEveryMs
+  }
+
+  get isRefused(): boolean {
+    return this.#isRefused
+  }
+
+  get isWell(): boolean {
+    return this.#unwell === undefined
+  }
+
+  start(): void {
+    this.#runs = this.#run()
+  }
+
+  /**
+   * Waits briefly for the first report. A service that crashes on its values at each start sends no other, and the nodes
+   * see the crashes by its new `run`.
+   */
+  async announced(): Promise<void> {
+    const waiting = withinTime(() => this.#first, announceMsMax, 'the report', this.#clock)
+    await waiting.catch(() => undefined)
+  }
+
+  /** Sets the revision that the unit runs with, and why it lacks a later one. */
+  set(revision: number, problem: UnitProblem | undefined): void {
+    if (revision === this.#revision && isSameProblem(problem, this.#problem)) return
+    this.#revision = revision
+    this.#problem = problem
+    this.#wake.abort()
+  }
+
+  /** Begins the health checks. The first comes after one heartbeat, when the service has had time to start. */
+  watchHealth(): void {
+    if (this.#isAsking || this.#options.health === undefined) return
+    this.#isAsking = true
+    void this.#askHealth()
+  }
+
+  /** Asks once whether the service is healthy. */
+  async checkHealth(): Promise<void> {
+    const { health } = this.#options
+    if (health === undefined) return
+    const { ask, withinMs = Math.max(this.#everyMs, heartbeatMsMin) } = health
+    const before = this.#unwell
+    try {
+      await withinTime(ask, withinMs, 'the health check', this.#clock)
+      this.#unwell = undefined
+    } catch (thrown) {
+      const revision = before?.revision ?? this.#revision
+      this.#unwell = { kind: 'failing', revision, why: messageOf(thrown) }
+    }
+    // A reason may differ each time, so only a change between well and unwell is reported at once.
+    if ((before === undefined) !== this.isWell) this.#wake.abort()
+  }
+
+  /** Sends a last report. */
+  async stop({ hasLeft }: { readonly hasLeft: boolean }): Promise<void> {
+    this.#stop.abort()
+    this.#wake.abort()
+    await this.#runs
+    await this.#send({ deadlineMs: leaveMsMax }, hasLeft)
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stop
+    // The client gives each node a third of this, so a node that hangs costs one heartbeat.
+    const deadlineMs = 3 * Math.max(this.#everyMs, heartbeatMsMin)
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      this.#wake = new AbortController()
+      const due = this.#clock.pause(this.#everyMs, this.#wake.signal)
+      const sent = this.#send({ deadlineMs, signal }, false)
+      if (isFirst) this.#first = sent
+      await Promise.all([sent, due])
+    }
+  }
+
+  async #askHealth(): Promise<void> {
+    const { signal } = this.#stop
+    for (;;) {
+      await this.#clock.pause(this.#everyMs, signal)
+      if (signal.aborted) return
+      await this.checkHealth()
+    }
+  }
+
+  async #send(how: Parameters<CountersignClient['report']>[1], hasLeft: boolean): Promise<void> {
+    const { client, key, refused } = this.#options
+    try {
+      const plain = { everyMs: this.#everyMs, units: [await this.#unit(hasLeft)] }
+      await client.report(key ? { envelope: await this.#signed(key, plain) } : plain, how)
+      this.#isRefused = false
+    } catch (thrown) {
+      const { code, message, details } = CountersignError.from(thrown)
+      if (this.#isRefused || errorTable[code].retryable || code === 'CANCELLED') return
+      this.#isRefused = true
+      const why = `The reports of this unit are refused, so rollouts do not see it: ${message}`
+      refused(new CountersignError(code, why, { details, cause: thrown }))
+    }
+  }
+
+  async #signed(
+    { clusterId, person, signer }: NonNullable<ReporterOptions['key']>,
+    plain: Pick<ReportBody, 'everyMs' | 'units'>,
+  ) {
+    this.#at = Math.max(this.#at + 1, this.#clock.now())
+    const head = { clusterId, person, keyId: signer.keyId, source: this.#source, at: this.#at }
+    return (await signAsync(composeReport({ ...head, ...plain }), signer)).envelope
+  }
+
+  async #unit(hasLeft: boolean): Promise<UnitReport> {
+    const { reader, reads, isOnce = false } = this.#options
+    const revision = this.#revision
+    const problem = this.#problem ?? this.#unwell
+    return {
+      ...{ unit: reader.unit, reads, revision },
+      ...(reader.labels && { labels: reader.labels }),
+      ...(!isOnce && { run: this.#source }),
+      ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
+      ...(hasLeft && { presence: 'left' }),
+    }
+  }
+
+  async #shown(given: string): Promise<string> {
+    if (given !== this.#reason.given) {
+      this.#reason = { given, shown: reasonOf(await this.#options.hide(given)) }
+    }
+    return this.#reason.shown
+  }
+}
+
+function isSameProblem(a: UnitProblem | undefined, b: typeof a): boolean {
+  return a?.kind === b?.kind && a?.revision === b?.revision && a?.why === b?.why
+}

@@ -1,0 +1,32 @@
+/** The clock of a unit, which a test replaces, and time limits for the code of a service. */
+import { setTimeout as delay } from 'node:timers/promises'
+
+export interface Clock {
+  /** The wall clock. */
+  now(): number
+  /** Returns early if the signal aborts. It does not keep the process alive. */
+  pause(ms: number, signal: AbortSignal): Promise<void>
+}
+
+export const realClock: Clock = {
+  now: () => Date.now(),
+  pause: (ms, signal) => delay(ms, undefined, { signal, ref: false }).catch(() => undefined),
+}
+
+/** Rejects if `run` throws, rejects or takes longer. `what` names it in the error. */
+export async function withinTime(
+  run: () => unknown,
+  ms: number,
+  what: string,
+  clock = realClock,
+): Promise<void> {
+  const done = new AbortController()
+  const late = clock.pause(ms, done.signal).then(() => {
+    if (!done.signal.aborted) throw new Error(`${what} took longer than ${ms} ms`)
+  })
+  try {
+    await Promise.race([run(), late])
+  } finally {
+    done.abort()
+  }
+}

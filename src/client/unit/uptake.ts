@@ -1,0 +1,277 @@
+/**
+ * Decides which values a unit runs with. It holds the last good values and what the cluster has changed since. The unit
+ * takes all of that or nothing, so it never runs with a combination that the cluster did not have.
+ */
+import { CountersignError, messageOf } from '../../base/errors.js'
+import { suspectsMax } from './limits.js'
+import type { Reporter } from './reporter.js'
+import {
+  isSame,
+  Values,
+  type ConfigChange,
+  type Edits,
+  type ValuesView,
+  type VersionedValue,
+} from './values.js'
+import { WayBack, type KeptWayBack, type WayBackOptions } from './way-back.js'
+
+/** What a unit keeps on its disk for the next start. */
+export interface KeptValues extends KeptWayBack {
+  readonly revision: number
+  readonly values: readonly (readonly [string, VersionedValue])[]
+}
+
+export interface Service {
+  /** True if `accept` only checks, so that it may be asked about values that the service will not get. */
+  readonly isRepeatable: boolean
+  /** Rejects to refuse the values, with the reason in `details.why`. `isNew` is false if the service has these. */
+  accept(candidate: ValuesView, isNew: boolean): Promise<void>
+  /** Called when the values have changed. Resolves when the service uses them. Later changes do not wait for that. */
+  use(change: ConfigChange, isStart: boolean): Promise<void>
+  /** Writes {@link Uptake.kept} to the disk. It does not reject. */
+  keep(): Promise<void>
+  problem(error: CountersignError): void
+}
+
+export interface UptakeOptions {
+  readonly kept: KeptValues | null
+  readonly service: Service
+  readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isWell'> | undefined
+  readonly wayBack: WayBackOptions | undefined
+}
+
+interface Problem {
+  readonly kind: 'refused' | 'reverted'
+  readonly revision: number
+  readonly why: string
+}
+
+interface Pending {
+  readonly held: VersionedValue | null
+  /** The revision that delivered it to this unit, which a stage may do after it was written. */
+  readonly revision: number
+}
+
+const revertedWhy = 'it lost the cluster after applying this, and went back to its last good values'
+
+export class Uptake {
+  readonly #options: UptakeOptions
+  readonly #running: Values
+  readonly #wayBack: WayBack | undefined
+  /** The paths at which the cluster's values differ from the running ones. */
+  readonly #pending = new Map<string, Pending>()
+  #received: number
+  /** True if something was received that the service has not been asked about. */
+  #isDue = false
+  #state: 'new' | 'started' | 'stopped' = 'new'
+  #hasValues: boolean
+  #refusal: Problem | undefined
+  /** The revision that the service is known to use, and its failure to do so. */
+  #used: { readonly revision: number; readonly failure?: string }
+  #uses = 0
+  #queue: Promise<unknown> = Promise.resolve()
+
+  constructor(options: UptakeOptions) {
+    const { kept, wayBack, service } = options
+    this.#options = options
+    this.#running = new Values(kept?.revision, kept?.values)
+    this.#hasValues = kept !== null
+    this.#received = this.#running.revision
+    this.#used = { revision: this.#received }
+    this.#wayBack =
+      wayBack &&
+      new WayBack(wayBack, kept, {
+        lost: () => this.#inTurn(() => this.#goBack()),
+        changed: () => {
+          this.#report()
+          void this.#inTurn(() => service.keep())
+        },
+      })
+    this.#report()
+  }
+
+  get running(): ValuesView {
+    return this.#running
+  }
+
+  /** Why the unit does not run with the cluster's values. */
+  get problem(): Problem | undefined {
+    const revision = this.#wayBack?.suspect
+    return revision === undefined ? this.#refusal : { kind: 'reverted', revision, why: revertedWhy }
+  }
+
+  /** Returns null if the service has never accepted any values. */
+  kept(): KeptValues | null {
+    if (!this.#hasValues) return null
+    return { revision: this.#running.revision, values: [...this.#running], ...this.#wayBack?.kept }
+  }
+
+  /** Notes what the cluster has sent. A listing does not say when a value was delivered, only when it was written. */
+  receive(revision: number, edits: Edits, { isListed = false } = {}): void {
+    void this.#inTurn(() => {
+      for (const [path, held] of edits) {
+        const deliveredAt = isListed && held ? held.revision : revision
+        if (isSame(held, this.#running.get(path))) this.#pending.delete(path)
+        else this.#pending.set(path, { held, revision: deliveredAt })
+      }
+      this.#received = revision
+      this.#isDue = true
+    })
+  }
+
+  /** Gives the service its first values. Resolves with the refusal if it accepts neither the newest nor its last ones. */
+  start({ isReached }: { readonly isReached: boolean }): Promise<CountersignError | null> {
+    return this.#inTurn(async () => {
+      if (!isReached) await this.#goBack()
+      const isHeld = this.#isHeld()
+      let refusal = isHeld ? null : await this.#takePending()
+      const mayStay =
+        this.#hasValues && this.#pending.size > 0 && this.#options.service.isRepeatable
+      if (isHeld || (refusal !== null && mayStay)) {
+        refusal = await this.#refusalOf(this.#running, true)
+        if (refusal === null) this.#use([])
+      }
+      if (this.#state === 'new') this.#state = 'started'
+      this.#wayBack?.start()
+      this.#options.reporter?.watchHealth()
+      return refusal
+    })
+  }
+
+  /** Offers the service what was received. With `again`, also if it has been asked before. */
+  take({ again = false } = {}): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#state !== 'started' || !(this.#isDue || again) || this.#isHeld()) return
+      await this.#takePending()
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#state = 'stopped'
+    this.#wayBack?.stop()
+    await this.#queue
+  }
+
+  #inTurn<T>(step: () => T | Promise<T>): Promise<T> {
+    const done = this.#queue.then(step)
+    this.#queue = done.catch(() => undefined)
+    return done
+  }
+
+  #edits(isWanted: (revision: number) => boolean = () => true): Edits {
+    const wanted = [...this.#pending].filter(([, { revision }]) => isWanted(revision))
+    return new Map(wanted.map(([path, { held }]) => [path, held]))
+  }
+
+  #isHeld(): boolean {
+    return this.#wayBack?.holds(this.#running.with(this.#received, this.#edits())) === true
+  }
+
+  async #takePending(): Promise<CountersignError | null> {
+    const { service, reporter } = this.#options
+    this.#isDue = false
+    const edits = this.#edits()
+    const isNew = edits.size > 0 || this.#state === 'new'
+    const refusal = await this.#refusalOf(this.#running.with(this.#received, edits), isNew)
+    if (refusal !== null) {
+      const { why = refusal.message } = refusal.details
+      this.#refusal = { kind: 'refused', revision: await this.#culprit(), why: String(why) }
+      this.#report()
+      service.problem(refusal)
+      return refusal
+    }
+    const before = this.#running.revision
+    const undo = [...this.#running.edit(this.#received, edits)]
+    // Values with which the service is unwell are nothing to go back to.
+    if (edits.size > 0 && this.#hasValues && reporter?.isWell !== false) {
+      this.#wayBack?.applied({ revision: this.#deliveries().at(-1) ?? before, before, undo })
+    }
+    this.#pending.clear()
+    this.#refusal = undefined
+    this.#hasValues = true
+    this.#use([...edits.keys()])
+    return null
+  }
+
+  #refusalOf(candidate: ValuesView, isNew: boolean): Promise<CountersignError | null> {
+    return this.#options.service.accept(candidate, isNew).then(
+      () => null,
+      (thrown: unknown) => CountersignError.from(thrown),
+    )
+  }
+
+  /** The revisions of the pending changes, oldest first. */
+  #deliveries(): readonly number[] {
+    const revisions = new Set(Array.from(this.#pending.values(), ({ revision }) => revision))
+    return [...revisions].sort((a, b) => a - b)
+  }
+
+  /** Finds the change to blame for a refusal, so that the nodes do not roll back a harmless one that waits behind it. */
+  async #culprit(): Promise<number> {
+    const deliveries = this.#deliveries()
+    const blamed = this.#refusal?.revision
+    if (blamed !== undefined && deliveries.includes(blamed)) return blamed
+    const isTried = this.#options.service.isRepeatable && deliveries.length > 1
+    for (const suspect of isTried ? deliveries.slice(-suspectsMax).reverse() : []) {
+      const others = this.#edits((revision) => revision !== suspect)
+      const candidate = this.#running.with(this.#received, others)
+      if ((await this.#refusalOf(candidate, true)) === null) return suspect
+    }
+    // The blamed change was replaced by the latest one, which is no better.
+    return (blamed === undefined ? deliveries[0] : deliveries.at(-1)) ?? this.#running.revision
+  }
+
+  async #goBack(): Promise<void> {
+    const { service } = this.#options
+    const trial = this.#state === 'stopped' ? null : this.#wayBack?.takeTrials()
+    if (!trial) return
+    const { revision, before } = trial
+    const undo = new Map(
+      [...trial.undo].filter(([path, held]) => !isSame(held, this.#running.get(path))),
+    )
+    if (undo.size === 0) return
+    const refusal = await this.#refusalOf(this.#running.with(before, undo), true)
+    if (refusal !== null) {
+      service.problem(refusal)
+      return
+    }
+    const paths = [...undo.keys()]
+    for (const [path, held] of this.#running.edit(before, undo)) {
+      const later = this.#pending.get(path)
+      if (later === undefined) this.#pending.set(path, { held, revision })
+      else if (isSame(later.held, this.#running.get(path))) this.#pending.delete(path)
+    }
+    this.#isDue = true
+    this.#use(paths)
+    this.#wayBack?.wentBack(revision, this.#running.with(this.#received, this.#edits()), paths)
+    this.#used = { revision: before }
+    this.#report()
+    const message = `The cluster was lost after revision ${revision} was applied. Went back to revision ${before}.`
+    service.problem(new CountersignError('VALUES_REVERTED', message, { details: { revision } }))
+    await service.keep()
+  }
+
+  #use(paths: readonly string[]): void {
+    const { revision } = this.#running
+    const turn = ++this.#uses
+    const used = (failure?: string): void => {
+      if (turn !== this.#uses) return
+      this.#used = { revision, ...(failure !== undefined && { failure }) }
+      this.#report()
+    }
+    this.#options.service.use({ revision, paths }, this.#state === 'new').then(
+      () => {
+        used()
+      },
+      (thrown: unknown) => {
+        used(messageOf(thrown))
+      },
+    )
+  }
+
+  #report(): void {
+    const { revision, failure: why } = this.#used
+    const failing = why === undefined ? undefined : ({ kind: 'failing', revision, why } as const)
+    this.#options.reporter?.set(revision, this.problem ?? failing)
+  }
+}

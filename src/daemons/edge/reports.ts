@@ -1,0 +1,143 @@
+/** Takes the reports of an edge's units, and sends them upstream (docs/reading-configuration.md#reports-through-an-edge). */
+import type { Id, PlainReport } from '../../approval/index.js'
+import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import type { PresentState } from '../../node/ports/index.js'
+import { activeOwnerOf } from '../../server/access/index.js'
+import { ReportIntake, ReportRelay, reportTickMs } from '../../server/reports/index.js'
+import type { Envelope } from '../../signing/index.js'
+import type { Copy, CopyOptions } from './copy.js'
+import { answerMs } from './limits.js'
+
+export interface ReportsOptions extends Pick<CopyOptions, 'readAs' | 'wallMs'> {
+  /** Called when the upstreams begin to refuse this edge's batches, and not when they only give no answer. */
+  readonly reportsRefused?: (error: CountersignError) => void
+}
+
+export interface ReportsStatus {
+  /** The person in whose name the edge signs for units, or null without a key. */
+  readonly as: Id | null
+  /** The number of units that it signs for. */
+  readonly units: number
+  /** The number of reports that it has refused since the start. */
+  readonly refused: number
+  /** Why it cannot sign, or why its latest batch was not taken. Null if there is no problem. */
+  readonly problem: { readonly code: ErrorCode; readonly message: string } | null
+}
+
+export class EdgeReports {
+  readonly intake: ReportIntake
+  readonly #options: ReportsOptions
+  readonly #copy: Copy
+  readonly #present: PresentState
+  readonly #relay: ReportRelay
+  readonly #stop = new AbortController()
+  #timer: NodeJS.Timeout | undefined
+  #ticks = Promise.resolve()
+  #failure: CountersignError | null = null
+
+  constructor(copy: Copy, present: PresentState, options: ReportsOptions) {
+    const { readAs, wallMs } = options
+    const clock = { wallMs }
+    this.#options = options
+    this.#copy = copy
+    this.#present = present
+    const own = readAs && { person: readAs.person, key: readAs.signer }
+    this.#relay = new ExplainingRelay(() => this.#whyUnsigned(), {
+      clusterId: () => copy.clusterId,
+      signer: () => (own !== undefined && this.#whyUnsigned() === null ? own : null),
+      clock,
+      send: (envelope) => this.#send(envelope),
+      failed: (error) => {
+        this.#failed(error)
+      },
+    })
+    // A partial copy lacks keys and read rules, so it would refuse good reports for good.
+    const get: PresentState['get'] = (...given) => {
+      if (copy.replica.confirmed === null) throw starting()
+      return present.get(...given)
+    }
+    this.intake = new ReportIntake({ present: { ...present, get }, clock, relay: this.#relay })
+  }
+
+  start(): void {
+    this.#timer = setInterval(() => {
+      const before = this.#ticks
+      this.#ticks = this.#relay.tick().then(() => before)
+    }, reportTickMs)
+  }
+
+  /** Sends the last news first. A unit that has just left would otherwise be unknown, and hold rollouts. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    const limit = setTimeout(() => {
+      this.#stop.abort()
+    }, answerMs)
+    await this.#ticks
+    await this.#relay.tick()
+    clearTimeout(limit)
+    this.#stop.abort()
+  }
+
+  status(): ReportsStatus {
+    const problem = this.#whyUnsigned() ?? this.#failure
+    return {
+      as: this.#options.readAs?.person ?? null,
+      units: this.#relay.size,
+      refused: [...this.intake.refused.values()].reduce((sum, count) => sum + count, 0),
+      problem: problem && { code: problem.code, message: problem.message },
+    }
+  }
+
+  #whyUnsigned(): CountersignError | null {
+    const { readAs } = this.#options
+    if (readAs === undefined) return unsigned('it has no key. Start it with --as')
+    if (this.#copy.replica.confirmed === null) return starting()
+    const { person, signer } = readAs
+    if (activeOwnerOf(this.#present, signer.keyId) === person) return null
+    return unsigned(`its key is not an active key of ${person}. Register it`)
+  }
+
+  async #send(envelope: Envelope): Promise<void> {
+    const how = { deadlineMs: answerMs, signal: this.#stop.signal }
+    await this.#copy.client.report({ envelope }, how)
+    if (envelope.keyId === this.#options.readAs?.signer.keyId) this.#failure = null
+  }
+
+  #failed(error: CountersignError): void {
+    if (this.#stop.signal.aborted) return
+    const isNew = error.code !== this.#failure?.code
+    this.#failure = error
+    if (isNew && !errorTable[error.code].retryable) this.#options.reportsRefused?.(error)
+  }
+}
+
+/** Tells the sender of a plain report what this edge lacks. */
+class ExplainingRelay extends ReportRelay {
+  readonly #whyUnsigned: () => CountersignError | null
+
+  constructor(
+    whyUnsigned: () => CountersignError | null,
+    options: ConstructorParameters<typeof ReportRelay>[0],
+  ) {
+    super(options)
+    this.#whyUnsigned = whyUnsigned
+  }
+
+  override plain(report: PlainReport, person: Id | null): ReturnType<ReportRelay['plain']> {
+    const problem = this.#whyUnsigned()
+    if (problem !== null) throw problem
+    return super.plain(report, person)
+  }
+}
+
+function unsigned(why: string): CountersignError {
+  const message = `This edge passes on only signed reports, because ${why}, or give the unit a key.`
+  return new CountersignError('REPORT_UNSIGNED', message)
+}
+
+function starting(): CountersignError {
+  return new CountersignError(
+    'NODE_STARTING',
+    'This edge does not have the full configuration yet.',
+  )
+}

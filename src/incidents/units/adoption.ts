@@ -1,0 +1,97 @@
+/** Answers "is it live?" for one change. */
+import { groupedBy } from '../../base/grouped-by.js'
+import type { Steps } from '../../base/steps.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { Reach, type DeliveredChange } from './reach.js'
+import { standingsOf, stragglerOf, type History, type Standing } from './standing.js'
+import type { Adoption, KnownUnit, Straggler } from './types.js'
+import { countsOf, lackOf, reportersOf } from './verdicts.js'
+
+export interface AdoptionOptions {
+  /** False while the node does not know all units yet, as after its start. */
+  readonly isViewComplete: boolean
+  /** Set if the change's stages wait for reports. */
+  readonly reports?: {
+    readonly applied: number
+    readonly counts: (reporter: Pick<KnownUnit, 'signer' | 'person'>) => boolean
+  }
+  /** Without it, a unit that died of the change before it could report is taken for one that was gone before. */
+  readonly revisionAt?: History['revisionAt']
+}
+
+/** Pass a `Reach` that you keep, if you ask about the same change often. */
+export function* adoptionOf(
+  change: DeliveredChange | Reach,
+  units: readonly KnownUnit[],
+  options: AdoptionOptions,
+): Steps<Adoption> {
+  const reach = change instanceof Reach ? change : new Reach(change)
+  const { delivery, rolledBackAt } = reach.change
+  const standings = yield* standingsOf(reach, units)
+  const readers = standings.filter(({ state }) => state !== 'elsewhere')
+  const shown = withoutRepeats(readers)
+  const counts = countsOf(shown)
+  const byState = groupedBy(
+    shown.flatMap((one) => stragglerOf(one) ?? []),
+    ({ state }) => state,
+  )
+  const reporting = shown.length - (byState.get('unreporting')?.length ?? 0)
+  const isRollingOut =
+    rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
+  const waitsFor = isRollingOut ? waitOf(reach.change, readers, options) : null
+  const isEverywhere = reporting > 0 && counts.applied === counts.reached
+  return {
+    changeId: delivery.changeId,
+    of: rolledBackAt === undefined ? 'change' : 'rollback',
+    units: reporting,
+    ...counts,
+    states: Object.fromEntries([...byState].map(([state, { length }]) => [state, length])),
+    stragglers: statesInOrder.flatMap((state) => firstOf(byState.get(state) ?? [])),
+    isComplete: options.isViewComplete && !isRollingOut && isEverywhere,
+    ...(waitsFor !== null && { waitsFor }),
+  }
+}
+
+/** The registry lists a unit with a problem once for each signer that reports it. */
+function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
+  const seen = new Set<string>()
+  return readers.filter(({ unit, state }) => {
+    if (unit.problem === undefined) return true
+    const key = JSON.stringify([state, unit.person, unit.unit, unit.reads])
+    if (seen.has(key)) return false
+    seen.add(key)
+    return true
+  })
+}
+
+function waitOf(
+  { delivery }: DeliveredChange,
+  readers: readonly Standing[],
+  { reports, revisionAt = () => 0 }: AdoptionOptions,
+): string | null {
+  if (reports === undefined) return null
+  const criteria = { delivery, applied: reports.applied, history: { changes: [], revisionAt } }
+  const lack = lackOf(reportersOf(readers, reports.counts, criteria), criteria)
+  return lack ?? 'its units have applied it, and must stay well for the time of the stage'
+}
+
+const statesInOrder: readonly Straggler['state'][] = [
+  'refused',
+  'failing',
+  'died',
+  'reverted',
+  'silent',
+  'unknown',
+  'pending',
+  'unreporting',
+]
+
+/** The stragglers of one state that an answer or a detector's evidence names. */
+export const stragglersNamedMax = 10
+
+/** Returns those that have been in their state the longest. */
+export function firstOf(stragglers: readonly Straggler[]): readonly Straggler[] {
+  return stragglers
+    .toSorted((a, b) => a.since - b.since || compareCodeUnits(a.unit, b.unit))
+    .slice(0, stragglersNamedMax)
+}

@@ -1,0 +1,120 @@
+/**
+ * One unit can be heard in several ways at once: it has moved to another edge, a load balancer spreads its reports, or
+ * its next run has begun. Each way is an entry. This file decides which entries describe the unit.
+ */
+import type { Id, Ms, UnitReport } from '../../approval/index.js'
+import type { KnownUnit } from './types.js'
+
+/** One signing process. `…Tick` is a time on the registry's listening clock, which stops while its process does. */
+export interface Source {
+  readonly signer: Id
+  readonly isRelay: boolean
+  /** `at` of its latest report. */
+  at: Ms
+  everyMs: number
+  heardAt: Ms
+  heardTick: number
+  /** The units that a relay says it has, and those that the registry has from it. */
+  relays: number
+  entries: number
+}
+
+export interface Entry {
+  readonly signer: Id
+  /** Null if the unit reports by itself. */
+  readonly relay: Source | null
+  readonly weight: number
+  report: UnitReport
+  everyMs: number
+  /** The node that passed on the latest report; null if it came directly. */
+  through: string | null
+  state: 'alive' | 'silent' | 'unknown' | 'left' | 'unreporting'
+  problem: KnownUnit['problem']
+  /** The death of an earlier run, which shows until this one has lasted for a while. */
+  death: { readonly problem: NonNullable<KnownUnit['problem']>; readonly untilTick: number } | null
+  aliveSince: Ms
+  changedAt: Ms
+  revisionSince: Ms
+  heardAt: Ms
+  heardTick: number
+}
+
+/** Reports whether what `signer` says of a person's unit counts wherever that of `other` does. */
+export type StandsIn = (signer: Id, other: Id, person: Id) => boolean
+
+export const personOf = ({ report, signer }: Entry): Id => report.person ?? signer
+
+/** Returns the entries that no better one replaces. */
+export function standing(entries: readonly Entry[], standsIn: StandsIn): readonly Entry[] {
+  if (entries.length === 1) return entries
+  const kept: Entry[] = []
+  for (const entry of entries.toSorted(bestFirst)) {
+    const replaces = (better: Entry): boolean =>
+      maySpeakFor(better.signer, entry, standsIn) &&
+      (better.state !== 'left' || explainsAbsence(better, entry))
+    if (!kept.some(replaces)) kept.push(entry)
+  }
+  return kept
+}
+
+/** Any key can claim to be a relay. So a third signer never replaces a problem that a live unit reports. */
+function maySpeakFor(signer: Id, entry: Entry, standsIn: StandsIn): boolean {
+  if (signer === entry.signer) return true
+  const person = personOf(entry)
+  if (signer !== person && entry.state === 'alive' && problemOf(entry) !== undefined) return false
+  return standsIn(signer, entry.signer, person)
+}
+
+/** Leaving explains why another relay misses the unit. It does not explain the end of another run, or of a later one. */
+function explainsAbsence(left: Entry, other: Entry): boolean {
+  if (other.state === 'left') return true
+  return (left.relay !== null || other.relay !== null) && other.aliveSince <= left.changedAt
+}
+
+const ranks = { alive: 0, left: 1, silent: 2, unknown: 2, unreporting: 3 } as const
+
+function bestFirst(a: Entry, b: Entry): number {
+  if (ranks[a.state] !== ranks[b.state]) return ranks[a.state] - ranks[b.state]
+  if (a.state !== 'alive') return lastHeard(b) - lastHeard(a)
+  // Two processes under one name are as well as the worse of them. Of two relays, the one with the news is right.
+  const worse = Number(problemOf(b) !== undefined) - Number(problemOf(a) !== undefined)
+  if (a.relay === null && b.relay === null && worse !== 0) return worse
+  return b.report.revision - a.report.revision || b.changedAt - a.changedAt
+}
+
+/** A relay that does not say otherwise still hears the unit. */
+function lastHeard({ state, relay, heardAt, problem }: Entry): Ms {
+  if (relay === null || state === 'left') return heardAt
+  return problem?.kind === 'silent' ? problem.since : relay.heardAt
+}
+
+function problemOf(entry: Entry): KnownUnit['problem'] {
+  const { state, relay, problem, death, report, heardAt, everyMs } = entry
+  if (state === 'silent' && relay === null) {
+    // A crash loop that ends in silence began with its first death.
+    return {
+      revision: report.revision,
+      since: heardAt + everyMs,
+      ...death?.problem,
+      kind: 'silent',
+    }
+  }
+  return problem ?? death?.problem
+}
+
+export function knownOf(entry: Entry): KnownUnit {
+  const { report, state } = entry
+  const problem = problemOf(entry)
+  return {
+    unit: report.unit,
+    ...(report.labels !== undefined && { labels: report.labels }),
+    signer: entry.signer,
+    person: personOf(entry),
+    reads: report.reads,
+    revision: report.revision,
+    revisionSince: entry.revisionSince,
+    heardAt: lastHeard(entry),
+    presence: state === 'unknown' || state === 'unreporting' ? state : 'reporting',
+    ...(problem !== undefined && { problem }),
+  }
+}

@@ -1,0 +1,117 @@
+/** Says which units a change concerns, and when it was delivered to each. */
+import {
+  deliveredAt,
+  positionOf,
+  type Delivery,
+  type Label,
+  type Path,
+  type Reader,
+  type Revision,
+} from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
+import type { KnownUnit } from './types.js'
+
+export interface DeliveredChange {
+  readonly delivery: Delivery
+  readonly paths: readonly Path[]
+  /** The log index of its rollback. */
+  readonly rolledBackAt?: Revision
+}
+
+interface Remembered {
+  readonly labels: readonly Label[]
+  readonly at: Revision | undefined
+}
+
+/** One step hashes this many names, in a few milliseconds. */
+const hashesInStep = 500
+/** Beyond twice the units and this many, the remembered names are mostly of units that are gone. */
+const spareNames = 1000
+
+/** Remembers its answers, since each takes a hash. A new stage or selection needs a new `Reach`. */
+export class Reach {
+  readonly change: DeliveredChange
+  readonly #prefixes = new Set<string>()
+  readonly #delivered = new Map<string, Remembered>()
+  readonly #positions = new Map<string, number>()
+  #hashed = 0
+
+  constructor(change: DeliveredChange) {
+    this.change = change
+    for (const path of change.paths) {
+      this.#prefixes.add(path)
+      for (let at = 0; at >= 0; at = path.indexOf('/', at + 1)) {
+        this.#prefixes.add(path.slice(0, at + 1))
+      }
+    }
+  }
+
+  /** True if this object's answers hold for that state of the same change. */
+  isCurrent({ delivery, rolledBackAt }: DeliveredChange): boolean {
+    const own = this.change
+    return (
+      own.rolledBackAt === rolledBackAt &&
+      own.delivery.moves.length === delivery.moves.length &&
+      own.delivery.selections?.length === delivery.selections?.length
+    )
+  }
+
+  isReadBy({ reads }: Pick<KnownUnit, 'reads'>): boolean {
+    return reads.some((prefix) => this.#prefixes.has(prefix))
+  }
+
+  /** False if no unit got anything from this change or its rollback after that revision. It takes no hash. */
+  mayDeliverAfter(revision: Revision): boolean {
+    const { delivery, rolledBackAt = 0 } = this.change
+    const moved = delivery.moves.at(-1)?.index ?? 0
+    return Math.max(rolledBackAt, moved, delivery.selections?.at(-1)?.index ?? 0) > revision
+  }
+
+  deliveredAt(reader: Reader): Revision | undefined {
+    const { delivery } = this.change
+    if (delivery.stages === undefined) return delivery.moves[0]?.index
+    const { unit, labels = [] } = reader
+    const known = this.#delivered.get(unit)
+    if (known !== undefined && areSame(known.labels, labels)) return known.at
+    const at = deliveredAt(delivery, reader)
+    this.#delivered.set(unit, { labels, at })
+    this.#hashed += 1
+    return at
+  }
+
+  positionOf(unit: string): number {
+    const known = this.#positions.get(unit)
+    if (known !== undefined) return known
+    const position = positionOf(this.change.delivery.changeId, unit)
+    this.#positions.set(unit, position)
+    this.#hashed += 1
+    return position
+  }
+
+  /** Maps the units, and ends a step whenever enough names have been hashed. */
+  *map<Unit, Result>(units: readonly Unit[], map: (unit: Unit) => Result): Steps<Result[]> {
+    const results: Result[] = []
+    for (const unit of units) {
+      results.push(map(unit))
+      if (this.#hashed < hashesInStep) continue
+      this.#hashed = 0
+      yield 0
+    }
+    return results
+  }
+
+  /** Keeps the memory in proportion to the number of units, however often their names change. */
+  trim(units: number): void {
+    for (const names of [this.#delivered, this.#positions]) {
+      if (names.size > 2 * units + spareNames) names.clear()
+    }
+  }
+}
+
+function areSame(a: readonly Label[], b: readonly Label[]): boolean {
+  if (a === b) return true
+  return (
+    a.length === b.length &&
+    a.every(({ name, value }, at) => b[at]?.name === name && b[at].value === value)
+  )
+}

@@ -1,0 +1,371 @@
+/** What a node or an edge knows of units, from verified reports. The time is passed in. */
+import {
+  textBytesOf,
+  type Id,
+  type Ms,
+  type ReportBody,
+  type UnitReport,
+} from '../../approval/index.js'
+import { knownOf, standing, type Entry, type Source, type StandsIn } from './entries.js'
+import * as limits from './registry-limits.js'
+import type { KnownUnit } from './types.js'
+
+/** The time without a report after which its sender counts as silent. */
+export const silenceMsOf = (everyMs: number): number => 3 * everyMs + 1000
+
+/** Long enough to hear every unit that reports at the usual interval. */
+const warmUpMs = 5000
+/** A relay that has not repeated a unit for this long no longer has it. */
+const unrepeatedMs = 3 * limits.relayCycleMs + 5000
+/** Nodes that pass on reports are heard twice a second. In a longer gap reports may have been lost. */
+const peerGapMs = 2000
+
+export interface RegistryOptions {
+  readonly startedAt: Ms
+  /** By default only a person stands in for those who report for it. */
+  readonly standsIn?: StandsIn
+  readonly unitsPerSignerMax?: number
+  readonly unitsMax?: number
+  /** Called with the key of a unit whose state has changed. */
+  readonly changed?: (key: string) => void
+}
+
+/** A plain report has neither `source` nor `at`. */
+export type HeardReport = Pick<ReportBody, 'person' | 'everyMs' | 'units' | 'relays'> &
+  Partial<Pick<ReportBody, 'source' | 'at'>>
+
+/** `repeated`: the source's latest report again. `replayed`: an earlier one. `full`: some units found no room. */
+export type Taken = 'taken' | 'repeated' | 'replayed' | 'untimely' | 'full'
+
+type Arrival = Pick<Entry, 'signer' | 'relay' | 'everyMs' | 'through'>
+
+export class UnitRegistry {
+  readonly #options: RegistryOptions
+  readonly #standsIn: StandsIn
+  readonly #units = new Map<string, Entry[]>()
+  readonly #sources = new Map<string, Source>()
+  readonly #peers = new Map<string, { readonly tick: number; readonly backTick: number }>()
+  readonly #missedTicks = new Map<Id, number>()
+  readonly #room: Readonly<Record<'units' | 'unreporting' | 'sources', Room>>
+  #pausedMs = 0
+  #list: readonly KnownUnit[] | null = null
+
+  constructor(options: RegistryOptions) {
+    const { unitsPerSignerMax = limits.unitsPerSignerMax, unitsMax = limits.unitsMax } = options
+    const room = (): Room => new Room(unitsPerSignerMax, unitsMax)
+    this.#options = options
+    this.#standsIn = options.standsIn ?? ((signer, _other, person) => signer === person)
+    // Anybody can read under an invented name, so readers that do not report take no room from those that do.
+    this.#room = { units: room(), unreporting: room(), sources: room() }
+  }
+
+  /** `through` is the node that passed the report on. */
+  take(report: HeardReport, now: Ms, through: string | null = null): Taken {
+    const source = this.#admit(report, now)
+    if (typeof source === 'string') return source
+    const { person: signer, everyMs } = report
+    const arrival = { signer, everyMs, through, relay: source?.isRelay === true ? source : null }
+    this.#list = null
+    let taken: Taken = 'taken'
+    for (const unit of report.units) if (!this.#hear(unit, arrival, now)) taken = 'full'
+    return taken
+  }
+
+  /** Records that a node has passed on all it had. Until then, the silence of its units may be its own. */
+  heardFrom(peer: string, now: Ms, missed: readonly Id[] = []): void {
+    const tick = now - this.#pausedMs
+    const before = this.#peers.get(peer)
+    const isUnbroken = before !== undefined && tick - before.tick <= peerGapMs
+    this.#peers.set(peer, { tick, backTick: isUnbroken ? before.backTick : tick })
+    for (const signer of missed) this.missed(signer, now)
+  }
+
+  /** Records that reports of this signer were turned away. The silence of its units counts from then. */
+  missed(signer: Id, now: Ms): void {
+    if (this.#room.units.holds(signer)) this.#missedTicks.set(signer, now - this.#pausedMs)
+  }
+
+  /** Records a time in which this process heard nothing because it stood still, or by which its clock jumped. */
+  paused(ms: number): void {
+    this.#pausedMs += ms
+  }
+
+  /** Finds silence and death, and forgets. Call it a few times a second. */
+  advance(now: Ms): void {
+    const tick = now - this.#pausedMs
+    for (const [key, entries] of this.#units) {
+      for (const entry of entries) this.#review(key, entry, tick)
+    }
+    for (const [key, source] of this.#sources) {
+      // After twice the allowed skew, the clock alone refuses a replay.
+      if (source.entries > 0 || now - source.heardAt <= 2 * limits.reportClockSkewMsMax) continue
+      this.#sources.delete(key)
+      this.#room.sources.release(source.signer, 1)
+    }
+  }
+
+  /** Returns the same array until something is heard or changes. Units that have left are not in it. */
+  units(): readonly KnownUnit[] {
+    if (this.#list !== null) return this.#list
+    const list: KnownUnit[] = []
+    const names = new Set<string>()
+    const unreporting: Entry[] = []
+    for (const entries of this.#units.values()) {
+      for (const entry of standing(entries, this.#standsIn)) {
+        if (entry.state === 'unreporting') unreporting.push(entry)
+        else {
+          if (this.#room.unreporting.used > 0) names.add(entry.report.unit)
+          if (entry.state !== 'left') list.push(knownOf(entry))
+        }
+      }
+    }
+    // A unit that reports also watches, often at another node and without a token.
+    for (const entry of unreporting) if (!names.has(entry.report.unit)) list.push(knownOf(entry))
+    return (this.#list = list)
+  }
+
+  /** False while units may be missing because the registry has just started. No relay can prolong that by much. */
+  isComplete(now: Ms): boolean {
+    const listenedMs = now - this.#pausedMs - this.#options.startedAt
+    if (listenedMs < warmUpMs) return false
+    if (listenedMs >= unrepeatedMs) return true
+    return [...this.#sources.values()].every(({ relays, entries }) => entries >= relays)
+  }
+
+  get size(): number {
+    return this.#units.size
+  }
+
+  keys(): IterableIterator<string> {
+    return this.#units.keys()
+  }
+
+  /** Returns what a relay says of the unit; undefined if it does not know its state. */
+  reportOf(key: string, now: Ms): UnitReport | undefined {
+    const kept = standing(this.#units.get(key) ?? [], this.#standsIn)
+    const entry = kept.find(({ state }) => state !== 'left') ?? kept[0]
+    if (entry === undefined || entry.state === 'unknown') return undefined
+    const { unit, labels, reads, revision, person, problem } = knownOf(entry)
+    const report = { unit, ...(labels !== undefined && { labels }), reads, revision, person }
+    if (entry.state === 'left') return { ...report, presence: 'left' }
+    if (problem === undefined) return report
+    const { since, ...rest } = problem
+    return { ...report, problem: { ...rest, forMs: Math.max(0, Math.round(now - since)) } }
+  }
+
+  #admit(report: HeardReport, now: Ms): Source | null | Taken {
+    const { person: signer, at, everyMs, relays } = report
+    if (report.source === undefined || at === undefined) return null
+    if (Math.abs(now - at) > limits.reportClockSkewMsMax) return 'untimely'
+    const key = `${signer} ${report.source}`
+    const known = this.#sources.get(key)
+    if (known !== undefined && at <= known.at) return at === known.at ? 'repeated' : 'replayed'
+    const latest = { at, everyMs, heardAt: now, heardTick: now - this.#pausedMs }
+    if (known !== undefined) return Object.assign(known, latest, { relays: relays ?? 0 })
+    if (!this.#room.sources.take(signer, 1)) return 'full'
+    const isRelay = relays !== undefined
+    const source = { ...latest, signer, isRelay, relays: relays ?? 0, entries: 0 }
+    this.#sources.set(key, source)
+    return source
+  }
+
+  /** Returns false if there is no room for the unit. */
+  #hear(report: UnitReport, arrival: Arrival, now: Ms): boolean {
+    const { signer, relay } = arrival
+    const key = unitKeyOf(report.person ?? signer, report)
+    const known = this.#units
+      .get(key)
+      ?.find(
+        (one) =>
+          one.signer === signer &&
+          one.relay === relay &&
+          (relay !== null || one.report.run === report.run),
+      )
+    const entry = heard(known, report, arrival, { now, tick: now - this.#pausedMs })
+    if (known?.weight === entry.weight && roomFor(known) === roomFor(entry)) {
+      Object.assign(known, entry)
+    } else {
+      if (known !== undefined) this.#remove(key, known)
+      if (!this.#add(key, entry)) return false
+    }
+    if (entry.changedAt === now) this.#options.changed?.(key)
+    return true
+  }
+
+  #add(key: string, entry: Entry): boolean {
+    const own = (this.#units.get(key) ?? []).filter(({ signer }) => signer === entry.signer)
+    if (own.length >= limits.entriesPerUnitMax) {
+      const gone = own.find(({ state }) => state !== 'alive')
+      // The unit is known well enough from the others.
+      if (gone === undefined) return true
+      this.#remove(key, gone)
+    }
+    if (!this.#room[roomFor(entry)].take(entry.signer, entry.weight)) return false
+    this.#units.set(key, [...(this.#units.get(key) ?? []), entry])
+    if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries += 1
+    return true
+  }
+
+  #remove(key: string, entry: Entry): void {
+    const others = (this.#units.get(key) ?? []).filter((one) => one !== entry)
+    if (others.length === 0) this.#units.delete(key)
+    else this.#units.set(key, others)
+    this.#room[roomFor(entry)].release(entry.signer, entry.weight)
+    if (entry.relay !== null && roomFor(entry) === 'units') entry.relay.entries -= 1
+    this.#list = null
+  }
+
+  #review(key: string, entry: Entry, tick: number): void {
+    const { state, death, relay } = entry
+    const next =
+      relay === null ? this.#ownState(key, entry, tick) : relayedState(entry, relay, tick)
+    if (next === 'forgotten') {
+      this.#remove(key, entry)
+      return
+    }
+    entry.state = next
+    if (death !== null && entry.heardTick > death.untilTick) entry.death = null
+    if (state === next && death === entry.death) return
+    this.#list = null
+    this.#options.changed?.(key)
+  }
+
+  #ownState(key: string, entry: Entry, tick: number): Entry['state'] | 'forgotten' {
+    const { everyMs, through, heardTick } = entry
+    if (tick - heardTick <= 1.5 * everyMs) return entry.state
+    if (tick - heardTick > silenceMsOf(everyMs) + limits.unitForgottenAfterMs) return 'forgotten'
+    if (entry.state === 'left') return 'left'
+    // Only the time counts in which a report would have arrived here.
+    const peer = through === null ? { tick, backTick: heardTick } : this.#peers.get(through)
+    const missedTick = this.#missedTicks.get(entry.signer) ?? heardTick
+    const quietMs =
+      peer === undefined ? 0 : peer.tick - Math.max(heardTick, peer.backTick, missedTick)
+    if (quietMs > 1.5 * everyMs && this.#passDeathOn(key, entry, tick)) return 'forgotten'
+    if (quietMs > silenceMsOf(everyMs) || entry.state === 'silent') return 'silent'
+    return tick - heardTick > silenceMsOf(everyMs) + peerGapMs ? 'unknown' : entry.state
+  }
+
+  /** A run has died if it is overdue and another began after it. Two processes that share a name are no crash loop. */
+  #passDeathOn(key: string, dead: Entry, tick: number): boolean {
+    const heir = this.#units
+      .get(key)
+      ?.findLast(
+        (one) =>
+          one !== dead &&
+          one.signer === dead.signer &&
+          one.relay === null &&
+          one.aliveSince >= dead.heardAt,
+      )
+    if (heir === undefined) return false
+    const since = Math.min(dead.heardAt + dead.everyMs, heir.aliveSince)
+    const died = { kind: 'died', revision: dead.report.revision, since } as const
+    const problem = heir.death?.problem ?? dead.death?.problem ?? died
+    heir.death = { problem, untilTick: tick + silenceMsOf(heir.everyMs) }
+    this.#options.changed?.(key)
+    return true
+  }
+}
+
+/** Two services on one host may share a key and a name. They differ in what they read. */
+function unitKeyOf(person: Id, { unit, reads, presence }: UnitReport): string {
+  // What an unreporting reader reads is learned request by request.
+  return `${person}\n${unit}\n${presence === 'unreporting' ? '' : reads.join(' ')}`
+}
+
+function stateOf({ presence, problem }: UnitReport, relay: Source | null): Entry['state'] {
+  return presence ?? (relay !== null && problem?.kind === 'silent' ? 'silent' : 'alive')
+}
+
+function relayedState(entry: Entry, relay: Source, tick: number): Entry['state'] | 'forgotten' {
+  const quietMs = tick - relay.heardTick
+  const state = stateOf(entry.report, relay)
+  if (relay.heardTick - entry.heardTick > unrepeatedMs && entry.state !== 'unknown') {
+    return 'forgotten'
+  }
+  if (quietMs <= silenceMsOf(relay.everyMs)) {
+    // A relay that is back repeats its units within a cycle. Until then they stay unknown.
+    return tick - entry.heardTick > limits.unitForgottenAfterMs ? 'forgotten' : entry.state
+  }
+  if (state === 'unreporting' || quietMs > limits.unitForgottenAfterMs) return 'forgotten'
+  return state === 'alive' ? 'unknown' : state
+}
+
+/** Returns the entry as it is after this report. */
+function heard(
+  known: Entry | undefined,
+  report: UnitReport,
+  { signer, relay, everyMs, through }: Arrival,
+  { now, tick }: { readonly now: Ms; readonly tick: number },
+): Entry {
+  const state = stateOf(report, relay)
+  const problem = problemAfter(known?.problem, report, now)
+  const isSameRevision = known?.report.revision === report.revision
+  const isSame = isSameRevision && known.state === state && known.problem === problem
+  const isBack = state === 'alive' && (known?.state === 'silent' || known?.state === 'left')
+  return {
+    signer,
+    relay,
+    weight: 1 + Math.floor(textBytesOf(report) / 512),
+    report,
+    everyMs,
+    through,
+    state,
+    problem,
+    death: known?.death ?? null,
+    aliveSince: known === undefined || isBack ? now : known.aliveSince,
+    changedAt: isSame ? known.changedAt : now,
+    revisionSince: isSameRevision ? known.revisionSince : now,
+    heardAt: now,
+    heardTick: tick,
+  }
+}
+
+/** Returns `before` itself if the problem is the same. */
+function problemAfter(
+  before: Entry['problem'],
+  { problem }: UnitReport,
+  now: Ms,
+): Entry['problem'] {
+  if (problem === undefined) return undefined
+  const { forMs = 0, ...rest } = problem
+  if (before?.kind !== rest.kind || before.revision !== rest.revision) {
+    return { ...rest, since: Math.max(0, now - forMs) }
+  }
+  return before.why === rest.why ? before : { ...rest, since: before.since }
+}
+
+const roomFor = ({ state }: Entry): 'units' | 'unreporting' =>
+  state === 'unreporting' ? state : 'units'
+
+/** Counts what each signer holds. One that has no room is refused, and takes none from another. */
+class Room {
+  readonly #perSignerMax: number
+  readonly #max: number
+  readonly #usedBy = new Map<Id, number>()
+  used = 0
+
+  constructor(perSignerMax: number, max: number) {
+    this.#perSignerMax = perSignerMax
+    this.#max = max
+  }
+
+  take(signer: Id, weight: number): boolean {
+    const own = (this.#usedBy.get(signer) ?? 0) + weight
+    if (own > this.#perSignerMax) return false
+    if (own > limits.unitsReserved && this.used + weight > this.#max) return false
+    this.#usedBy.set(signer, own)
+    this.used += weight
+    return true
+  }
+
+  holds(signer: Id): boolean {
+    return this.#usedBy.has(signer)
+  }
+
+  release(signer: Id, weight: number): void {
+    const own = (this.#usedBy.get(signer) ?? 0) - weight
+    if (own > 0) this.#usedBy.set(signer, own)
+    else this.#usedBy.delete(signer)
+    this.used -= weight
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * Evaluates a change by its units. Each reporter's units are counted on their own, so that units which one reporter invents
+ * cannot outvote those of another.
+ */
+import type { Delivery, Ms, Revision, UnitCounts } from '../../approval/index.js'
+import { groupedBy } from '../../base/grouped-by.js'
+import {
+  countsAgainst,
+  isProblemOlder,
+  isReached,
+  latestCauseOf,
+  type History,
+  type Standing,
+} from './standing.js'
+import type { KnownUnit } from './types.js'
+
+/** The standings of each reporter's units. */
+export type Reporters = readonly (readonly Standing[])[]
+
+export interface Criteria {
+  readonly delivery: Delivery
+  /** The percentage of a reporter's units that must have applied the change. */
+  readonly applied: number
+  readonly history: History
+}
+
+/**
+ * Groups the units of the reporters that count. Units that fell silent before the change was activated are left out:
+ * they are gone, and say nothing about it.
+ */
+export function reportersOf(
+  standings: readonly Standing[],
+  counts: (reporter: Pick<KnownUnit, 'signer' | 'person'>) => boolean,
+  { delivery, history }: Criteria,
+): Reporters {
+  const activatedAt = delivery.moves[0]?.index ?? 0
+  const present = standings.filter(({ unit: { presence, problem } }) => {
+    if (presence === 'unreporting') return false
+    return problem?.kind !== 'silent' || latestCauseOf(problem, history) >= activatedAt
+  })
+  // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
+  const marked = present.map((one): Standing =>
+    one.state !== 'silent' && isProblemOlder(one, history)
+      ? { ...one, hasOlderProblem: true }
+      : one,
+  )
+  return [...groupedBy(marked, ({ unit }) => unit.signer)].flatMap(([signer, all]) =>
+    [...groupedBy(all, ({ unit }) => unit.person)]
+      .filter(([person]) => counts({ signer, person }))
+      .map(([, own]) => own),
+  )
+}
+
+/** True for a reached unit whose state says something about the change. */
+export const isEvidence = (one: Standing): boolean => isReached(one) && one.hasOlderProblem !== true
+
+export function countsOf(standings: readonly Standing[]): UnitCounts {
+  const counts = { reached: 0, applied: 0, failed: 0 }
+  for (const standing of standings) {
+    if (!isReached(standing)) continue
+    counts.reached += 1
+    if (standing.state === 'applied') counts.applied += 1
+    if (standing.state === standing.unit.problem?.kind) counts.failed += 1
+  }
+  return counts
+}
+
+export interface Failure {
+  /** The units whose problem counts against the change, of the reporters that have too many of them. */
+  readonly failed: readonly Standing[]
+  /** How many units of those reporters the change has reached. */
+  readonly reached: number
+  /** True if it would be no failure without the silent units. */
+  readonly restsOnSilence: boolean
+}
+
+/** Returns null unless more of some reporter's reached units have failed than the rule allows. */
+export function failureOf(reporters: Reporters, { applied, history }: Criteria): Failure | null {
+  const failures = reporters.flatMap((own): Failure[] => {
+    const blamed = own.filter((one) => countsAgainst(one, history))
+    if (blamed.length === 0) return []
+    const reached = own.filter(isEvidence).length
+    const isTooMany = ({ length }: readonly Standing[]): boolean =>
+      !isEnough(reached - length, reached, applied)
+    const failed = blamed.filter(isTelling(own, blamed, reached))
+    if (!isTooMany(failed)) return []
+    const restsOnSilence = !isTooMany(failed.filter(({ state }) => state !== 'silent'))
+    return [{ failed, reached, restsOnSilence }]
+  })
+  if (failures.length === 0) return null
+  return {
+    failed: failures.flatMap(({ failed }) => failed),
+    reached: failures.reduce((sum, { reached }) => sum + reached, 0),
+    restsOnSilence: failures.every(({ restsOnSilence }) => restsOnSilence),
+  }
+}
+
+/** Silence and death tell nothing about the change if they are at least half as common among the units without it. */
+function isTelling(
+  own: readonly Standing[],
+  blamed: readonly Standing[],
+  reached: number,
+): (standing: Standing) => boolean {
+  const isLost = ({ unit }: Standing): boolean =>
+    unit.problem?.kind === 'silent' || unit.problem?.kind === 'died'
+  const lost = blamed.filter(isLost)
+  const since = lost.reduce((first, { unit }) => Math.min(first, missedAt(unit)), Infinity)
+  const others = own.filter(({ at }) => at === undefined)
+  // A unit that has not been heard since then may be about to pass its own limit of silence.
+  const alike = others.filter((one) => isLost(one) || one.unit.heardAt < since)
+  const isCommon = alike.length > 0 && 2 * alike.length * reached >= lost.length * others.length
+  return (standing) => !isCommon || !isLost(standing)
+}
+
+/** One report may be lost by chance, so a silent unit is missed from its second missing report on. */
+function missedAt({ problem, heardAt }: KnownUnit): Ms {
+  if (problem?.kind !== 'silent') return problem?.since ?? Infinity
+  return problem.since + Math.max(0, problem.since - heardAt)
+}
+
+export function firstHarmOf(failed: readonly Standing[]): Ms {
+  return failed.reduce((first, { unit }) => Math.min(first, unit.problem?.since ?? first), Infinity)
+}
+
+const isEnough = (good: number, all: number, percent: number): boolean =>
+  good * 100 >= all * percent
+
+/** Returns the units that the current stage has added, or that have its labels, except those with an older problem. */
+export function unitsOfStage(own: readonly Standing[], delivery: Delivery): readonly Standing[] {
+  const stage = delivery.stages?.[delivery.moves.length - 1]
+  if (stage === undefined || 'share' in stage) {
+    const begunAt: Revision = delivery.moves.at(-1)?.index ?? 0
+    return own.filter(isEvidence).filter(({ at = 0 }) => at >= begunAt)
+  }
+  return own
+    .filter(isEvidence)
+    .filter(({ unit }) =>
+      stage.labels.every(({ name, value }) =>
+        unit.labels?.some((label) => label.name === name && label.value === value),
+      ),
+    )
+}
+
+/**
+ * Returns what the current stage lacks, or null if its units have applied the change. Only units that were heard at
+ * `heardSince` or later count as applied.
+ */
+export function lackOf(
+  reporters: Reporters,
+  { delivery, applied }: Pick<Criteria, 'delivery' | 'applied'>,
+  heardSince: Ms = -Infinity,
+): string | null {
+  const ofStage = reporters.map((own) => unitsOfStage(own, delivery))
+  if (ofStage.every(({ length }) => length === 0)) {
+    const lack = emptinessOf(reporters, delivery)
+    if (lack !== null) return lack
+  }
+  for (const units of [...ofStage, ...reporters.map((own) => own.filter(isEvidence))]) {
+    const good = units.filter(
+      ({ state, unit }) => state === 'applied' && unit.heardAt >= heardSince,
+    )
+    if (isEnough(good.length, units.length, applied)) continue
+    const person = units[0]?.unit.person ?? ''
+    return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must`
+  }
+  return null
+}
+
+/** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
+function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string | null {
+  const readers = reporters.flat().filter(({ state }) => state !== 'elsewhere')
+  if (readers.length === 0) return 'no unit that reads its paths reports with a key that counts'
+  const stage = stages?.[moves.length - 1]
+  if (stage !== undefined && 'labels' in stage) {
+    const labels = stage.labels.map(({ name, value }) => `${name}=${value}`)
+    const kind = readers.some(({ hasOlderProblem }) => hasOlderProblem) ? 'healthy' : 'reporting'
+    return `no ${kind} unit has ${labels.join(' and ')}`
+  }
+  const isAwaited = ({ at, unit: { problem } }: Standing): boolean =>
+    at === undefined && (problem === undefined || problem.kind === 'silent')
+  if (readers.some(isAwaited)) return 'the nodes have not selected the units of this stage yet'
+  return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
+}
+
+/**
+ * Says how many of the units that had a rolled-back change run the old values and are healthy. `most`: as many of each
+ * reporter as the rule asks for. Units whose problem is older than the change are not waited for.
+ */
+export function recoveryOf(
+  reporters: Reporters,
+  { applied, history }: Criteria,
+): 'all' | 'most' | 'few' | 'nobody had it' {
+  const counts = reporters
+    .map((own) => countsOf(own.filter((one) => !isProblemOlder(one, history))))
+    .filter(({ reached }) => reached > 0)
+  if (counts.length === 0) return 'nobody had it'
+  const has = (percent: number): boolean =>
+    counts.every((own) => isEnough(own.applied, own.reached, percent))
+  if (has(100)) return 'all'
+  return has(applied) ? 'most' : 'few'
+}

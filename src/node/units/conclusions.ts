@@ -1,0 +1,182 @@
+/** What this node concludes about one change from the reports of its units. */
+import { durationMs, type Hex16, type Id, type Ms, type TallyBody } from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
+import {
+  countsAgainst,
+  countsOf,
+  failureOf,
+  firstHarmOf,
+  lackOf,
+  recoveryOf,
+  reportersOf,
+  selectionOf,
+  standingsOf,
+  unitsOfStage,
+  type Criteria,
+  type Failure,
+  type History,
+  type KnownUnit,
+  type Reporters,
+} from '../../incidents/index.js'
+import type { MachineReads } from '../../state-machine/index.js'
+import { countingReporters, type RecentChange } from './recent-changes.js'
+
+export type Tally = Pick<TallyBody, 'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt'>
+
+export type Conclusion =
+  | { readonly kind: 'failure'; readonly failure: Failure }
+  | { readonly kind: 'tally'; readonly tally: Tally }
+
+export interface Situation {
+  readonly nowMs: Ms
+  readonly units: readonly KnownUnit[]
+  /** The units that have a problem. */
+  readonly troubled: readonly KnownUnit[]
+  readonly history: History
+  readonly reads: Pick<MachineReads, 'get'>
+  readonly isSignalGood: (name: Id) => boolean
+}
+
+/** After this time, a rollback has recovered if as many units as the rule asks for have the old values. */
+const waitForAllMs = 60_000
+/** The recovery from an older rollback is not followed. */
+const followRecoveryMs = 60 * 60 * 1000
+/** The longest time for which a node doubts that silence is the fault of a change. */
+const silenceWaitMsMax = 30_000
+/** The selected units may only seem gone: after a network failure, a restarted node hears them one by one. */
+const selectAgainAfterMs = 5000
+const anyReporter = { from: [], applied: 100 }
+
+export class Conclusions {
+  /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
+  readonly #good = new Map<Hex16, { readonly step: number; readonly sinceMs: Ms }>()
+  /** Since when the current stage of each change has had no unit. */
+  readonly #emptySince = new Map<Hex16, Ms>()
+  readonly #harmedAt = new Map<Hex16, Ms>()
+  /** From when silence counts against each change. Infinity while it is no failure. */
+  readonly #silenceCountsAt = new Map<Hex16, Ms>()
+
+  /** Forgets all other changes. */
+  keep(changes: readonly RecentChange[]): void {
+    const ids = new Set(changes.map(({ changeId }) => changeId))
+    for (const memory of [this.#good, this.#emptySince, this.#harmedAt, this.#silenceCountsAt]) {
+      for (const id of memory.keys()) if (!ids.has(id)) memory.delete(id)
+    }
+  }
+
+  /** The time of a stage counts only while this node has been able to watch it. */
+  interrupt(): void {
+    this.#good.clear()
+    this.#emptySince.clear()
+  }
+
+  *about(change: RecentChange, situation: Situation): Steps<Conclusion | null> {
+    const { changeId, reach, delivery, reports, rollback } = change
+    const { nowMs, history } = situation
+    const isRecovering = rollback !== undefined && change.wants.includes('recovered')
+    if (rollback !== undefined && (!isRecovering || nowMs > rollback.at + followRecoveryMs)) {
+      return null
+    }
+    const troubled = yield* standingsOf(reach, situation.troubled)
+    const blamed = troubled.filter((one) => countsAgainst(one, history))
+    if (blamed.length > 0) {
+      this.#harmedAt.set(
+        changeId,
+        Math.min(this.#harmedAt.get(changeId) ?? nowMs, firstHarmOf(blamed)),
+      )
+    } else if (!isRecovering) this.#harmedAt.delete(changeId)
+    const isAnySilent = blamed.some(({ state }) => state === 'silent')
+    if (!isAnySilent) this.#silenceCountsAt.delete(changeId)
+    const isRollingOut = delivery.moves.length < (delivery.stages?.length ?? 1)
+    // Most changes only bake, and need no look at the healthy units.
+    if (!isRecovering && (reports === undefined || (!isRollingOut && blamed.length === 0))) {
+      return null
+    }
+    const terms = reports ?? anyReporter
+    const criteria = { delivery, applied: terms.applied, history }
+    const standings = yield* standingsOf(reach, situation.units)
+    const reporters = reportersOf(standings, countingReporters(situation.reads, terms), criteria)
+    if (isRecovering) return this.#recovery(change, reporters, criteria, nowMs)
+    const failure = failureOf(reporters, criteria)
+    if (failure !== null) {
+      this.#good.delete(changeId)
+      return this.#isCertain(changeId, failure, nowMs) ? { kind: 'failure', failure } : null
+    }
+    if (isAnySilent) this.#silenceCountsAt.set(changeId, Infinity)
+    return isRollingOut ? yield* this.#stage(change, reporters, criteria, situation) : null
+  }
+
+  /**
+   * When a network fails or returns, units do not fall silent or come back at the same moment. So silence must last half
+   * as long again if it was no failure at first, or if a relay reports it and hides when the others were last heard.
+   */
+  #isCertain(changeId: Hex16, { failed, restsOnSilence }: Failure, nowMs: Ms): boolean {
+    const known = this.#silenceCountsAt.get(changeId)
+    const isRelayed = failed.some(({ unit }) => unit.signer !== unit.person)
+    if (!restsOnSilence || (known === undefined && !isRelayed)) return true
+    if (known !== undefined && known !== Infinity) return nowMs >= known
+    const waitMs = Math.min(silenceWaitMsMax, (nowMs - firstHarmOf(failed)) / 2)
+    this.#silenceCountsAt.set(changeId, nowMs + waitMs)
+    return false
+  }
+
+  #recovery(
+    { changeId, reports, rollback }: RecentChange,
+    reporters: Reporters,
+    criteria: Criteria,
+    nowMs: Ms,
+  ): Conclusion | null {
+    const hasRecovered = {
+      all: true,
+      most: nowMs >= (rollback?.at ?? 0) + waitForAllMs,
+      few: false,
+      'nobody had it': reports !== undefined,
+    }[recoveryOf(reporters, criteria)]
+    if (!hasRecovered) return null
+    const harmedAt = this.#harmedAt.get(changeId)
+    const harm = harmedAt === undefined ? {} : { harmedAt: Math.floor(harmedAt) }
+    return { kind: 'tally', tally: { ...tallyOf('recovered', reporters, nowMs), ...harm } }
+  }
+
+  *#stage(
+    { changeId, reach, delivery, wants, watch }: RecentChange,
+    reporters: Reporters,
+    criteria: Criteria,
+    { nowMs, isSignalGood }: Situation,
+  ): Steps<Conclusion | null> {
+    const { moves, stages = [], selections = [] } = delivery
+    const [stage, next] = stages.slice(moves.length - 1)
+    if (stage === undefined) return null
+    const isEmpty = reporters.every((own) => unitsOfStage(own, delivery).length === 0)
+    const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
+    if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
+    else this.#emptySince.delete(changeId)
+    if (lackOf(reporters, criteria) !== null || !watch.every(isSignalGood)) {
+      this.#good.delete(changeId)
+      if (!isEmpty || !wants.includes('select') || !('share' in stage)) return null
+      const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
+      if (hasSelected && nowMs < emptySinceMs + selectAgainAfterMs) return null
+      const selection = yield* selectionOf(reach, reporters, stage.share)
+      return (
+        selection && { kind: 'tally', tally: { ...tallyOf('select', reporters, nowMs), selection } }
+      )
+    }
+    const step = moves.length + selections.length
+    const known = this.#good.get(changeId)
+    const sinceMs = known?.step === step ? known.sinceMs : nowMs
+    this.#good.set(changeId, { step, sinceMs })
+    const dueMs = sinceMs + durationMs(stage.bake)
+    // Units must be heard after the stage's time, so that one that has just died cannot pass it.
+    if (nowMs < dueMs || !wants.includes('pass') || lackOf(reporters, criteria, dueMs) !== null) {
+      return null
+    }
+    const selects = next !== undefined && 'share' in next && next !== stages.at(-1)
+    const selection = selects ? yield* selectionOf(reach, reporters, next.share) : null
+    const tally = { ...tallyOf('pass', reporters, sinceMs), ...(selection && { selection }) }
+    return { kind: 'tally', tally }
+  }
+}
+
+function tallyOf(verdict: Tally['verdict'], reporters: Reporters, sinceMs: Ms): Tally {
+  return { verdict, counts: countsOf(reporters.flat()), since: Math.floor(sinceMs) }
+}

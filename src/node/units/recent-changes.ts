@@ -1,0 +1,71 @@
+/** The changes that reports of units are compared with, and when this node applied them. */
+import type { Group, Hex16, Id, Person, ReportTerms } from '../../approval/index.js'
+import { paced } from '../../base/pacing.js'
+import type { Steps } from '../../base/steps.js'
+import { Reach, type History, type KnownUnit } from '../../incidents/index.js'
+import type { DeliveredChange, MachineEvent, MachineReads } from '../../state-machine/index.js'
+
+export interface RecentChange extends DeliveredChange {
+  readonly reach: Reach
+}
+
+/** The times of this many deliveries are remembered. */
+const deliveriesMax = 1000
+const deliveringEvents: readonly MachineEvent['kind'][] = ['activated', 'staged', 'selected']
+
+export class RecentChanges {
+  readonly #reads: Pick<MachineReads, 'deliveries'>
+  readonly #times: { readonly atMs: number; readonly index: number }[] = []
+  #changes: readonly RecentChange[] = []
+  #isOutdated = true
+
+  constructor(reads: Pick<MachineReads, 'deliveries'>) {
+    this.#reads = reads
+  }
+
+  applied(events: readonly MachineEvent[], index: number, atMs: number): void {
+    if (events.some(({ kind }) => kind !== 'certified')) this.#isOutdated = true
+    if (!events.some(({ kind }) => deliveringEvents.includes(kind))) return
+    if (this.#times.push({ atMs, index }) > deliveriesMax) this.#times.shift()
+  }
+
+  readonly revisionAt: History['revisionAt'] = (time) =>
+    this.#times.findLast(({ atMs }) => atMs <= time)?.index ?? 0;
+
+  *read(): Steps<readonly RecentChange[]> {
+    if (!this.#isOutdated) return this.#changes
+    const delivered = yield* paced(() => this.#reads.deliveries())
+    const known = new Map<Hex16, Reach>(this.#changes.map((one) => [one.changeId, one.reach]))
+    this.#changes = delivered.map((change) => {
+      const { changeId, delivery, paths, rollback } = change
+      const now = { delivery, paths, ...(rollback && { rolledBackAt: rollback.index }) }
+      const before = known.get(changeId)
+      return { ...change, reach: before?.isCurrent(now) === true ? before : new Reach(now) }
+    })
+    this.#isOutdated = false
+    return this.#changes
+  }
+
+  /** Call it if the state may have changed without events, as by a snapshot. */
+  outdate(): void {
+    this.#isOutdated = true
+  }
+}
+
+/** Returns a test for the reporters that count: signer and person are active, and in a group of each rule. */
+export function countingReporters(
+  reads: Pick<MachineReads, 'get'>,
+  { from }: Pick<ReportTerms, 'from'>,
+): (reporter: Pick<KnownUnit, 'signer' | 'person'>) => boolean {
+  const documentAt = (path: string): unknown => {
+    const content = reads.get(path)?.content
+    return content?.kind === 'value' ? content.value : undefined
+  }
+  const membersOf = (group: Id): readonly Id[] =>
+    (documentAt(`/sys/groups/${group}`) as Group | undefined)?.members ?? []
+  const lists = from.map((groups) => new Set(groups.flatMap(membersOf)))
+  const counts = (id: Id): boolean =>
+    lists.every((members) => members.has(id)) &&
+    (documentAt(`/sys/people/${id}`) as Person | undefined)?.status === 'active'
+  return ({ signer, person }) => counts(signer) && counts(person)
+}

@@ -1,0 +1,243 @@
+/**
+ * Signs what this node concludes from the reports of units: the tallies that select and pass stages and end incidents,
+ * and the detections that ask for a rollback. The state machine counts them.
+ */
+import { randomBytes } from 'node:crypto'
+import type { Logger } from 'pino'
+import { features, unitReportsTrigger, type Hex16 } from '../../approval/index.js'
+import type { Steps } from '../../base/steps.js'
+import type { Turns } from '../../base/turns.js'
+import { firstHarmOf, firstOf, stragglerOf, type Failure } from '../../incidents/index.js'
+import { encodeDetached, messageDigest, type Signer } from '../../signing/index.js'
+import type { Machine, MachineEvent } from '../../state-machine/index.js'
+import { inRounds } from '../clock.js'
+import { logTimeBehindMaxMs } from '../incidents/limits.js'
+import { OwnService } from '../incidents/own-service.js'
+import type { Clock, NodePort, Statement, Subscription, UnitsPort } from '../ports/index.js'
+import { Conclusions, type Situation, type Tally } from './conclusions.js'
+import { RecentChanges, type RecentChange } from './recent-changes.js'
+
+const checkEveryMs = 500
+/** A check looks at every unit, so with more than these it runs in every second round. */
+const manyUnits = 2000
+const resendAfterMs = 2000
+/** This stays below what the leader takes from one node, and leaves room for detections. */
+const talliesInRoundMax = 2
+const certainPpm = 1_000_000
+
+export interface UnitResponderOptions {
+  readonly nodeId: string
+  readonly clusterId: string
+  readonly key: Signer
+  /** In `watch` mode, a failure is only logged. Tallies are signed, or no stage could pass. */
+  readonly mode: 'act' | 'watch'
+  readonly machine: Pick<Machine, 'reads' | 'status'>
+  readonly node: Pick<NodePort, 'onApplied'> & { pass(statement: Statement): void }
+  readonly units: UnitsPort
+  /** False while this node knows no leader. Silence may then be its own. */
+  readonly isInTouch: () => boolean
+  /** True if the signal has data, and this node sees no problem in it. */
+  readonly isSignalGood: (name: string) => boolean
+  /** How long the report of a node counts in this cluster. */
+  readonly agreementMs: number
+  readonly clock: Clock
+  readonly turns: Pick<Turns, 'run'>
+  readonly log: Pick<Logger, 'info' | 'warn'>
+}
+
+/** A statement that is resent for as long as the node would sign it again. */
+interface Said {
+  /** Equal for conclusions that the statement still expresses. */
+  readonly gist: string
+  readonly statement: Statement
+  readonly signedMs: number
+  sentMs: number
+}
+
+export class UnitResponder {
+  readonly #options: UnitResponderOptions
+  readonly #service: OwnService
+  readonly #recent: RecentChanges
+  readonly #conclusions = new Conclusions()
+  #said = new Map<Hex16, Said>()
+  /** For each change, until when this node's detection counts. */
+  readonly #quietUntil = new Map<Hex16, number>()
+  /** Changes that cannot be rolled back, because their paths were written since. */
+  readonly #closed = new Set<Hex16>()
+  #heardIndex = 0
+  #isChecking = false
+  #skipsRound = false
+  #subscription: Subscription | null = null
+  #cancel: () => void = () => undefined
+
+  constructor(options: UnitResponderOptions) {
+    this.#options = options
+    this.#service = new OwnService(options, features.unitReports)
+    this.#recent = new RecentChanges(options.machine.reads)
+  }
+
+  start(): void {
+    const { node, clock, turns } = this.#options
+    this.#subscription = node.onApplied(({ events, index }) => {
+      this.#heardIndex = index
+      this.#recent.applied(events, index, clock.wallMs())
+      for (const event of events) this.#applied(event)
+    })
+    this.#cancel = inRounds(clock, checkEveryMs, () => {
+      const isSkipped = this.#isChecking || this.#skipsRound
+      this.#skipsRound = !isSkipped && this.#options.units.units().length > manyUnits
+      if (isSkipped) return
+      this.#isChecking = true
+      void turns.run(this.#untilStopped(this.#check())).finally(() => {
+        this.#isChecking = false
+      })
+    })
+  }
+
+  stop(): void {
+    this.#cancel()
+    this.#subscription?.close()
+    this.#subscription = null
+  }
+
+  *#untilStopped(steps: Steps<void>): Steps<void> {
+    while (this.#subscription !== null && steps.next().done !== true) yield 0
+  }
+
+  *#check(): Steps<void> {
+    const { units, machine, isInTouch, isSignalGood, clock } = this.#options
+    const isWatching = units.units().length > 0 && units.isComplete() && isInTouch()
+    const person = isWatching ? this.#service.person() : null
+    if (person === null || this.#service.isPending()) {
+      this.#conclusions.interrupt()
+      return
+    }
+    if (machine.status().appliedIndex !== this.#heardIndex) this.#recent.outdate()
+    const changes = yield* this.#recent.read()
+    this.#keep(changes)
+    const situation: Situation = {
+      nowMs: clock.wallMs(),
+      units: units.units(),
+      troubled: units.units().filter(({ problem }) => problem !== undefined),
+      history: { changes: changes.map(({ reach }) => reach), revisionAt: this.#recent.revisionAt },
+      reads: machine.reads,
+      isSignalGood,
+    }
+    const wanted = new Map<Hex16, Said>()
+    for (const change of changes) {
+      const conclusion = yield* this.#conclusions.about(change, situation)
+      if (conclusion === null) continue
+      const said =
+        conclusion.kind === 'tally'
+          ? this.#tally(person, change, conclusion.tally)
+          : this.#detection(person, change, conclusion.failure)
+      if (said !== null) wanted.set(change.changeId, said)
+      yield 0
+    }
+    this.#said = wanted
+    this.#send()
+  }
+
+  #keep(changes: readonly RecentChange[]): void {
+    this.#conclusions.keep(changes)
+    for (const memory of [this.#quietUntil, this.#closed]) {
+      for (const id of memory.keys()) {
+        if (!changes.some(({ changeId }) => changeId === id)) memory.delete(id)
+      }
+    }
+  }
+
+  #send(): void {
+    const { clock, node } = this.#options
+    const nowMs = clock.monotonicMs()
+    const due = [...this.#said.values()]
+      .filter(({ sentMs }) => nowMs >= sentMs + resendAfterMs)
+      .sort((a, b) => a.sentMs - b.sentMs)
+    const isTally = ({ gist }: Said): boolean => gist !== 'rollback' && gist !== 'freeze'
+    const tallies = due.filter(isTally).slice(0, talliesInRoundMax)
+    for (const said of [...due.filter((one) => !isTally(one)), ...tallies]) {
+      said.sentMs = nowMs
+      node.pass(said.statement)
+    }
+  }
+
+  /** Returns the earlier statement if it says the same and is recent. New bytes are needed once the old have aged. */
+  #once(changeId: Hex16, gist: string, sign: () => Statement): Said {
+    const { clock, agreementMs } = this.#options
+    const nowMs = clock.monotonicMs()
+    const before = this.#said.get(changeId)
+    if (before?.gist === gist && nowMs < before.signedMs + agreementMs) return before
+    return { gist, statement: sign(), signedMs: nowMs, sentMs: -resendAfterMs }
+  }
+
+  #tally(person: string, change: RecentChange, tally: Tally): Said | null {
+    const { changeId, contentDigest, delivery, tallies } = change
+    const { verdict, selection, counts, ...times } = tally
+    const stage = delivery.moves.length - 1
+    const textOf = (one: Pick<Tally, 'selection'>): string =>
+      JSON.stringify([one.selection?.cutPpm, one.selection?.units])
+    const own = tallies.find((one) => one.node === this.#options.nodeId && one.verdict === verdict)
+    if (own !== undefined && (verdict !== 'select' || textOf(own) === textOf(tally))) return null
+    const gist = `${verdict} ${stage} ${verdict === 'select' ? textOf(tally) : times.since}`
+    return this.#once(changeId, verdict === 'recovered' ? verdict : gist, () =>
+      this.#service.sign('tally', person, {
+        ...{ changeId, contentDigest, stage, verdict, counts: { ...counts }, ...times },
+        ...(selection && { selection: { ...selection } }),
+      }),
+    )
+  }
+
+  #detection(person: string, change: RecentChange, failure: Failure): Said | null {
+    const { clock, mode, log, nodeId } = this.#options
+    const { changeId, contentDigest, triggers, until = Infinity, mayFreeze } = change
+    const nowMs = clock.wallMs()
+    if (!triggers.includes(unitReportsTrigger) || nowMs >= until) return null
+    if (clock.monotonicMs() < (this.#quietUntil.get(changeId) ?? 0)) return null
+    const why = `${failure.failed.length} of ${failure.reached} units with the change failed`
+    const action = this.#closed.has(changeId) ? 'freeze' : 'rollback'
+    if (mode === 'watch' || (action === 'freeze' && !mayFreeze)) {
+      log.warn({ changeId, why, mode }, 'units have failed, and this node cannot act on it')
+      this.#keepQuiet(changeId)
+      return null
+    }
+    return this.#once(changeId, action, () => {
+      log.warn({ changeId, why, action }, 'a change is blamed')
+      const times = {
+        from: Math.floor(Math.min(nowMs, firstHarmOf(failure.failed))),
+        to: Math.ceil(nowMs),
+      }
+      const stragglers = firstOf(failure.failed.flatMap((one) => stragglerOf(one) ?? []))
+      const found = { node: nodeId, signal: unitReportsTrigger, ...times, why }
+      const evidence = encodeDetached(
+        { format: 1, ...found, stragglers: stragglers.map((one) => ({ ...one })) },
+        randomBytes(16).toString('hex'),
+      )
+      const body = {
+        ...{ changeId, contentDigest, trigger: unitReportsTrigger, action, sources: ['units'] },
+        ...{ ...times, scorePpm: certainPpm, leadPpm: certainPpm, evidenceDigest: evidence.digest },
+      }
+      return this.#service.sign('detect', person, body, [evidence.bytes])
+    })
+  }
+
+  #applied(event: MachineEvent): void {
+    if (event.kind === 'detected') {
+      const isOwn = event.node === this.#options.nodeId && event.trigger === unitReportsTrigger
+      if (isOwn) this.#keepQuiet(event.changeId)
+    } else if (event.kind === 'refused' && event.changeId !== undefined) {
+      const { changeId, refusal } = event
+      const envelope = this.#said.get(changeId)?.statement.envelope
+      if (!envelope || messageDigest(envelope.type, envelope.body) !== event.messageDigest) return
+      this.#options.log.info({ changeId, code: refusal.code }, 'the report on units was refused')
+      if (refusal.code === 'ROLLBACK_CONFLICT' && !this.#closed.has(changeId)) {
+        this.#closed.add(changeId)
+      } else this.#keepQuiet(changeId)
+    }
+  }
+
+  /** A detection that is repeated while the first one counts would be refused. */
+  #keepQuiet(changeId: Hex16): void {
+    const { clock, agreementMs } = this.#options
+    this.#quietUntil.set(changeId, clock.monotonicMs() + agreementMs + logTimeBehindMaxMs)
+  }
+}

@@ -1,0 +1,32 @@
+import type { FastifyInstance } from 'fastify'
+import type { Adoption } from '../../incidents/index.js'
+import type { ConfigCallers } from '../../node/config/index.js'
+import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import { admit, readFor } from '../http/index.js'
+import { readInTurns } from '../reading/index.js'
+import { adoptionsOf } from '../reports/index.js'
+import type { ReaderOf } from './page-reader.js'
+import { changeParams } from './routes.js'
+
+/** A change that is not active has no units. That is no error, because the page asks for every change. */
+export function addAdoptionRoute(
+  server: FastifyInstance,
+  readers: { readonly of: ReaderOf; readonly callers: ConfigCallers },
+  units: UnitsPort,
+): void {
+  server.get<{ Params: { changeId: string } }>(
+    '/changes/:changeId/adoption',
+    { schema: { params: changeParams } },
+    async (request, reply): Promise<Adoption> => {
+      admit(request, readers.callers)
+      const { changeId } = request.params
+      const { node } = readers.of(request)
+      const query = { changeIds: [changeId], paths: [], seesAllOf: node.seesAllOf() }
+      const { value } = await readInTurns(node, readFor(reply), (now: () => ConfigReads) =>
+        adoptionsOf(now, units, query),
+      )
+      const counts = { units: 0, reached: 0, applied: 0, failed: 0, states: {}, stragglers: [] }
+      return value[0] ?? { changeId, of: 'change', ...counts, isComplete: false }
+    },
+  )
+}

@@ -1,0 +1,108 @@
+/** Compares what a node knows of units with its changes: for one reader's question, and for the metrics. */
+import type { Hex16, Path } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import type { Steps } from '../../base/steps.js'
+import { adoptionOf, Reach, type Adoption, type KnownUnit } from '../../incidents/index.js'
+import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
+import type { DeliveredChange } from '../../state-machine/index.js'
+import { adoptionsMax } from './limits.js'
+import { membersOf } from './stands-in.js'
+
+export interface AdoptionQuery {
+  readonly changeIds: readonly Hex16[]
+  readonly paths: readonly Path[]
+  /** Reports whether the asker may read all that a unit reads under this prefix. */
+  readonly seesAllOf: (prefix: string) => boolean
+}
+
+/** For a node that takes no reports. */
+export const noUnits: UnitsPort = { units: () => [], isComplete: () => true }
+
+/** Remembered for the latest questions, since a `Reach` hashes the name of every unit. */
+const reaches = new WeakMap<UnitsPort, Map<Hex16, Reach>>()
+const reachesMax = 16
+
+function reachOf(port: UnitsPort, { changeId, delivery, paths, rollback }: DeliveredChange): Reach {
+  const kept = reaches.get(port) ?? new Map<Hex16, Reach>()
+  const change =
+    rollback === undefined
+      ? { delivery, paths }
+      : { delivery, paths: rollback.paths, rolledBackAt: rollback.index }
+  const known = kept.get(changeId)
+  if (known?.isCurrent(change) === true) return known
+  const reach = new Reach(change)
+  // A change without stages takes no hash.
+  if (delivery.stages === undefined) return reach
+  if (kept.size >= reachesMax) kept.clear()
+  reaches.set(port, kept.set(changeId, reach))
+  return reach
+}
+
+/** `now` gives the state as the asker may see it. Changes that were never active are left out. */
+export function* adoptionsOf(
+  now: () => ConfigReads,
+  port: UnitsPort,
+  { changeIds, paths, seesAllOf }: AdoptionQuery,
+): Steps<readonly Adoption[]> {
+  if (changeIds.length + paths.length > adoptionsMax) {
+    const message = `Ask for at most ${adoptionsMax} changes and paths at once.`
+    throw new CountersignError('INPUT_INVALID', message, { details: { field: 'change_ids' } })
+  }
+  const ids = new Set(changeIds)
+  for (const path of paths) {
+    ids.add(now().get(path, 'tree')?.changeId ?? '')
+    yield 0
+  }
+  ids.delete('')
+  const units = withoutClosedReasons(port.units(), seesAllOf)
+  const adoptions: Adoption[] = []
+  for (const changeId of ids) {
+    const change = now().delivered(changeId)
+    if (change === undefined) continue
+    const options = { isViewComplete: port.isComplete(), ...termsOf(now(), change) }
+    adoptions.push(yield* adoptionOf(reachOf(port, change), units, options))
+    yield 0
+  }
+  return adoptions
+}
+
+function termsOf(reads: ConfigReads, { reports }: DeliveredChange) {
+  if (reports === undefined) return {}
+  const lists = reports.from.map((groups) => new Set(groups.flatMap((id) => membersOf(reads, id))))
+  const counts = ({ signer, person }: Pick<KnownUnit, 'signer' | 'person'>): boolean =>
+    lists.every((members) => members.has(signer) && members.has(person))
+  return { reports: { applied: reports.applied, counts } }
+}
+
+/** A reason may quote any value that its unit reads, also outside the change. */
+function withoutClosedReasons(
+  units: readonly KnownUnit[],
+  seesAllOf: AdoptionQuery['seesAllOf'],
+): readonly KnownUnit[] {
+  return units.map((unit) => {
+    if (unit.problem?.why === undefined || unit.reads.every(seesAllOf)) return unit
+    const { kind, revision, since } = unit.problem
+    return { ...unit, problem: { kind, revision, since } }
+  })
+}
+
+/** Counts the reporting units that lack one of these changes, or its rollback, although it has reached them. */
+export function* countStragglers(
+  port: UnitsPort,
+  changes: readonly DeliveredChange[],
+): Steps<number> {
+  const reporting = port.units().filter(({ presence }) => presence !== 'unreporting')
+  const stragglers = new Set<KnownUnit>()
+  for (const change of changes) {
+    const reach = reachOf(port, change)
+    const behind = reporting.filter(
+      (unit) => reach.mayDeliverAfter(unit.revision) && reach.isReadBy(unit),
+    )
+    yield* reach.map(behind, (unit) => {
+      const at = reach.deliveredAt(unit)
+      if (at !== undefined && unit.revision < (change.rollback?.index ?? at)) stragglers.add(unit)
+    })
+    yield 0
+  }
+  return stragglers.size
+}

@@ -1,0 +1,6 @@
+/** How the reports of units reach the nodes (docs/rollouts.md#reports-of-units). */
+export { adoptionsOf, noUnits } from './adoptions.js'
+export { ReportIntake } from './intake.js'
+export { reportTickMs } from './listening.js'
+export { NodeReports } from './node-reports.js'
+export { ReportRelay } from './relay.js'

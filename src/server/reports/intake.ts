@@ -1,0 +1,182 @@
+/** Decides which reports a node or an edge believes (docs/rollouts.md#reports-of-units). */
+import {
+  decodePlainReport,
+  decodeReport,
+  type Id,
+  type PersonKey,
+  type PlainReport,
+  type Reader,
+  type ReportBody,
+  type UnitReport,
+} from '../../approval/index.js'
+import { CountersignError, type ErrorCode } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import { reportClockSkewMsMax, type Taken } from '../../incidents/index.js'
+import type { PresentState } from '../../node/ports/index.js'
+import { decodePersonKey, verifyEnvelope, type Envelope, type Json } from '../../signing/index.js'
+import {
+  activeKeyOf,
+  isActivePerson,
+  prefixesOpenTo,
+  RateLimit,
+  refusedBecause,
+  type ReaderIdentity,
+} from '../access/index.js'
+import { edgeUnitsPerSecond, nodeUnitsPerSecond, reportCostUnits } from './limits.js'
+import type { ReportRelay } from './relay.js'
+
+/** Where verified reports go. */
+export interface ReportSink {
+  signed(body: ReportBody, envelope: Envelope, through: string | null): Promise<Taken> | Taken
+  missed(signer: Id): void
+}
+
+export interface IntakeOptions {
+  readonly present: PresentState
+  readonly clock: { wallMs(): number }
+  readonly relay: ReportRelay
+  /** Set on a node. An edge gives signed reports to its relay too, and takes plain ones from its machine without a token. */
+  readonly node?: ReportSink
+}
+
+export interface PlainSender {
+  readonly reader: ReaderIdentity
+  /** True for a process on this machine. */
+  readonly isLocal: boolean
+}
+
+export class ReportIntake {
+  /** Refused reports since the start, by code. */
+  readonly refused = new Map<ErrorCode, number>()
+  readonly #options: IntakeOptions
+  readonly #sink: ReportSink
+  readonly #rate: RateLimit
+
+  constructor(options: IntakeOptions) {
+    const perSecond = options.node === undefined ? edgeUnitsPerSecond : nodeUnitsPerSecond
+    this.#options = options
+    this.#sink = options.node ?? options.relay
+    this.#rate = new RateLimit({ burst: 3 * perSecond, perSecond })
+  }
+
+  /** `through` is the node that passed the report on. */
+  signed(envelope: Envelope, through: string | null = null): Promise<void> {
+    return this.#counted(async () => {
+      const key = activeKeyOf(this.#options.present, envelope.keyId)
+      this.#admit(key.person, this.#sink)
+      const body = this.#verified(envelope, key)
+      const units = this.#readable(body, key)
+      const taken = await this.#sink.signed({ ...body, units }, envelope, through)
+      // Anybody who has seen a report can send it again, so that costs its signer nothing.
+      if (taken === 'taken' || taken === 'full') this.#charge(key.person, body)
+      return taken
+    })
+  }
+
+  plain(given: Json | PlainReport, { reader, isLocal }: PlainSender): Promise<void> {
+    return this.#counted(() => {
+      const { relay, node } = this.#options
+      const { person } = reader
+      const problem = reader.notCounted()
+      if (problem !== null) throw refusedBecause(problem)
+      if (person === null && (node !== undefined || !isLocal)) throw tokenNeeded()
+      this.#admit(person ?? '', relay)
+      const decoded = decodePlainReport(given)
+      if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+      this.#charge(person ?? '', decoded.report)
+      this.#requireReadable(decoded.report.units, person)
+      return relay.plain(decoded.report, person)
+    })
+  }
+
+  /** Notes a named reader that was served. Returns the function to call when the read is over. */
+  reading(reader: Reader, prefix: string, person: Id | null): () => void {
+    return this.#options.relay.readers.reading(reader, prefix, person)
+  }
+
+  async #counted(take: () => Promise<Taken> | Taken): Promise<void> {
+    try {
+      const taken = await take()
+      if (taken !== 'taken' && taken !== 'repeated') throw this.#refusalOf(taken)
+    } catch (thrown) {
+      const { code } = CountersignError.from(thrown)
+      this.refused.set(code, (this.refused.get(code) ?? 0) + 1)
+      throw thrown
+    }
+  }
+
+  #admit(person: Id, sink: Pick<ReportSink, 'missed'>): void {
+    const retryAfterMs = this.#rate.waitMs(person, reportCostUnits)
+    if (retryAfterMs === 0) return
+    sink.missed(person)
+    const next = 'Report less often, or through edges.'
+    throw new CountersignError('RATE_LIMITED', `Too many reports. Wait ${retryAfterMs} ms.`, {
+      details: { retryAfterMs, next },
+    })
+  }
+
+  #charge(person: Id, { units }: PlainReport): void {
+    this.#rate.charge(person, reportCostUnits + units.length)
+  }
+
+  #verified(envelope: Envelope, key: PersonKey): ReportBody {
+    const publicKey = decodePersonKey(key)
+    if (publicKey.kind === 'refused' || !verifyEnvelope(envelope, publicKey.publicKey)) {
+      throw new CountersignError('BAD_SIGNATURE', 'The signature of the report is not valid.')
+    }
+    const decoded = decodeReport(envelope)
+    if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
+    const { body } = decoded
+    if (body.clusterId !== this.#options.present.clusterId()) {
+      throw new CountersignError('WRONG_CLUSTER', 'The report was signed for another cluster.')
+    }
+    if (body.person === key.person) return body
+    const message = `The key ${shortId(body.keyId)} does not belong to ${body.person}.`
+    throw new CountersignError('BODY_INVALID', message, { details: { field: 'person' } })
+  }
+
+  /** A relay's batch loses only the units that may not be reported, since its other units are not to blame. */
+  #readable({ units, relays }: ReportBody, key: PersonKey): readonly UnitReport[] {
+    if (relays === undefined) {
+      this.#requireReadable(units, key.person)
+      return units
+    }
+    const { present } = this.#options
+    // A node reports with its detector's key, which need not be a reader.
+    const isOpenToSigner = key.uses.includes('detect') ? null : prefixesOpenTo(present, key.person)
+    const tests = new Map<Id, (prefix: string) => boolean>()
+    return units.filter(({ person = key.person, reads }) => {
+      const isOpen =
+        tests.get(person) ??
+        (isActivePerson(present, person) ? prefixesOpenTo(present, person) : () => false)
+      tests.set(person, isOpen)
+      return reads.every(isOpen) && (isOpenToSigner === null || reads.every(isOpenToSigner))
+    })
+  }
+
+  #requireReadable(units: readonly UnitReport[], person: Id | null): void {
+    const isOpen = prefixesOpenTo(this.#options.present, person)
+    const path = units.flatMap(({ reads }) => reads).find((prefix) => !isOpen(prefix))
+    if (path === undefined) return
+    if (person === null) throw tokenNeeded()
+    const message = `${person} is not allowed to read ${path}, and so cannot report on it.`
+    throw new CountersignError('NOT_A_READER', message, { details: { path } })
+  }
+
+  #refusalOf(taken: Exclude<Taken, 'taken' | 'repeated'>): CountersignError {
+    if (taken === 'full') {
+      return new CountersignError('TOO_MANY_UNITS', 'There is no room for some of these units.')
+    }
+    if (taken === 'replayed') {
+      return new CountersignError('REPORT_REPLAYED', 'This source has sent a later report.')
+    }
+    const message = `The report's time is more than ${reportClockSkewMsMax / 1000} s off the server's clock.`
+    const serverTimeMs = Math.round(this.#options.clock.wallMs())
+    return new CountersignError('REPORT_UNTIMELY', message, { details: { serverTimeMs } })
+  }
+}
+
+function tokenNeeded(): CountersignError {
+  const next = 'Send the output of `countersign token` as a bearer token, or sign the report.'
+  return new CountersignError('TOKEN_NEEDED', 'This report needs a token.', { details: { next } })
+}

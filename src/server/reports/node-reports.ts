@@ -1,0 +1,173 @@
+/** What one node hears of units: from its clients, from its own relay, and from the other nodes. */
+import type { Id, ReportBody } from '../../approval/index.js'
+import { paced } from '../../base/pacing.js'
+import { turns } from '../../base/turns.js'
+import type { KnownUnit, Taken } from '../../incidents/index.js'
+import type {
+  Clock,
+  PassedReports,
+  PeerReports,
+  PresentState,
+  UnitsPort,
+} from '../../node/ports/index.js'
+import type { Envelope, Signer } from '../../signing/index.js'
+import type { DeliveredChange } from '../../state-machine/index.js'
+import { activeOwnerOf } from '../access/index.js'
+import { countStragglers } from './adoptions.js'
+import { ReportIntake } from './intake.js'
+import { waitingReportBytesMax } from './limits.js'
+import { Listening, reportTickMs } from './listening.js'
+import { ReportRelay } from './relay.js'
+import { standsInBy } from './stands-in.js'
+
+export interface NodeReportsOptions {
+  readonly present: PresentState
+  readonly clock: Pick<Clock, 'wallMs' | 'after'>
+  readonly peers: PeerReports
+  /** Returns the running rollouts and the latest changes. */
+  readonly deliveries: () => readonly DeliveredChange[]
+  /** The detector's key, with which this node relays plain reports. */
+  readonly key: Signer | null
+}
+
+/** One frame in this time, of about this size, leaves the stream to a peer free for Raft's messages. */
+const frameEveryMs = 25
+const frameBytes = 64 * 1024
+/** The registry takes a peer's units for unknown, and not silent, if it is not heard this often. */
+const heartbeatMs = 2 * reportTickMs
+
+interface Outgoing {
+  readonly reports: Envelope[]
+  readonly missed: Set<Id>
+  bytes: number
+}
+
+export class NodeReports implements UnitsPort {
+  readonly intake: ReportIntake
+  readonly #options: NodeReportsOptions
+  readonly #listening: Listening
+  readonly #relay: ReportRelay
+  readonly #outgoing = new Map<string, Outgoing>()
+  #incomingBytes = 0
+  #incoming = Promise.resolve()
+  #sentAtMs = 0
+  #cancelFlush: (() => void) | null = null
+
+  constructor(options: NodeReportsOptions) {
+    const { present, clock, key } = options
+    this.#options = options
+    this.#listening = new Listening(() => clock.wallMs(), { standsIn: standsInBy(present, clock) })
+    this.#relay = new ReportRelay({
+      clusterId: () => present.clusterId(),
+      clock,
+      signer: () => {
+        const person = key === null ? undefined : activeOwnerOf(present, key.keyId)
+        return key === null || person === undefined ? null : { person, key }
+      },
+      send: async (envelope) => {
+        if (turns.isSpent(envelope.body.length)) await turns.next()
+        await this.intake.signed(envelope)
+      },
+    })
+    const node = { signed: this.#keep.bind(this), missed: this.#missed.bind(this) }
+    this.intake = new ReportIntake({ present, clock, relay: this.#relay, node })
+    options.peers.listen(this.#received.bind(this))
+  }
+
+  units(): readonly KnownUnit[] {
+    return this.#listening.registry.units()
+  }
+
+  isComplete(): boolean {
+    return this.#listening.registry.isComplete(this.#listening.now())
+  }
+
+  async stragglers(): Promise<number> {
+    if (this.units().length === 0) return 0
+    const changes = await turns.run(paced(this.#options.deliveries))
+    return turns.run(countStragglers(this, changes))
+  }
+
+  /** Call it every `reportTickMs`. Never rejects. */
+  async tick(): Promise<void> {
+    const { registry } = this.#listening
+    const nowMs = this.#listening.now()
+    registry.advance(nowMs)
+    if (registry.size > 0 && Math.abs(nowMs - this.#sentAtMs) >= heartbeatMs) this.#flushSoon()
+    await this.#relay.tick()
+  }
+
+  stop(): void {
+    this.#options.peers.listen(() => undefined)
+    this.#cancelFlush?.()
+  }
+
+  #keep(body: ReportBody, envelope: Envelope, through: string | null): Taken {
+    const taken = this.#listening.registry.take(body, this.#listening.now(), through)
+    if (through !== null || (taken !== 'taken' && taken !== 'full')) return taken
+    for (const peer of this.#options.peers.ids()) {
+      const outgoing = this.#to(peer)
+      if (outgoing.bytes > waitingReportBytesMax) outgoing.missed.add(body.person)
+      else {
+        outgoing.reports.push(envelope)
+        outgoing.bytes += envelope.body.length
+      }
+    }
+    this.#flushSoon()
+    return taken
+  }
+
+  #missed(signer: Id): void {
+    this.#listening.registry.missed(signer, this.#listening.now())
+    for (const peer of this.#options.peers.ids()) this.#to(peer).missed.add(signer)
+  }
+
+  #to(peer: string): Outgoing {
+    const outgoing = this.#outgoing.get(peer) ?? { reports: [], missed: new Set(), bytes: 0 }
+    this.#outgoing.set(peer, outgoing)
+    return outgoing
+  }
+
+  #flushSoon(): void {
+    const { clock, peers } = this.#options
+    this.#cancelFlush ??= clock.after(frameEveryMs, () => {
+      this.#cancelFlush = null
+      this.#sentAtMs = clock.wallMs()
+      const ids = peers.ids()
+      for (const peer of this.#outgoing.keys()) if (!ids.includes(peer)) this.#outgoing.delete(peer)
+      for (const peer of ids) this.#flush(peer, this.#to(peer))
+    })
+  }
+
+  #flush(peer: string, outgoing: Outgoing): void {
+    const envelopes: Envelope[] = []
+    let bytes = 0
+    for (const envelope of outgoing.reports) {
+      if (bytes >= frameBytes) break
+      envelopes.push(envelope)
+      bytes += envelope.body.length
+    }
+    if (this.#options.peers.send(peer, { envelopes, missed: [...outgoing.missed] })) {
+      outgoing.reports.splice(0, envelopes.length)
+      outgoing.bytes -= bytes
+      outgoing.missed.clear()
+    }
+    if (outgoing.reports.length > 0) this.#flushSoon()
+  }
+
+  /** A frame that is dropped here does not count as heard, so its units do not fall silent. */
+  #received(from: string, passed: PassedReports): void {
+    if (this.#incomingBytes > waitingReportBytesMax) return
+    const bytes = passed.envelopes.reduce((sum, { body }) => sum + body.length, 256)
+    this.#incomingBytes += bytes
+    this.#incoming = this.#incoming.then(async () => {
+      for (const envelope of passed.envelopes) {
+        if (turns.isSpent(envelope.body.length)) await turns.next()
+        // The intake counts a refusal, and the unit has had its answer from the other node.
+        await this.intake.signed(envelope, from).catch(() => undefined)
+      }
+      this.#incomingBytes -= bytes
+      this.#listening.registry.heardFrom(from, this.#listening.now(), passed.missed)
+    })
+  }
+}

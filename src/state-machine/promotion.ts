@@ -1,0 +1,215 @@
+/** Holds a change until its values have stood elsewhere (docs/rollouts.md#promote-from-another-environment). */
+import {
+  clockPath,
+  durationMs,
+  globMatches,
+  isMember,
+  isOpen,
+  later,
+  parsedGlobs,
+  promotionsOf,
+  type Id,
+  type Ms,
+  type Path,
+  type Promotion,
+  type ProposeBody,
+} from '../approval/index.js'
+import { definedFields } from '../base/defined-fields.js'
+import { refusal, type Refusal } from '../base/errors.js'
+import type { BindingRules, ReadContext } from './apply-context.js'
+import type { EntryContent } from './events.js'
+import { isSame } from './rollback/plan.js'
+import { undoesRecentChange } from './stages/required.js'
+import { isUnderReview, isUnfinished } from './state/change-index.js'
+import { contentAfter, type Parts } from './state/config-tree.js'
+import { writeRowId, type ChangeRow, type WriteRow } from './state/records.js'
+import type { State } from './state/state.js'
+
+interface Standing extends Promotion {
+  /** Set if waiting does not help. */
+  readonly fault?: string
+  /** When the value has stood long enough. Absent with a fault, and while that time has not begun. */
+  readonly at?: Ms
+}
+
+/** Refuses what waiting cannot mend. A value that is there already, or on its way by `dependsOn`, is accepted. */
+export function checkPromotion(
+  { state }: ReadContext,
+  body: ProposeBody,
+  binding: BindingRules,
+  parts: Parts,
+): Refusal | null {
+  if (!isPromoted(state, body, binding)) return null
+  const paths = body.ops.map(({ path }) => path)
+  const promotions = promotionsOf(binding.rules, paths)
+  // The answer would tell the author whether they have guessed a value that they may not read.
+  const hidden = promotions.find(({ source }) => !mayRead(state, body.person, source))
+  if (hidden !== undefined) {
+    return notPromoted([{ ...hidden, fault: `${body.person} may not read ${hidden.source}.` }])
+  }
+  const coming = new Set(
+    (body.dependsOn ?? []).flatMap((id) => {
+      const change = state.changes.get(id)
+      return change !== undefined && isOpen(change) ? change.paths : []
+    }),
+  )
+  const faults = standingsOf(state, body, promotions, parts).filter(
+    ({ path, source, fault }) =>
+      fault !== undefined && (isInPlan(body, path) || !coming.has(source)),
+  )
+  return notPromoted(faults)
+}
+
+export function promotionObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  const { logTime } = context.state
+  const unmet = standings(context, change).filter(({ at = Infinity }) => logTime < at)
+  const faults = unmet.filter(({ fault }) => fault !== undefined)
+  return notPromoted(faults.length > 0 ? faults : unmet)
+}
+
+/** Returns when all values have stood long enough. A time that has not begun counts as if it began now. */
+export function promotedAt(
+  context: ReadContext,
+  change: ChangeRow,
+): { readonly at: Ms; readonly isKnown: boolean } {
+  const all = standings(context, change)
+  const { logTime } = context.state
+  return {
+    at: all.reduce(
+      (latest, { at, stood }) => Math.max(latest, at ?? later(logTime, durationMs(stood))),
+      0,
+    ),
+    isKnown: all.every(({ at }) => at !== undefined),
+  }
+}
+
+/**
+ * Keyed by the paths of an open change. Every Tick and every scan for deadlines asks for all waiting changes, which
+ * must not read and compare their values each time.
+ */
+const known = new WeakMap<
+  readonly Path[],
+  { readonly binding: BindingRules; readonly version: string; readonly all: readonly Standing[] }
+>()
+
+function standings({ state, reader }: ReadContext, change: ChangeRow): readonly Standing[] {
+  const body = reader.body(change)
+  const binding = reader.binding(change)
+  if (!isPromoted(state, body, binding)) return []
+  const sources = binding.rules.flatMap(({ rule }) => rule.promote?.from ?? [])
+  const version = [clockPath, ...sources].map((prefix) => reader.versionUnder(prefix)).join()
+  const before = isOpen(change) ? known.get(change.paths) : undefined
+  if (before?.binding === binding && before.version === version) return before.all
+  const isDetached = body.ops.some((op) => 'detached' in op)
+  const parts = isDetached ? reader.parts(change) : new Map<never, never>()
+  const all = standingsOf(state, body, promotionsOf(binding.rules, change.paths), parts)
+  if (isOpen(change)) known.set(change.paths, { binding, version, all })
+  return all
+}
+
+function isPromoted(state: State, body: ProposeBody, { rules }: BindingRules): boolean {
+  return rules.some(({ rule }) => rule.promote !== undefined) && !undoesRecentChange(state, body)
+}
+
+function standingsOf(
+  state: State,
+  body: ProposeBody,
+  promotions: readonly Promotion[],
+  parts: Parts,
+): readonly Standing[] {
+  const contents = new Map(body.ops.map((op) => [op.path, contentAfter(op, parts)]))
+  return promotions.map((promotion) => {
+    const { path, source, stood } = promotion
+    const last = state.writeIndex.lastRevision(source)
+    const write = last === undefined ? undefined : state.writes.get(writeRowId(source, last))
+    const fault = isInPlan(body, path)
+      ? 'Its rollback plan has a value of its own there. Leave out the plan.'
+      : (differenceOf(state, promotion, contents.get(path)) ?? whyAbandoned(state, write))
+    if (fault !== undefined) return { ...promotion, fault }
+    if (write === undefined) return { ...promotion, at: 0 }
+    const since = standsSince(state, write)
+    if (since === undefined) return promotion
+    return { ...promotion, at: later(Math.min(since, setBackTo(state, write)), durationMs(stood)) }
+  })
+}
+
+/** A write keeps its time when log time is set back, so that time may lie far ahead. */
+function setBackTo(state: State, { modRevision }: WriteRow): Ms {
+  return state.modRevision(clockPath) > modRevision ? Number(state.valueAt(clockPath)) : Infinity
+}
+
+function isInPlan({ rollback }: ProposeBody, path: Path): boolean {
+  return rollback?.ops?.some((op) => op.path === path) === true
+}
+
+/** Nodes cannot compare sealed values, so a sealed value needs a newer sealed value than the one that it replaces. */
+function differenceOf(
+  state: State,
+  { path, source }: Promotion,
+  content: EntryContent | undefined,
+): string | undefined {
+  const there = state.entries.get(source)
+  if (content === undefined) return there && `Delete ${source} first.`
+  if (content.kind === 'sealed') {
+    const isNewer = there?.content.kind === 'sealed' && there.modRevision > state.modRevision(path)
+    return isNewer ? undefined : `Set a new sealed value at ${source} first.`
+  }
+  if (isSame(content, there?.content)) return undefined
+  return `${source} has ${there === undefined ? 'no' : 'another'} value. Set it there first.`
+}
+
+/** A rollback leaves one-way paths as they are, but what it has left is no evidence. */
+function whyAbandoned({ changes }: State, write: WriteRow | undefined): string | undefined {
+  const writer = write && changes.get(write.changeId)
+  if (write === undefined || writer?.state !== 'ROLLED_BACK') return undefined
+  if (writer.closed?.index === write.modRevision) return undefined
+  return `The change that wrote ${write.path} was rolled back. Set it there again first.`
+}
+
+/** Returns since when all readers have had the write, or undefined if they have not, or it still needs ratification. */
+function standsSince({ changes }: State, write: WriteRow): Ms | undefined {
+  const writer = changes.get(write.changeId)
+  if (writer?.state !== 'ACTIVE') return write.at
+  if (isUnfinished(writer) || isUnderReview(writer)) return undefined
+  const { bake, rollout } = writer
+  if (bake === undefined) return rollout?.moves.at(-1)?.at ?? write.at
+  // A bake starts at a Tick, whose time a majority has just signed. The time of a write may lag behind.
+  return bake.until === undefined ? undefined : bake.until - bake.forMs
+}
+
+function mayRead({ governance }: State, person: Id, path: Path): boolean {
+  return [...governance.readers.values()].every(
+    ({ paths, people, groups }) =>
+      people.includes(person) ||
+      groups.some((group) => isMember(governance, group, person)) ||
+      !parsedGlobs(paths).some((glob) => globMatches(glob, path)),
+  )
+}
+
+const pathsNamedMax = 20
+
+function notPromoted(unmet: readonly Standing[]): Refusal | null {
+  const [first] = unmet
+  if (first === undefined) return null
+  const { path, source, stood, fault } = first
+  const times = unmet.flatMap(({ at }) => at ?? [])
+  const next = times.length === unmet.length ? Math.max(...times) : undefined
+  const waits =
+    first.at === undefined
+      ? 'That time begins when all readers have it, and an emergency must be ratified.'
+      : 'It has not stood that long yet.'
+  const others = new Set(unmet.map((one) => one.path)).size - 1
+  const more =
+    others === 0
+      ? ''
+      : ` ${others} more of its paths ${others === 1 ? 'is' : 'are'} not ready either.`
+  return refusal(
+    'NOT_PROMOTED',
+    `${path} takes only what has stood at ${source} for ${stood}. ${fault ?? waits}${more}`,
+    {
+      paths: unmet.slice(0, pathsNamedMax).map((one) => ({ path: one.path, source: one.source })),
+      waits: fault === undefined,
+      ...definedFields({ next }),
+    },
+  )
+}

@@ -1,0 +1,118 @@
+/** Holds a change to the stages that its rules require, when it is proposed and again before it is activated. */
+import {
+  asksForStages,
+  durationMs,
+  durationText,
+  isAsCareful,
+  isPlanAllowed,
+  limits,
+  planText,
+  requiredPlan,
+  stagingRules,
+  type EffectiveRule,
+  type Ms,
+  type ProposeBody,
+  type Stage,
+  type Tier,
+} from '../../approval/index.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { oneWayAmong } from '../after-state.js'
+import type { BindingRules, ReadContext } from '../apply-context.js'
+import { riskTimeoutOf } from '../counted-approvals.js'
+import { isUnderReview } from '../state/change-index.js'
+import type { ChangeRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+
+/**
+ * Reports whether the change only ends a recent change, or an emergency that nobody has ratified. Readers had its values
+ * a moment ago, so it needs neither stages nor a promotion. An older value may be as harmful as a new one.
+ */
+export function undoesRecentChange(state: State, { target }: ProposeBody): boolean {
+  const change = target && state.changes.get(target.changeId)
+  if (change === undefined) return false
+  if (isUnderReview(change)) return true
+  return change.bake !== undefined && state.logTime < (change.bake.until ?? Infinity)
+}
+
+/** Returns when the bake of a proposed rollback's target ends, and with it the exemption. */
+export function exemptUntil({ state, reader }: ReadContext, change: ChangeRow): Ms | undefined {
+  const { target } = reader.body(change)
+  const isBound = reader
+    .binding(change)
+    .rules.some(({ rule }) => asksForStages(rule) || rule.promote !== undefined)
+  return target && isBound ? state.changes.get(target.changeId)?.bake?.until : undefined
+}
+
+/** While the risk report is awaited, only the stages of the lowest tier are certain. */
+export function stagesObstacle(context: ReadContext, change: ChangeRow): Refusal | null {
+  const binding = context.reader.binding(change)
+  const isAwaited =
+    change.risk === undefined &&
+    context.state.logTime < (riskTimeoutOf(context, change) ?? Infinity)
+  const tier = isAwaited ? 'low' : binding.tier
+  return checkRequiredStages(context, context.reader.body(change), binding, tier)
+}
+
+export function checkRequiredStages(
+  { state }: ReadContext,
+  body: ProposeBody,
+  binding: BindingRules,
+  tier: Tier,
+): Refusal | null {
+  const paths = body.ops.map(({ path }) => path)
+  const rules = stagingRules(binding.rules, paths)
+  const stages = requiredPlan(rules, tier)
+  if (stages === undefined || undoesRecentChange(state, body)) return null
+  const why =
+    whyNoPlanFits(state, body, stages) ??
+    (isPlanAllowed(body.stages, rules, tier)
+      ? whyRollbackIsWeak(body, binding)
+      : `Give it these, or more careful ones: ${planText(stages)}`)
+  if (why === undefined) return null
+  const asking = rules.filter((one) => requiredPlan([one], tier) !== undefined).map(nameOf)
+  const subject =
+    asking.length === 1 ? `Rule ${asking.join()} requires` : `Rules ${asking.join(', ')} require`
+  const atTier = isPlanOfTier(rules, tier) ? ` at ${tier} risk` : ''
+  return refusal('STAGES_REQUIRED', `${subject} stages${atTier}. ${why}`, {
+    stages,
+    tier,
+    rules: asking,
+  })
+}
+
+function nameOf({ policy, rule }: EffectiveRule): string {
+  return `${policy}/${rule.id}`
+}
+
+function isPlanOfTier(rules: readonly EffectiveRule[], tier: Tier): boolean {
+  return !isAsCareful(requiredPlan(rules, 'low'), requiredPlan(rules, tier))
+}
+
+function whyNoPlanFits(
+  state: State,
+  { kind, ops }: ProposeBody,
+  stages: readonly Stage[],
+): string | undefined {
+  if (kind === 'rollback') {
+    return `A rollback skips them only during the bake time of its target. Propose the old values as an ordinary change: ${planText(stages)}`
+  }
+  if (stages.length > limits.stagesMax) {
+    return `Together they need ${stages.length}, and a change has at most ${limits.stagesMax}. Split the change, or correct the policy.`
+  }
+  const [oneWay] = oneWayAmong(
+    state,
+    ops.map(({ path }) => path),
+  )
+  if (oneWay === undefined) return undefined
+  return `${oneWay} is one-way, and stages need a rollback. Change it alone, under a rule without stages or as an emergency.`
+}
+
+/** Stages protect nobody without a whole rollback, and values of its own would reach all readers at once. */
+function whyRollbackIsWeak({ rollback }: ProposeBody, { terms }: BindingRules): string | undefined {
+  if (rollback === undefined) return undefined
+  if (rollback.plan !== 'inverse') {
+    return 'Its rollback must restore the previous values: leave out the rollback plan.'
+  }
+  if (rollback.until === undefined || durationMs(rollback.until) >= terms.bakeMs) return undefined
+  return `Its rollback must last for the whole bake time of ${durationText(terms.bakeMs)}, not ${rollback.until}.`
+}

@@ -1,0 +1,187 @@
+/**
+ * Applies a tally: one node's summary of the units' reports about a change. A majority of the voters selects the units
+ * of a stage, lets the next stage begin, or confirms the recovery from a rollback. Tallies count even when
+ * `/sys/cluster/automation` is off, because they only carry out the stages that people signed.
+ */
+import { durationMs, later, limits, type Stage, type TallyBody } from '../../approval/index.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { canonicalText, compareCodeUnits } from '../../signing/index.js'
+import type { Admitted } from '../admit.js'
+import type { ApplyContext, ReadContext } from '../apply-context.js'
+import { checkContent, findChange, touch } from '../decide.js'
+import { checkSameEpoch } from '../epoch/earlier-changes.js'
+import { checkDetector } from '../incidents/detect.js'
+import { refuse, type Refused } from '../refused.js'
+import { isRollingOut, stageOf } from '../state/change-index.js'
+import {
+  tallyRowId,
+  type Accepted,
+  type ChangeRow,
+  type Staged,
+  type TallyRow,
+} from '../state/records.js'
+import { deliveryOf, isSelecting, stagedActivationOf, writtenByStage } from './rollout.js'
+import { agreedSelection, countingTallies, nodeMajority } from './tallies.js'
+
+export function takeTally(
+  context: ApplyContext,
+  admitted: Admitted,
+  body: TallyBody,
+): Accepted | Refused {
+  const found = checkTally(context, admitted, body)
+  if (found.kind === 'refused') return found
+  const row = record(context, admitted, body)
+  const { changeId, stage, verdict, counts, person, node } = row
+  context.events.push({ kind: 'tallied', changeId, stage, verdict, counts, person, node })
+  const change = touch(context, found.change)
+  if (verdict === 'recovered') recover(context, change)
+  else if (verdict === 'select' && isRollingOut(change)) select(context, change, row)
+  return row.result
+}
+
+/** The leader runs this before the log too, so that late and repeated tallies take no entry. */
+export function checkTally(
+  context: ReadContext,
+  { person }: Admitted,
+  body: TallyBody,
+): ReturnType<typeof findChange> {
+  const found = findChange(context, body.changeId)
+  if (found.kind === 'refused') return found
+  const { change } = found
+  const node = person.node ?? ''
+  const fault =
+    checkContent(change, body) ??
+    checkDetector(context, person) ??
+    (body.verdict === 'recovered' ? checkRolledBack(change) : checkStage(context, change, body)) ??
+    checkNotRepeated(context, change, { ...body, node })
+  return fault === null ? found : refuse(fault)
+}
+
+function checkRolledBack({ state }: ChangeRow): Refusal | null {
+  if (state === 'ROLLED_BACK') return null
+  return refusal('TRANSITION_NOT_ALLOWED', 'The change was not rolled back.', { state })
+}
+
+function checkStage({ state }: ReadContext, change: ChangeRow, body: TallyBody): Refusal | null {
+  if (!isRollingOut(change) || change.rollout.selections === undefined) {
+    return refusal('TRANSITION_NOT_ALLOWED', 'No stage of the change waits for reports.')
+  }
+  const stage = stageOf(change.rollout)
+  if (body.stage !== stage) {
+    return refusal('TRANSITION_NOT_ALLOWED', 'The tally is not about the current stage.', { stage })
+  }
+  const { stages } = stagedActivationOf(state, change)
+  if (body.verdict === 'pass') {
+    return checkSameEpoch(state, change) ?? checkCut(stages[stage + 1], body)
+  }
+  if (!isSelecting(stages, stage) || change.rollout.paused !== undefined) {
+    return refusal('TRANSITION_NOT_ALLOWED', 'A paused stage, or one with labels, selects nobody.')
+  }
+  return checkSameEpoch(state, change) ?? checkCut(stages[stage], body)
+}
+
+function checkCut(stage: Stage | undefined, { selection }: TallyBody): Refusal | null {
+  if (stage === undefined || !('share' in stage)) return null
+  if ((selection?.cutPpm ?? 0) <= stage.share * 10_000) return null
+  return refusal('BODY_INVALID', `The selection exceeds the signed share of ${stage.share} %.`, {
+    field: 'selection.cutPpm',
+  })
+}
+
+/** While a node's tally counts, only a `select` with other units may replace it. */
+function checkNotRepeated(
+  context: ReadContext,
+  change: ChangeRow,
+  said: TallyBody & Pick<TallyRow, 'node'>,
+): Refusal | null {
+  if (selectionsMadeBy(context, said) >= limits.selectionsPerStageMax) {
+    const most = limits.selectionsPerStageMax
+    const text = `${said.node} has completed ${most} selections in this stage, which is the limit.`
+    return refusal('QUOTA_EXCEEDED', text, { quota: 'selections', most })
+  }
+  const before = countingTallies(context, change, said.verdict).find(
+    ({ node }) => node === said.node,
+  )
+  if (before === undefined) return null
+  if (said.verdict === 'select' && textOf(before) !== textOf(said)) return null
+  const next = later(before.at, durationMs(context.constants.genesis.agreementWindow))
+  const text = `The previous tally of ${said.node} still counts.`
+  return refusal('REPLAYED', text, said.verdict === 'recovered' ? undefined : { next })
+}
+
+const textOf = ({ selection }: Pick<TallyRow, 'selection'>): string =>
+  canonicalText(selection === undefined ? null : { ...selection })
+
+/** Each node has its own allowance, so that one cannot use up the selections of the others with tiny steps. */
+function selectionsMadeBy(
+  { state }: ReadContext,
+  said: Pick<TallyRow, 'changeId' | 'node' | 'verdict' | 'stage'>,
+): number {
+  const before = state.tallies.get(tallyRowId(said))
+  return before?.stage === said.stage ? (before.selections ?? 0) : 0
+}
+
+function record(context: ApplyContext, admitted: Admitted, body: TallyBody): TallyRow {
+  const { state, index } = context
+  const { v: _v, clusterId: _cluster, notAfter: _end, contentDigest: _content, ...said } = body
+  const node = admitted.person.node ?? ''
+  const selections = selectionsMadeBy(context, { ...said, node })
+  const row: TallyRow = {
+    ...said,
+    node,
+    ...(selections > 0 && { selections }),
+    index,
+    at: state.logTime,
+    messageDigest: admitted.messageDigest,
+    result: { kind: 'accepted', changeId: body.changeId, index },
+  }
+  state.tallies.put(tallyRowId(row), row)
+  return row
+}
+
+function select(context: ApplyContext, change: Staged, row: TallyRow): void {
+  const { state, index } = context
+  const { changeId, rollout } = change
+  const selection = agreedSelection(state, rollout, countingTallies(context, change, 'select'))
+  if (selection === null) return
+  const at = state.logTime
+  const selections = [...(rollout.selections ?? []), { ...selection, index, at }]
+  const grown = { ...change, rollout: { ...rollout, selections } }
+  state.changes.put(changeId, grown)
+  state.tallies.put(tallyRowId(row), { ...row, selections: (row.selections ?? 0) + 1 })
+  const activation = stagedActivationOf(state, change)
+  context.events.push({
+    kind: 'selected',
+    changeId,
+    index,
+    at,
+    stage: row.stage,
+    selection,
+    delivery: deliveryOf(activation, grown),
+    written: writtenByStage(state, activation, index),
+  })
+}
+
+/** Later tallies correct the times, so that a lying node among the first majority does not have the last word. */
+function recover(context: ApplyContext, change: ChangeRow): void {
+  const { state, index } = context
+  const majority = nodeMajority(state)
+  const tallies = countingTallies(context, change, 'recovered')
+  const last = tallies.toSorted((a, b) => a.since - b.since)[majority - 1]
+  if (last === undefined) return
+  const { changeId, recovery } = change
+  const harms = tallies.flatMap(({ harmedAt }) => harmedAt ?? []).sort((a, b) => a - b)
+  const harmedAt = harms[majority - 1]
+  const by = tallies.map(({ person }) => person).sort(compareCodeUnits)
+  const { since, counts } = last
+  state.changes.put(changeId, {
+    ...change,
+    recovery: {
+      ...(recovery ?? { index, at: state.logTime, by }),
+      since,
+      counts,
+      ...(harmedAt !== undefined && { harmedAt }),
+    },
+  })
+  if (recovery === undefined) context.events.push({ kind: 'recovered', changeId, by, counts })
+}

@@ -1,0 +1,102 @@
+/** Decides which tallies (the nodes' summaries of unit reports) count, and what a majority of the voters says. */
+import { durationMs, limits, type Id, type Selection } from '../../approval/index.js'
+import { refusal, type Refusal } from '../../base/errors.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import type { ReadContext } from '../apply-context.js'
+import { votersOf } from '../membership.js'
+import type { TallyView } from '../reads/views.js'
+import { isRollingOut, stageOf } from '../state/change-index.js'
+import type { ChangeRow, Rollout, Staged, TallyRow } from '../state/records.js'
+import type { State } from '../state/state.js'
+
+export function nodeMajority({ governance }: State): number {
+  return Math.floor(votersOf(governance.nodes()).length / 2) + 1
+}
+
+/**
+ * Returns the latest tally of each voter with this verdict about the current stage, if its detector is still active.
+ * `select` and `pass` count only within the agreement window. `recovered` is a fact of the past, and does not age.
+ */
+export function countingTallies(
+  { state, constants }: ReadContext,
+  { changeId, rollout }: ChangeRow,
+  verdict: TallyRow['verdict'],
+): readonly TallyRow[] {
+  const { governance, logTime } = state
+  const oldest = logTime - durationMs(constants.genesis.agreementWindow)
+  const stage = rollout === undefined ? 0 : stageOf(rollout)
+  // A pass says nothing about the units that were selected after it.
+  const selectedAt = rollout?.selections?.at(-1)?.index ?? 0
+  return state.tallyIndex.of(changeId).filter((row) => {
+    if (row.verdict !== verdict) return false
+    if (verdict !== 'recovered' && (row.stage !== stage || row.at < oldest)) return false
+    if (verdict === 'pass' && row.index < selectedAt) return false
+    const isActive = governance.person(row.person)?.status === 'active'
+    const isVoter = governance.node(row.node)?.role === 'voter'
+    return isActive && isVoter && governance.key(row.keyId)?.status === 'active'
+  })
+}
+
+/** Returns the tallies that count now, by verdict and then by node. */
+export function tallyViews(context: ReadContext, change: ChangeRow): readonly TallyView[] {
+  const verdicts: readonly TallyRow['verdict'][] =
+    change.state === 'ROLLED_BACK' ? ['recovered'] : isRollingOut(change) ? ['select', 'pass'] : []
+  return verdicts
+    .flatMap((verdict) => countingTallies(context, change, verdict))
+    .map(({ node, person, stage, verdict, selection, counts, since, index, at }) => ({
+      ...{ node, person, stage, verdict, counts, since, index, at },
+      ...(selection && { selection }),
+    }))
+}
+
+const nobody: Selection = { cutPpm: 0, units: [] }
+
+/**
+ * Returns the rollout's selection, grown by the cut that a majority reaches and the names that a majority lists. So a
+ * minority can add nothing, and takes nothing away once the others have spoken. Returns null if it does not grow.
+ */
+export function agreedSelection(
+  state: State,
+  { selections }: Rollout,
+  tallies: readonly TallyRow[],
+): Selection | null {
+  const before = selections?.at(-1) ?? nobody
+  const majority = nodeMajority(state)
+  const wanted = tallies.map(({ selection }) => selection ?? nobody)
+  const cuts = wanted.map(({ cutPpm }) => cutPpm).sort((a, b) => b - a)
+  const cutPpm = Math.max(before.cutPpm, cuts[majority - 1] ?? 0)
+  const added = [...new Set(wanted.flatMap(({ units }) => units))]
+    .filter((unit) => !before.units.includes(unit))
+    .filter((unit) => wanted.filter(({ units }) => units.includes(unit)).length >= majority)
+    .sort(compareCodeUnits)
+    .slice(0, Math.min(limits.unitsAddedMax, limits.selectedUnitsMax - before.units.length))
+  if (cutPpm === before.cutPpm && added.length === 0) return null
+  return { cutPpm, units: [...before.units, ...added].sort(compareCodeUnits) }
+}
+
+/** Returns the hold on a rollout whose current stage lacks the passes of a majority, or null. */
+export function awaitedReports(context: ReadContext, change: Staged): Refusal | null {
+  if (change.rollout.selections === undefined) return null
+  const need = nodeMajority(context.state)
+  const have = countingTallies(context, change, 'pass').length
+  if (have >= need) return null
+  const detectors = votersWithDetector(context.state).length
+  const why =
+    detectors < need
+      ? `That takes detectors on ${need} voters, and the cluster has ${detectors}. Add them with \`countersign person add\`, or roll the change back.`
+      : `${have} of the ${need} nodes needed have seen enough units apply it.`
+  return refusal('HELD', `It waits for reports of units. ${why}`, {
+    waitsFor: 'reports',
+    have,
+    need,
+  })
+}
+
+function votersWithDetector({ governance }: State): readonly Id[] {
+  const nodes = new Set<Id | undefined>()
+  for (const { status, uses, person } of governance.keys()) {
+    const holder = status === 'active' && uses.includes('detect') && governance.person(person)
+    if (holder && holder.status === 'active') nodes.add(holder.node)
+  }
+  return votersOf(governance.nodes()).filter((id) => nodes.has(id))
+}

@@ -1,0 +1,90 @@
+/** Who runs a change: the sentence, and the units that do not. */
+import { useRef } from 'preact/hooks'
+import {
+  adoptionText,
+  escapeLine,
+  isWorthShowing,
+  livenessOf,
+  stragglerStateText,
+  waitsForText,
+  type Liveness,
+} from '../../client/review/index.js'
+import type { Adoption, Straggler } from '../../incidents/index.js'
+import type { ChangeView } from '../../state-machine/index.js'
+import { useAnswer } from '../http.js'
+import { useLive } from '../store.js'
+import { Badge, type Tone } from './badge.js'
+import { Panel } from './layout.js'
+import { clockText, dayText } from './moments.js'
+import { Table } from './table.js'
+import { Time, useBeat } from './time.js'
+import { UserText } from './user-text.js'
+
+/** Reports are not in the log, so no event tells of them. The page asks more often while it expects news. */
+const everyMs = { moving: 1000, settled: 5000 }
+
+/** Shows nothing if the node cannot say, or if the cluster does not use reports. */
+export function Units({
+  changeId,
+  rules,
+}: {
+  readonly changeId: string
+  readonly rules?: ChangeView['rules']
+}) {
+  const isMoving = useRef(false)
+  const beat = useBeat(isMoving.current ? everyMs.moving : everyMs.settled)
+  const isLost = useLive(({ connection }) => connection === 'lost')
+  const answer = useAnswer<Adoption>(`/changes/${changeId}/adoption`, beat)
+  const adoption = answer.kind === 'ready' ? answer.value : undefined
+  isMoving.current = adoption !== undefined && adoption.units > 0 && !adoption.isComplete
+  if (adoption === undefined || !isWorthShowing(adoption, rules)) return null
+  const [tone, words] = badges[livenessOf(adoption)]
+  const waitsFor = waitsForText(adoption)
+  return (
+    <Panel title="Units" class="units">
+      <p role="status">
+        {isLost ? <Badge>last known</Badge> : <Badge tone={tone}>{words[adoption.of]}</Badge>}{' '}
+        {adoptionText(adoption, shortTimeText)}
+      </p>
+      {waitsFor !== undefined && <p class="quiet">This stage: {waitsFor}</p>}
+      <Stragglers label="Units without the values" of={adoption.stragglers} />
+    </Panel>
+  )
+}
+
+const badges: Readonly<Record<Liveness, readonly [Tone, Record<Adoption['of'], string>]>> = {
+  live: ['good', { change: 'live', rollback: 'recovered' }],
+  'under-way': ['open', { change: 'not live yet', rollback: 'not recovered yet' }],
+  failing: ['bad', { change: 'not live everywhere', rollback: 'not recovered everywhere' }],
+  unknown: ['plain', { change: 'unknown', rollback: 'unknown' }],
+}
+
+function shortTimeText(ms: number): string {
+  const nowMs = Date.now()
+  return dayText(ms) === dayText(nowMs) ? clockText(ms) : `${dayText(ms, nowMs)}, ${clockText(ms)}`
+}
+
+export function Stragglers({
+  label,
+  of,
+}: {
+  readonly label: string
+  readonly of: readonly Straggler[]
+}) {
+  const rows = of.filter(({ state }) => state !== 'unreporting').map((one, at) => ({ ...one, at }))
+  if (rows.length === 0) return null
+  return (
+    <Table
+      label={label}
+      rows={rows}
+      keyOf={({ at }) => String(at)}
+      columns={[
+        { title: 'Unit', of: ({ unit }) => <UserText of={unit} /> },
+        { title: 'State', of: ({ state }) => stragglerStateText(state) },
+        { title: 'Since', of: ({ since }) => <Time ms={since} /> },
+        { title: 'Reporter', of: ({ person }) => escapeLine(person) },
+        { title: 'Reason', of: ({ why = '' }) => <UserText of={why} /> },
+      ]}
+    />
+  )
+}

@@ -1,0 +1,110 @@
+/** The methods of `Config` about what units have applied. */
+import type { PlainReport } from '../../approval/index.js'
+import type { Adoption, Straggler } from '../../incidents/index.js'
+import type { Envelope } from '../../signing/index.js'
+import { countersign, malformed } from '../protobuf.js'
+import {
+  answer,
+  as,
+  custom,
+  flag,
+  list,
+  message,
+  named,
+  number,
+  optional,
+  request,
+  text,
+  texts,
+  uint64,
+  unary,
+  word,
+  type Codec,
+  type Converts,
+} from './message.js'
+import { label } from './rollout.js'
+import { envelope } from './values.js'
+
+const v1 = countersign.v1
+
+export type ReportRequest = { readonly envelope: Envelope } | PlainReport
+
+const problemKinds = ['refused', 'failing', 'reverted', 'silent', 'died'] as const
+
+const unitReport = message(() => v1.UnitReport, {
+  unit: text,
+  labels: optional(list(label)),
+  reads: texts,
+  revision: uint64,
+  run: optional(text),
+  problem: optional(
+    message(() => v1.UnitProblem, {
+      kind: named('problem.kind', word(...problemKinds)),
+      revision: uint64,
+      why: optional(text),
+      forMs: optional(uint64),
+    }),
+  ),
+  presence: optional(word('left', 'unreporting')),
+})
+
+const eitherForm = request(() => v1.ReportRequest, {
+  envelope: optional(envelope),
+  everyMs: number,
+  units: list(unitReport),
+})
+
+const reportRequest: Codec<ReportRequest> = {
+  encode: (value) =>
+    eitherForm.encode('units' in value ? value : { ...value, everyMs: 0, units: [] }),
+  decode(bytes) {
+    const { envelope: signed, everyMs, units } = eitherForm.decode(bytes)
+    if (signed === undefined) return { everyMs, units }
+    if (units.length > 0) throw malformed('A report has either an envelope or units')
+    return { envelope: signed }
+  },
+}
+
+const state = word<Straggler['state']>(...problemKinds, 'pending', 'unknown', 'unreporting')
+const counts = list(message(() => v1.StragglerCount, { state, units: number }))
+
+const states = custom<Adoption['states'], countersign.v1.StragglerCount.$Properties[]>(
+  (value) => Object.entries(value).map(([name, units]) => ({ state: name, units })),
+  (wire, name) =>
+    Object.fromEntries(counts.fromWire(wire, name).map((one) => [one.state, one.units])),
+)
+
+const adoption = message(() => v1.Adoption, {
+  changeId: text,
+  of: word('change', 'rollback'),
+  units: number,
+  reached: number,
+  applied: number,
+  failed: number,
+  states,
+  stragglers: list(
+    message(() => v1.Straggler, {
+      unit: text,
+      person: text,
+      state,
+      revision: uint64,
+      since: uint64,
+      why: optional(text),
+    }),
+  ),
+  complete: as('isComplete', flag),
+  waitsFor: optional(text),
+}) satisfies Converts<Adoption>
+
+export const reportMethods = {
+  report: unary(
+    'Config/Report',
+    reportRequest,
+    answer(() => v1.ReportResponse, {}),
+  ),
+  adoption: unary(
+    'Config/Adoption',
+    request(() => v1.AdoptionRequest, { changeIds: texts, paths: texts, local: flag }),
+    answer(() => v1.AdoptionResponse, { adoptions: list(adoption), revision: uint64 }),
+  ),
+}

@@ -1,0 +1,129 @@
+/** "Is it live?" at the terminal: `show`, `get`, `incident show` and `--wait`. The test scripts what units report. */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import t from 'tap'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { CountersignClient } from '../../../src/client/index.js'
+import type { Adoption } from '../../../src/incidents/index.js'
+import { adoption, straggler } from '../../support/adoptions.js'
+import { loneMachine } from '../lone-machine.js'
+import { run, type Ran } from '../terminal.js'
+
+const workingDirectory = t.testdir({
+  'prod.yaml': `format: 1
+rules:
+  - id: prod-default
+    paths: [/prod/**]
+    propose: {groups: [operators]}
+    need: [{count: 2, group: operators}]
+    bake: {for: 15m}
+    rollback: {plan: inverse, by: [{count: 1, group: operators}]}
+`,
+  'shop.env': 'POOL=3\n',
+})
+await run(['init', '--example', '--dir', 'c'], { workingDirectory })
+const lone = await loneMachine(path.join(workingDirectory, 'c'))
+
+/** Each read takes the next answer, and the last one stays. */
+function cs(line: string, ...answers: (Adoption | CountersignError)[]): Promise<Ran> {
+  const client: CountersignClient = {
+    ...lone,
+    adoption: () => {
+      const next = (answers.length > 1 ? answers.shift() : answers[0]) ?? adoption(0)
+      return next instanceof CountersignError
+        ? Promise.reject(next)
+        : Promise.resolve({ value: [next], revision: 1 })
+    },
+  }
+  return run([...line.split(' '), '--dir', 'c', '--yes'], { workingDirectory, client })
+}
+
+async function propose(what: string): Promise<string> {
+  return String((await cs(`propose --as alice --title x ${what} --json`)).json.result['changeId'])
+}
+
+async function activate(what: string): Promise<string> {
+  const id = await propose(what)
+  for (const by of ['bob', 'carol']) await cs(`approve ${id} --as ${by}`)
+  return id
+}
+
+await activate('--set-file /sys/policies/prod=prod.yaml')
+const id = await activate('--set /prod/pool=2')
+const partly = adoption(3, [straggler('shop-7', 'refused', '<b>no\u001b pool')])
+const sentence = 'applied by 2 of 3; shop-7 refused: "<b>no\\u{1b} pool"'
+
+await t.test('show and get say who runs it, and the value stays bare', async (t) => {
+  const { stdout } = await cs(`show ${id}`, { ...partly, waitsFor: 'more units' })
+  t.match(stdout, `units       ${sentence}\n  waiting     more units\n`)
+  t.match(stdout, /shop-7 +refused .* shop +<b>no\\u\{1b\} pool\n/)
+  const got = await cs('get /prod/pool', partly)
+  t.equal(got.stdout, '2\n')
+  t.match(got.stderr, sentence)
+  for (const line of [`show ${id}`, 'get /prod/pool']) {
+    t.strictSame((await cs(`${line} --json`, partly)).json.result['adoption'], partly)
+  }
+})
+
+await t.test('without reports, or from an older node, nothing is said of units', async (t) => {
+  for (const answer of [adoption(0), new CountersignError('MALFORMED_REQUEST', 'no such call')]) {
+    const shown = await cs(`show ${id}`, answer)
+    t.equal(shown.exit, 0)
+    t.notMatch(shown.stdout, /unit/)
+    const { exit, stdout, stderr } = await cs('get /prod/pool', answer)
+    t.strictSame([exit, stdout, stderr], [0, '2\n', ''])
+  }
+})
+
+await t.test('a wait prints each difference once, and outlasts an election', async (t) => {
+  const election = new CountersignError('NO_QUORUM', 'No leader.')
+  const { exit, stderr } = await cs(`show ${id} --wait 1d`, partly, partly, election, adoption(3))
+  t.equal(exit, 0)
+  const lines = stderr.trimEnd().split('\n')
+  t.equal(lines.length, 3)
+  t.match(lines, [sentence, /Trying again/, /is live: applied by 3 of 3$/])
+})
+
+await t.test('a wait that ends says who is missing, and no reports are not "live"', async (t) => {
+  const late = await cs(`show ${id} --wait 0`, partly)
+  t.equal(late.exit, 18)
+  t.match(late.stderr, sentence)
+  t.match(await cs(`show ${id} --wait 0`), { exit: 18, stderr: /no unit reports/ })
+  t.equal((await cs(`show ${id} --wait soon`)).exit, 2)
+})
+
+await t.test('signing commands wait, and --json stays one line', async (t) => {
+  const { error } = (await cs('propose --as alice --title x --set /prod/b=1 --wait 0 --json')).json
+  t.match(error, { code: 'NOT_LIVE', details: { state: 'OPEN' } })
+  const changeId = String(error.details['changeId'])
+  await cs(`approve ${changeId} --as bob`)
+  const { result } = (await cs(`approve ${changeId} --as carol --wait 1d --json`, adoption(3))).json
+  t.match(result, { changeId, state: 'ACTIVE', adoptions: [{ isComplete: true }] })
+  const withdrawn = await propose('--set /prod/c=1')
+  await cs(`withdraw ${withdrawn} --as alice`)
+  t.match(await cs(`show ${withdrawn} --wait 1d`), { exit: 4, stderr: /is withdrawn/ })
+})
+
+await t.test('an import that is run again waits for the change of its first run', async (t) => {
+  const line = 'import shop.env --below /prod/shop/ --as alice --wait 0 --json'
+  const changeId = String((await cs(line)).json.error.details['changeId'])
+  t.match((await cs(line)).json.error, { code: 'NOT_LIVE', details: { changeId } })
+  for (const by of ['bob', 'carol']) await cs(`approve ${changeId} --as ${by}`)
+  t.equal((await cs(line, partly)).exit, 18)
+  t.equal((await cs(line, adoption(3))).exit, 0)
+})
+
+await t.test('a rollback is finished when the units have the old values', async (t) => {
+  const [some, all] = [{ ...partly, of: 'rollback' } as const, adoption(3, [], { of: 'rollback' })]
+  const back = await cs(`rollback ${id} --as bob`, some)
+  t.match(back.stderr, /old values on 2 of 3.*\n.*incident show \w+ --wait/)
+  t.equal((await cs(`show ${id} --wait 1d`, all)).exit, 17)
+  t.equal((await cs(`incident show ${id} --wait 0`, some)).exit, 18)
+  const done = await cs(`incident show ${id} --wait 1d`, some, all)
+  t.match(done.stderr, /The rollback of change \w+ is finished: old values on 3 of 3/)
+  t.notMatch(done.stdout, 'after 0ms')
+  await cs(`incident show ${id} --html out.html`, some)
+  const page = await readFile(path.join(workingDirectory, 'out.html'), 'utf8')
+  t.match(page, '<td>&lt;b&gt;no\\u{1b} pool')
+  t.notMatch(page, '<b>')
+})

@@ -1,0 +1,206 @@
+/** Nobody types what the rules require: commands fill in the stages, and take values from the environment before. */
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { Readable } from 'node:stream'
+import t, { type Test } from 'tap'
+import type { Rule, Tier } from '../../../src/approval/index.js'
+import { composeProposal, openRevision, type CountersignClient } from '../../../src/client/index.js'
+import { loneMachine, tick } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const usual = [
+  { share: 10, bake: '5m' },
+  { share: 100, bake: '15m' },
+]
+const careful = [
+  { share: 1, bake: '30m' },
+  { share: 100, bake: '1h' },
+]
+const tiered = { stages: usual, risk: { high: { stages: careful } } }
+
+/** The example cluster, with further fields for /prod/. Its previews report `rated.tier`. */
+async function clusterWith(t: Test, fields: Partial<Rule>) {
+  const workingDirectory = t.testdir({ 'shop.env': 'POOL=5\n' })
+  await run(['init', '--example'], { workingDirectory })
+  const directory = path.join(workingDirectory, '.countersign')
+  const lone = await loneMachine(directory)
+  const rated: { tier?: Tier } = {}
+  const client: CountersignClient = {
+    ...lone,
+    async preview(message) {
+      const { value, revision } = await lone.preview(message)
+      const risk = rated.tier === undefined ? null : { tier: rated.tier, scorePpm: 0 }
+      return { value: { ...value, risk }, revision }
+    },
+  }
+  const cs = (line: string) => run([...line.split(' '), '--yes'], { workingDirectory, client })
+  const propose = async (line: string) => {
+    const { json } = await cs(`propose --as alice --title x --json ${line}`)
+    if (!json.ok) throw new Error(JSON.stringify(json.error))
+    return String(json.result['changeId'])
+  }
+  const approve = async (id: string) => {
+    for (const by of ['bob', 'carol']) await cs(`approve ${id} --as ${by}`)
+    return id
+  }
+  const bodyOf = async (id: string) =>
+    openRevision((await lone.getChange(id)).value, lone.machine.status()).body
+  const staging = {
+    id: 'staging',
+    paths: ['/staging/**'],
+    propose: { groups: ['operators'] },
+    need: [{ count: 2, group: 'operators' }],
+  }
+  const rules = [staging, { id: 'more', paths: ['/prod/shop/**'], ...fields }]
+  await writeFile(path.join(workingDirectory, 'more.json'), JSON.stringify({ format: 1, rules }))
+  await approve(await propose('--set-file /sys/policies/more=more.json'))
+  const pass = (ms: number) =>
+    tick(lone, directory, Math.max(Date.now(), lone.machine.logTime) + ms)
+  return { cs, propose, approve, bodyOf, pass, rated, client, lone, workingDirectory }
+}
+
+await t.test('the plan follows the risk that the preview gives', async (t) => {
+  const { propose, bodyOf, rated } = await clusterWith(t, tiered)
+  t.same((await bodyOf(await propose('--set /prod/shop/a=1'))).stages, careful, 'without a report')
+  rated.tier = 'medium'
+  t.same((await bodyOf(await propose('--set /prod/shop/a=1'))).stages, usual)
+  rated.tier = 'high'
+  t.same((await bodyOf(await propose('--set /prod/shop/a=1'))).stages, careful)
+  t.equal((await bodyOf(await propose('--set /prod/mail/a=1'))).stages, undefined, 'no such rule')
+})
+
+await t.test('propose, preview, import and MCP show the plan that they fill in', async (t) => {
+  const { cs, bodyOf, client, workingDirectory } = await clusterWith(t, { stages: usual })
+  const shown = /first to +10 % of the units for 5m\n +then to +all units for 15m/
+  t.match((await cs('propose --as alice --title x --set /prod/shop/a=1')).stderr, shown)
+  t.match((await cs('preview --as alice --set /prod/shop/a=1')).stdout, shown)
+  t.match((await cs('preview --as alice --set /prod/shop/a=1 --json')).json.result, {
+    verdict: 'accepted',
+    stages: usual,
+  })
+  const imported = await cs('import shop.env --below /prod/shop/ --as alice')
+  t.match(imported.stderr, shown)
+  t.same((await bodyOf(/change (\w+)/.exec(imported.stdout)?.[1] ?? '')).stages, usual)
+
+  const _meta = {
+    'io.modelcontextprotocol/protocolVersion': '2026-07-28',
+    'io.modelcontextprotocol/clientCapabilities': {},
+  }
+  const given = { title: 'x', reason: 'y', set: { '/prod/shop/b': 1 } }
+  const params = { _meta, name: 'preview_change', arguments: given }
+  const call = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'tools/call', params })
+  const input = Readable.from([Buffer.from(`${call}\n`)])
+  const { stdout } = await run(['mcp', '--as', 'agent'], { workingDirectory, client, input })
+  t.match(stdout, '"stages":["10 % of the units for 5m","all units for 15m"]')
+})
+
+await t.test('a typed plan stays if it is careful enough, and is refused otherwise', async (t) => {
+  const { cs, propose, bodyOf, rated } = await clusterWith(t, tiered)
+  const typed = '--set /prod/shop/a=1 --stage 5%:5m --stage 100%:15m'
+  rated.tier = 'low'
+  t.match((await bodyOf(await propose(typed))).stages, [{ share: 5 }, { share: 100 }])
+  rated.tier = 'high'
+  const { exit, stderr } = await cs(`propose --as alice --title x ${typed}`)
+  t.equal(exit, 4)
+  t.match(stderr, /STAGES_REQUIRED.*more\/more.* at high risk: 1%:30m 100%:1h\n/)
+  t.match(stderr, 'Leave the stages out')
+})
+
+await t.test('one revision mends a change whose risk turned out higher', async (t) => {
+  const { cs, propose, approve, bodyOf, pass, rated, lone } = await clusterWith(t, tiered)
+  rated.tier = 'low'
+  const id = await propose('--set /prod/shop/a=1 --stage 10%:45m --stage 100%:15m')
+  // No report arrives, so the change counts as high risk.
+  await pass(1000)
+  await pass(5 * 60_000)
+  t.match((await cs(`show ${id}`)).stdout, /STAGES_REQUIRED.*countersign revise/s)
+  t.equal((await cs(`revise ${id} --as alice`)).exit, 0)
+  t.same((await bodyOf(id)).stages, [{ share: 1, bake: '45m' }, careful[1]])
+  await pass(1000)
+  await pass(5 * 60_000)
+  await approve(id)
+  t.equal((await lone.getChange(id)).value.state, 'ACTIVE')
+  const bold = await cs(
+    `propose --as alice --like ${id} --set /prod/shop/b=1 --stage 100%:1m --json`,
+  )
+  t.match(bold.json.error, { code: 'STAGES_REQUIRED' }, 'a typed plan is not extended')
+})
+
+await t.test('the library fills in the plan that does for every risk', async (t) => {
+  const { lone } = await clusterWith(t, tiered)
+  const ops = [{ action: 'put', path: '/prod/shop/a', value: 1 }] as const
+  const request = { title: 'x', ops, asserts: [], dependsOn: [] }
+  const author = {
+    clusterId: lone.machine.status().clusterId,
+    person: 'alice',
+    keyId: '0'.repeat(64),
+  }
+  t.same((await composeProposal(lone, request, author)).message.body.stages, careful)
+  const emergency = await composeProposal(lone, { ...request, emergency: true }, author)
+  t.equal(emergency.message.body.stages, undefined)
+})
+
+await t.test('environments are compared, and values are promoted', async (t) => {
+  const promote = { from: '/staging/', to: '/prod/', stood: '1h' }
+  const { cs, propose, approve, bodyOf, pass, lone } = await clusterWith(t, { promote })
+  const activate = async (line: string) => approve(await propose(line))
+  await activate('--set /staging/shop/same=1 --set /staging/shop/old=1 --set /staging/shop/pool=1')
+  await pass(1000)
+  const first = await activate('--promote /prod/shop/')
+  t.equal((await lone.getChange(first)).value.state, 'APPROVED', 'it waits for the hour')
+  await pass(2 * 3_600_000)
+  t.equal((await lone.getChange(first)).value.state, 'ACTIVE')
+  await activate(
+    '--set /staging/shop/pool=2 --set /staging/shop/password=correct-horse --set /staging/mail/a=1 --delete /staging/shop/old',
+  )
+
+  const { stdout } = await cs('diff /prod/ /staging/')
+  t.match(stdout, /~ \/prod\/shop\/pool .*\n +- 1\n +\+ 2\n4 of 5 paths differ/)
+  t.notMatch(stdout, 'correct-horse')
+  t.match((await cs('diff /prod/shop --json')).json.result, {
+    ...{ from: '/staging/shop/', to: '/prod/shop/', same: 1, sealed: [] },
+    differences: ['old', 'password', 'pool'].map((name) => ({ path: `/prod/shop/${name}` })),
+  })
+
+  const { stderr } = await cs('propose --as alice --title x --promote /staging/')
+  t.match(stderr, /HAS STOOD +REQUIRED\n.*\n\/staging\/shop\/pool +\d+s +1h\n/)
+  t.match(stderr, /kept \(use --delete\): \/prod\/shop\/old\n/)
+  t.match(stderr, /left out: \/prod\/mail\/a\n/)
+  t.same((await bodyOf(await propose('--promote /prod/shop/pool'))).ops, [
+    { action: 'put', path: '/prod/shop/pool', value: 2 },
+  ])
+  for (const [line, message] of [
+    ['propose --as alice --title x --promote /prod/shop/same', /nothing to promote/],
+    [
+      'propose --as alice --title x --promote /lab/',
+      /No rule promotes.*from \/staging\/ to \/prod\//s,
+    ],
+    ['diff /prod/ staging', /"staging" is not a prefix/],
+    ['diff /prod/ --revision 1', /--revision/],
+    [`diff ${first} /prod/`, /is not a prefix/],
+  ] as const) {
+    const ran = await cs(line)
+    t.equal(ran.exit, 2, line)
+    t.match(ran.stderr, message)
+  }
+})
+
+await t.test('a person gets the first 1,000 differences, and --json all', async (t) => {
+  const { lone, workingDirectory } = await clusterWith(t, { stages: usual })
+  const entry = {
+    content: { kind: 'value', value: 1 },
+    createRevision: 1,
+    modRevision: 1,
+    changeId: '',
+  } as const
+  const many = Array.from({ length: 1001 }, (_, n) => ({ ...entry, path: `/a/${n}` }))
+  const list = (prefix: string) =>
+    Promise.resolve({ value: prefix === '/a/' ? many : [], revision: 1 })
+  const options = { workingDirectory, client: { ...lone, list } }
+  const { stdout } = await run(['diff', '/a/', '/b/'], options)
+  t.equal(stdout.match(/^- \/a\//gm)?.length, 1000)
+  t.match(stdout, '1001 of 1001 paths differ\nOnly the first 1000')
+  t.match((await run(['diff', '/a/', '/b/', '--json'], options)).json.result, {
+    differences: { length: 1001 },
+  })
+})

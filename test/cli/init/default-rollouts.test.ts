@@ -1,0 +1,111 @@
+/** What a new cluster lets one person undo, and what `--stages` adds. */
+import { readdir, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { makeKeyRequest } from '../../../src/provisioning/key-request.js'
+import { generateSigner, readKeyFile, writeKeyFile } from '../../../src/signing/key-file.js'
+import { loneMachine } from '../lone-machine.js'
+import { run } from '../terminal.js'
+
+const founders = ['alice', 'bob', 'carol']
+const people = founders.map((id) => `--person ${id}.key-request.json`).join(' ')
+
+async function setup(t: Test) {
+  const workingDirectory = t.testdir()
+  for (const person of founders) {
+    const signer = generateSigner()
+    const holder = { clusterId: '0'.repeat(64), person, nowMs: Date.now() }
+    const request = await makeKeyRequest(holder, signer, ['approve', 'propose'])
+    await writeKeyFile(path.join(workingDirectory, `${person}.key.pem`), signer)
+    await writeFile(
+      path.join(workingDirectory, `${person}.key-request.json`),
+      JSON.stringify(request),
+    )
+  }
+  const init = (line: string) => run(['init', ...line.split(' '), '--yes'], { workingDirectory })
+  return { init, workingDirectory, directory: path.join(workingDirectory, '.countersign') }
+}
+
+async function found(t: Test, options: string) {
+  const { init, workingDirectory, directory } = await setup(t)
+  const ran = await init(options)
+  t.equal(ran.exit, 0, ran.stderr)
+  const client = await loneMachine(directory)
+  const as = async (person: string, line: string) => {
+    const key = options.includes('--example') ? [] : ['--key', `${person}.key.pem`]
+    const words = [...line.split(' '), '--as', person, ...key, '--yes', '--json']
+    return (await run(words, { workingDirectory, client })).json
+  }
+  const activate = async (line: string) => {
+    const id = String((await as('alice', `propose --title x ${line}`)).result['changeId'])
+    await as('bob', `approve ${id}`)
+    t.match(await as('carol', `approve ${id}`), { result: { state: 'ACTIVE' } }, line)
+    return id
+  }
+  const undo = async (line: string) => as('bob', `rollback ${await activate(line)}`)
+  return { ran, client, directory, activate, undo }
+}
+
+const noGrant = { error: { code: 'NO_GRANT' } }
+const group = '--set /sys/groups/oncall={"name":"oncall","purpose":"x","members":["bob"]}'
+
+for (const options of ['--example', `${people} --path /**`]) {
+  await t.test(`one person undoes values, and nothing else: init ${options}`, async (t) => {
+    const { client, activate, undo } = await found(t, options)
+    await activate('--set /prod/a=1')
+    t.match(await undo('--set /prod/a=2'), { ok: true })
+    t.match((await client.get('/prod/a')).value.content, { value: 1 })
+    t.match(await undo(group), noGrant)
+    t.match(await undo('--set /prod/b=1 --set /admission/x=1'), noGrant)
+  })
+}
+
+await t.test('a majority of the detectors can roll back, and never one alone', async (t) => {
+  for (const [nodes, count] of [
+    [1, 2],
+    [3, 2],
+    [5, 3],
+  ] as const) {
+    await t.test(`${nodes} nodes`, async (t) => {
+      const places = Array.from({ length: nodes }, (_, n) => `--node n${n}=127.0.0.${n + 1}`)
+      const { client } = await found(t, `--example ${places.join(' ')}`)
+      t.match((await client.get('/sys/policies/prod')).value.content, {
+        value: { rules: [{ rollback: { by: [{ count: 1 }, { count, group: 'detectors' }] } }] },
+      })
+    })
+  }
+})
+
+await t.test('at a level without `overlap`, a second change does not wait either', async (t) => {
+  const { activate, undo } = await found(t, '--example --feature-level 12')
+  await activate('--set /prod/a=1')
+  t.match(await undo('--set /prod/a=2'), noGrant)
+})
+
+await t.test('--stages requires stages, and makes the key with which units report', async (t) => {
+  const { ran, client, directory, activate } = await found(t, `${people} --stages`)
+  t.match(ran.stderr, /Give \S*reporter\.key\.pem to your units and edges/)
+  const { keyId } = await readKeyFile(path.join(directory, 'reporter.key.pem'))
+  const valueAt = async (at: string) => (await client.get(at)).value.content
+  t.match(await valueAt(`/sys/keys/${keyId}`), { value: { person: 'reporter' } })
+  t.match(await valueAt('/sys/groups/reporters'), { value: { members: ['reporter'] } })
+  t.match(await valueAt('/sys/policies/config'), {
+    value: { rules: [{ bake: { reports: { from: ['reporters'] } } }] },
+  })
+  const { rollout } = (await client.getChange(await activate('--set /prod/a=1'))).value
+  t.match(rollout?.plan, [{ share: 10 }, { share: 100 }])
+})
+
+await t.test('a draft with stages gets its reporter, and unfit options are refused', async (t) => {
+  const { init, directory } = await setup(t)
+  for (const [line, message] of [
+    ['--example --stages --feature-level 12', /needs feature level 13/],
+    ['--genesis-file x.yaml --stages', /does not apply to a genesis file/],
+    [`${people} --stages --path /**`, /cannot go out in stages/],
+  ] as const) {
+    t.match(await init(line), { exit: 2, stderr: message }, line)
+  }
+  await init(`${people} --stages --draft founding.yaml`)
+  t.equal((await init('--genesis-file founding.yaml')).exit, 0)
+  t.ok((await readdir(directory)).includes('reporter.key.pem'))
+})

@@ -1,0 +1,250 @@
+/** Which values a unit runs with and what it reports, with a service, a cluster and a clock that the test controls. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import t from 'tap'
+import { decodeReport, type UnitReport } from '../../../src/approval/index.js'
+import { CountersignError } from '../../../src/base/errors.js'
+import { Reporter, Uptake, type KeptValues } from '../../../src/client/unit/index.js'
+import { retryRevertedMs } from '../../../src/client/unit/limits.js'
+import { withoutSecrets } from '../../../src/client/unit/reasons.js'
+import type { Clock } from '../../../src/client/unit/time.js'
+import { generateSigner } from '../../../src/signing/key-file.js'
+
+class TestClock implements Clock {
+  #now = 1_000_000
+  readonly #waits = new Map<() => void, number>()
+
+  now(): number {
+    return this.#now
+  }
+
+  pause(ms: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#waits.delete(end)
+        signal.removeEventListener('abort', end)
+        resolve()
+      }
+      this.#waits.set(end, this.#now + ms)
+      signal.addEventListener('abort', end)
+      if (signal.aborted) end()
+    })
+  }
+
+  async pass(ms: number): Promise<void> {
+    const until = this.#now + ms
+    for (;;) {
+      await nextTurn()
+      const [first] = [...this.#waits].sort((a, b) => a[1] - b[1])
+      if (first === undefined || first[1] > until) break
+      this.#now = first[1]
+      first[0]()
+    }
+    this.#now = until
+  }
+}
+
+const afterMs = 4_000
+const key = { clusterId: 'a'.repeat(64), person: 'shop', signer: generateSigner() }
+
+/** The service refuses the value `bad`, and the value `cut` cuts it off from the cluster. */
+function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 60_000) {
+  const clock = new TestClock()
+  const reports: UnitReport[] = []
+  const problems: string[] = []
+  const used: unknown[] = []
+  const world = {
+    isDown: false,
+    refusal: null as CountersignError | null,
+    health: (): unknown => undefined,
+    listeners: Promise.resolve(),
+  }
+  const valueAt = (path: string): unknown => uptake.running.get(path)?.value
+  const isCut = (): boolean => world.isDown || valueAt('/a') === 'cut'
+  const reporter = new Reporter({
+    ...{ clock, key, everyMs, reader: { unit: 'shop-1' }, reads: ['/'] },
+    client: {
+      report(report) {
+        if (isCut()) throw new CountersignError('UNREACHABLE', 'nobody answers')
+        if (world.refusal) throw world.refusal
+        const decoded = 'envelope' in report ? decodeReport(report.envelope) : null
+        if (decoded === null || decoded.kind === 'refused') throw new Error('not a signed report')
+        reports.push(...decoded.body.units)
+        return Promise.resolve()
+      },
+    },
+    health: { ask: () => world.health() },
+    hide: (why) => Promise.resolve(why),
+    refused: ({ code }) => problems.push(code),
+  })
+  const uptake: Uptake = new Uptake({
+    kept,
+    reporter,
+    wayBack: {
+      ...{ afterMs, clock },
+      async reach(withinMs, signal) {
+        if (isCut()) await clock.pause(withinMs, signal)
+        return !isCut()
+      },
+    },
+    service: {
+      isRepeatable: true,
+      accept: (candidate) =>
+        [...candidate].some(([, { value }]) => value === 'bad')
+          ? Promise.reject(new CountersignError('VALUES_REFUSED', 'it is bad'))
+          : Promise.resolve(),
+      use() {
+        used.push(valueAt('/a'))
+        return world.listeners
+      },
+      keep: () => Promise.resolve(),
+      problem: ({ code }) => problems.push(code),
+    },
+  })
+  const receive = (revision: number, path: string, value: string): void => {
+    uptake.receive(revision, new Map([[path, { value, revision }]]))
+  }
+  return {
+    ...{ clock, reports, problems, used, world, uptake, reporter, valueAt, receive },
+    said: () => {
+      const { revision, problem } = reports.at(-1) ?? {}
+      return problem ? [revision, problem.kind, problem.revision] : [revision]
+    },
+    async start(isReached = true) {
+      reporter.start()
+      await uptake.start({ isReached })
+      await nextTurn()
+    },
+    async change(revision: number, path: string, value: string) {
+      receive(revision, path, value)
+      await uptake.take()
+      await nextTurn()
+    },
+  }
+}
+
+const good: KeptValues = { revision: 2, values: [['/a', { value: 'good', revision: 2 }]] }
+
+await t.test('a refusal lasts until the rollback, and blames only the bad change', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  await shop.change(3, '/a', 'bad')
+  t.same(shop.said(), [2, 'refused', 3])
+  await shop.change(4, '/b', 'harmless')
+  t.same([shop.said(), shop.valueAt('/b')], [[2, 'refused', 3], undefined])
+  await shop.change(5, '/a', 'good')
+  t.same([shop.said(), shop.valueAt('/b')], [[5], 'harmless'])
+})
+
+await t.test('of several missed changes, the bad one is blamed', async (t) => {
+  const shop = unit(good)
+  shop.receive(3, '/b', 'harmless')
+  shop.receive(4, '/a', 'bad')
+  shop.receive(5, '/c', 'harmless')
+  await shop.start()
+  t.same([shop.said(), shop.used], [[2, 'refused', 4], ['good']])
+})
+
+await t.test('a change is applied when the listeners are done', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  let done = (): void => undefined
+  shop.world.listeners = new Promise((resolve) => (done = resolve))
+  await shop.change(3, '/a', 'new')
+  t.same(shop.said(), [2])
+  done()
+  await nextTurn()
+  t.same(shop.said(), [3])
+  await shop.reporter.stop({ hasLeft: true })
+  t.equal(shop.reports.at(-1)?.presence, 'left')
+})
+
+await t.test('each start reports a new run before the service gets values', async (t) => {
+  const runs = new Set<unknown>()
+  for (const shop of [unit(good), unit(good)]) {
+    shop.reporter.start()
+    await shop.reporter.announced()
+    t.same([shop.said(), shop.used], [[2], []])
+    runs.add(shop.reports[0]?.run)
+  }
+  t.equal(runs.size, 2)
+})
+
+await t.test('a health check that hangs fails, from the revision at which it began', async (t) => {
+  const shop = unit(good, 2_000)
+  await shop.start()
+  shop.world.health = () => new Promise(() => undefined)
+  await shop.clock.pass(4_000)
+  t.match(shop.reports.at(-1)?.problem?.why, 'took longer than 2000 ms')
+  await shop.change(3, '/a', 'new')
+  await shop.clock.pass(4_000)
+  t.same(shop.said(), [3, 'failing', 2])
+  shop.world.health = () => undefined
+  await shop.clock.pass(4_000)
+  t.same(shop.said(), [3])
+})
+
+await t.test('refused reports are one problem, and values go on', async (t) => {
+  const shop = unit(good, 2_000)
+  shop.world.refusal = new CountersignError('MALFORMED_REQUEST', 'too old')
+  await shop.start()
+  await shop.change(3, '/a', 'new')
+  await shop.clock.pass(10_000)
+  t.same([shop.problems, shop.valueAt('/a')], [['MALFORMED_REQUEST'], 'new'])
+})
+
+await t.test('a change that cuts the unit off is undone, and tried only once more', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  await shop.change(3, '/a', 'cut')
+  await shop.clock.pass(2 * afterMs)
+  t.same([shop.said(), shop.problems], [[2, 'reverted', 3], ['VALUES_REVERTED']])
+  await shop.uptake.take()
+  t.same(shop.used, ['good', 'cut', 'good'])
+  for (let round = 0; round < 3; round++) {
+    await shop.clock.pass(retryRevertedMs)
+    await shop.uptake.take()
+  }
+  t.same(shop.used, ['good', 'cut', 'good', 'cut', 'good'])
+  await shop.change(4, '/a', 'fixed')
+  t.same([shop.said(), shop.valueAt('/a')], [[4], 'fixed'])
+})
+
+await t.test('if the cluster was only down, the change is taken again unblamed', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  await shop.change(3, '/a', 'new')
+  shop.world.isDown = true
+  await shop.clock.pass(3 * afterMs)
+  t.equal(shop.valueAt('/a'), 'good')
+  shop.world.isDown = false
+  await shop.uptake.take()
+  await shop.clock.pass(2 * afterMs)
+  t.same([shop.said(), shop.valueAt('/a')], [[3], 'new'])
+  t.notOk(shop.reports.some(({ problem }) => problem !== undefined))
+  shop.world.isDown = true
+  await shop.clock.pass(3 * afterMs)
+  t.equal(shop.valueAt('/a'), 'new', 'a later outage undoes nothing')
+})
+
+await t.test('it goes back, and stays there, across restarts', async (t) => {
+  const keptOf = ({ uptake }: { uptake: Uptake }) =>
+    JSON.parse(JSON.stringify(uptake.kept())) as KeptValues
+  const first = unit(good)
+  await first.start()
+  await first.change(3, '/a', 'cut')
+  const second = unit(keptOf(first))
+  await second.start(false)
+  t.same([new Set(second.used), second.said()], [new Set(['good']), [2, 'reverted', 3]])
+  const third = unit(keptOf(second))
+  third.receive(3, '/a', 'cut')
+  await third.start()
+  t.same([third.used, third.said()], [['good'], [2, 'reverted', 3]])
+})
+
+await t.test('a reason has no secret, no long part of one, and no encoding of one', (t) => {
+  const secret = 'p@ss w0rd/xyzzy'
+  for (const quoted of [secret, secret.slice(2, 10), encodeURIComponent(secret), btoa(secret)]) {
+    t.equal(withoutSecrets(`bad: "${quoted}"`, [secret, '']), 'bad: "(secret)"')
+  }
+  t.end()
+})

@@ -1,0 +1,173 @@
+/**
+ * Three nodes with the real registry and signer, on one real state machine in virtual time. Raft is not simulated: a
+ * change of leader is a time in which statements are lost and the log stands still.
+ */
+import type { Stage } from '../../../../src/approval/index.js'
+import { atOnce } from '../../../../src/base/steps.js'
+import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
+import type { AppliedListener, Statement } from '../../../../src/node/ports/index.js'
+import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
+import { verifyStrict } from '../../../../src/signing/index.js'
+import type { Applied, Command } from '../../../../src/state-machine/index.js'
+import { ManualClock, startMs } from '../../../support/manual-clock.js'
+import type { SeededRandom } from '../../../support/random.js'
+import {
+  group,
+  minute,
+  person,
+  signerOf,
+  StateMachineHarness,
+} from '../../../support/state-machine/harness.js'
+
+export const stepMs = 250
+const nodeIds = ['node-1', 'node-2', 'node-3']
+const detectorOf = (node: string): string => node.replace('node', 'detector')
+const reporters = ['cart', 'edge', 'liar', 'shop']
+
+class ObservedHarness extends StateMachineHarness {
+  readonly listeners = new Set<AppliedListener>()
+
+  override apply(command: Command): Applied {
+    const applied = super.apply(command)
+    for (const listener of this.listeners) listener({ index: this.index, events: applied.events })
+    return applied
+  }
+}
+
+interface RunningNode {
+  readonly registry: UnitRegistry
+  readonly responder: UnitResponder
+}
+
+export class SimCluster {
+  readonly clock = new ManualClock()
+  readonly harness = new ObservedHarness({
+    genesis: { featureLevel: 13 },
+    people: [
+      ...['alice', 'bob', 'carol'].map((id) => person(id)),
+      ...reporters.map((id) => person(id, { kind: 'service' })),
+      ...nodeIds.map((node) => person(detectorOf(node), { kind: 'service', node })),
+    ],
+    groups: [group('detectors', nodeIds.map(detectorOf)), group('reporters', reporters)],
+    prod: {
+      bake: { for: '15m', reports: { from: ['reporters'], applied: 90 } },
+      rollback: {
+        plan: 'inverse',
+        by: [
+          { count: 2, group: 'detectors' },
+          { count: 1, group: 'operators' },
+        ],
+      },
+    },
+  })
+  readonly #random: SeededRandom
+  readonly #running = new Map<string, RunningNode>()
+  /** The senders whose last report each node has missed. */
+  readonly #missed = new Set<string>()
+  #statements: Statement[] = []
+  #leaderlessUntilMs = 0
+  #hasChanged = false
+
+  constructor(random: SeededRandom) {
+    this.#random = random
+    this.clock.skewMs = this.harness.now - startMs
+    this.harness.listeners.add(({ events }) => {
+      for (const { kind } of events) this.#hasChanged = kind !== 'timeAdvanced'
+    })
+    for (const id of nodeIds) this.#start(id)
+  }
+
+  activate(changeId: string, stages: readonly Stage[]): void {
+    this.harness.tickTo(this.clock.wallMs() + 1)
+    this.harness.carry({ by: 'alice', changeId, set: { '/prod/a': 1 }, stages }, ['bob', 'carol'])
+  }
+
+  /** Each node may get the report late, twice or not at all, but never misses two in a row: that would be silence. */
+  send(report: HeardReport): void {
+    const random = this.#random
+    for (const id of nodeIds) {
+      const route = `${id} ${report.source ?? ''}`
+      if (!this.#missed.delete(route) && random.chance(0.15)) {
+        this.#missed.add(route)
+        continue
+      }
+      const arrive = (): void =>
+        void this.#running.get(id)?.registry.take(report, this.clock.wallMs())
+      if (random.chance(0.2)) this.clock.after(random.int(1, 2500), arrive)
+      else arrive()
+      if (random.chance(0.05)) this.clock.after(random.int(1, 10_000), arrive)
+    }
+  }
+
+  /** The node forgets all it has heard. */
+  restartNode(downMs: number): void {
+    if (this.#running.size < nodeIds.length) return
+    const id = this.#random.pick(nodeIds)
+    this.#running.get(id)?.responder.stop()
+    this.#running.delete(id)
+    this.clock.after(downMs, () => {
+      this.#start(id)
+    })
+  }
+
+  changeLeader(electionMs: number): void {
+    this.#leaderlessUntilMs = this.clock.nowMs + electionMs
+  }
+
+  async step(): Promise<void> {
+    for (const { registry } of this.#running.values()) registry.advance(this.clock.wallMs())
+    this.clock.pass(stepMs)
+    // A signer begins its next round only after the promise of the last has settled.
+    await new Promise(setImmediate)
+    const statements = this.#statements
+    this.#statements = []
+    if (this.clock.nowMs < this.#leaderlessUntilMs) return
+    this.#tickIfDue(statements.length > 0)
+    for (const statement of statements) {
+      const command = { kind: 'submit', ...statement } as const
+      if (this.harness.machine.check(command, verifyStrict).kind === 'append')
+        this.harness.apply(command)
+    }
+  }
+
+  /** Log time advances only when a leader would advance it, so a stage that asks for no Tick stalls here too. */
+  #tickIfDue(isCommandWaiting: boolean): void {
+    const { machine } = this.harness
+    const nowMs = this.clock.wallMs()
+    const { pending, startsWait, next = Infinity } = machine.timedPending()
+    const isWanted = startsWait || (pending && this.#hasChanged) || next <= nowMs
+    const ageMs = nowMs - machine.logTime
+    if (isWanted ? ageMs >= 1000 : isCommandWaiting && ageMs > 10_000) this.harness.tickTo(nowMs)
+  }
+
+  /** The nodes know that they have no leader only at the end of the gap. Before that, they send to the old one. */
+  #isElecting(): boolean {
+    const leftMs = this.#leaderlessUntilMs - this.clock.nowMs
+    return leftMs > 0 && leftMs <= stepMs
+  }
+
+  #start(nodeId: string): void {
+    const { clock, harness } = this
+    const registry = new UnitRegistry({ startedAt: clock.wallMs() })
+    const responder = new UnitResponder({
+      ...{ nodeId, clusterId: harness.clusterId, key: signerOf(detectorOf(nodeId)), mode: 'act' },
+      ...{ machine: harness.machine, clock, agreementMs: minute, isSignalGood: () => true },
+      isInTouch: () => !this.#isElecting(),
+      units: {
+        units: () => registry.units(),
+        isComplete: () => registry.isComplete(clock.wallMs()),
+      },
+      node: {
+        onApplied: (listener) => {
+          harness.listeners.add(listener)
+          return { close: () => harness.listeners.delete(listener) }
+        },
+        pass: (statement) => this.#statements.push(statement),
+      },
+      turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+      log: { info: () => undefined, warn: () => undefined },
+    })
+    responder.start()
+    this.#running.set(nodeId, { registry, responder })
+  }
+}

@@ -1,0 +1,18 @@
+/** An edge that watches units with the real registry, and reports all of them whenever one changes and in a heartbeat. */
+import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
+import { everyMs } from './sim-units.js'
+
+export class SimEdge {
+  readonly registry = new UnitRegistry({ startedAt: 0, changed: () => (this.#dueMs = 0) })
+  #dueMs = 0
+
+  /** Returns the batch that it sends now, if any. */
+  step(wallMs: number): HeardReport | null {
+    const { registry } = this
+    registry.advance(wallMs)
+    if (wallMs < this.#dueMs) return null
+    this.#dueMs = wallMs + everyMs
+    const units = [...registry.keys()].flatMap((key) => registry.reportOf(key, wallMs) ?? [])
+    return { person: 'edge', source: 'edge', at: wallMs, everyMs, relays: registry.size, units }
+  }
+}

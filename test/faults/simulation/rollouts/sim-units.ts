@@ -1,0 +1,89 @@
+/** The units of a simulated rollout: honest ones that a change may harm, and those that a lying reporter invents. */
+import { positionOf, type Reader, type UnitReport } from '../../../../src/approval/index.js'
+import type { SeededRandom } from '../../../support/random.js'
+
+export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'
+
+/** `crowds` puts invented units first, `borrows` uses honest units' names, and `accuses` reports failures. */
+export const lies = ['none', 'crowds', 'borrows', 'accuses'] as const
+export type Lie = (typeof lies)[number]
+
+export const everyMs = 2000
+export const canary = [{ name: 'canary', value: 'yes' }]
+const reads = ['/prod/']
+
+/** The revisions at which a reader got the change and its rollback. */
+export interface Delivered {
+  readonly at: number | undefined
+  readonly rolledBackAt: number | undefined
+}
+
+export class SimUnit {
+  readonly person: string
+  readonly reader: Reader
+  /** Since when it has run the change; null while it does not. */
+  runsSinceMs: number | null = null
+  readonly #harm: Harm
+  readonly #random: SeededRandom
+  /** It applies a delivery this long after the log has it. */
+  readonly #lagMs: number
+  #seen: { readonly revision: number; readonly dueMs: number } = { revision: 1, dueMs: 0 }
+  #revision = 1
+  #at: number | undefined
+  #run = 0
+  #nextMs = 0
+
+  constructor(person: string, reader: Reader, harm: Harm, random: SeededRandom) {
+    this.person = person
+    this.reader = reader
+    this.#harm = harm
+    this.#random = random
+    this.#lagMs = random.int(0, 1500)
+  }
+
+  /** Returns the report that it sends now, if any. */
+  step(nowMs: number, { at, rolledBackAt }: Delivered): UnitReport | null {
+    const latest = at === undefined ? 1 : (rolledBackAt ?? at)
+    if (latest !== this.#seen.revision)
+      this.#seen = { revision: latest, dueMs: nowMs + this.#lagMs }
+    if (latest !== this.#revision && nowMs >= this.#seen.dueMs) {
+      this.#revision = latest
+      this.#at = latest === at ? at : undefined
+      this.runsSinceMs = latest === at ? nowMs : null
+      this.#nextMs = nowMs
+      if (this.#harm === 'hangs' || this.#harm === 'crashes') this.#run += 1
+    }
+    if (nowMs < this.#nextMs) return null
+    this.#nextMs = nowMs + everyMs - this.#random.pick([0, 250])
+    return this.#report()
+  }
+
+  #report(): UnitReport | null {
+    if (this.#at !== undefined && this.#harm === 'crashes') this.#run += 1
+    const report = { ...this.reader, reads, revision: this.#revision, run: `run-${this.#run}` }
+    if (this.#at === undefined || this.#harm === 'none' || this.#harm === 'crashes') return report
+    if (this.#harm === 'hangs') return null
+    const problem = { kind: this.#harm, revision: this.#at }
+    return { ...report, problem, ...(this.#harm === 'refused' && { revision: 1 }) }
+  }
+}
+
+/** Returns the units of the reporter `liar`. All but those of `accuses` claim to be healthy with any change. */
+export function inventedUnits(
+  lie: Lie,
+  changeId: string,
+  honest: readonly SimUnit[],
+  random: SeededRandom,
+): readonly SimUnit[] {
+  const invented = Array.from({ length: lie === 'crowds' ? 400 : 10 }, (_, n) => `ghost-${n}`)
+  const names = {
+    none: [],
+    crowds: invented.filter((name) => positionOf(changeId, name) < 80_000),
+    borrows: random.sample(honest, 12).map(({ reader }) => reader.unit),
+    accuses: invented,
+  }[lie]
+  const harm = lie === 'accuses' ? 'failing' : 'none'
+  return names.map((unit, n) => {
+    return new SimUnit('liar', { unit, ...(n === 0 && { labels: canary }) }, harm, random)
+  })
+}

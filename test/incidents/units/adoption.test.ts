@@ -1,0 +1,75 @@
+import t from 'tap'
+import { atOnce } from '../../../src/base/steps.js'
+import { adoptionOf, type KnownUnit, type Reach } from '../../../src/incidents/index.js'
+import { fleet, naming, plainChange, problem, rollout, unit } from './fleet.js'
+
+const applied = { revision: 11 }
+const reports = { applied: 90, counts: () => true }
+const adoption = (reach: Reach, units: readonly KnownUnit[], isViewComplete = true) =>
+  atOnce(adoptionOf(reach, units, { isViewComplete, reports }))
+
+await t.test('it counts the readers of its paths, and names failures first', (t) => {
+  const answer = adoption(plainChange(10), [
+    unit('late'),
+    unit('old', { presence: 'unreporting' }),
+    unit('picky', { problem: { kind: 'refused', revision: 10, since: 7, why: 'too large' } }),
+    unit('refuses-a-later-one', { ...applied, ...problem('refused', 12) }),
+    unit('exact', { ...applied, reads: ['/prod/a'] }),
+    unit('elsewhere', { reads: ['/prod/ab', '/other/'] }),
+  ])
+  t.match(answer, { of: 'change', units: 4, reached: 4, applied: 2, failed: 1, isComplete: false })
+  t.same(answer.states, { pending: 1, unreporting: 1, refused: 1 })
+  t.same(
+    answer.stragglers.map((one) => one.unit),
+    ['picky', 'late', 'old'],
+  )
+  t.match(answer.stragglers[0], { since: 7, why: 'too large' })
+  t.end()
+})
+
+await t.test('it names ten stragglers of a state, and counts all', (t) => {
+  const { states, stragglers } = adoption(plainChange(10), fleet(25))
+  t.same([states.pending, stragglers.length], [25, 10])
+  t.end()
+})
+
+await t.test('a failing unit that two relays report counts once', (t) => {
+  const units = ['edge-a', 'edge-b'].map((signer) =>
+    unit('a', { signer, ...problem('failing', 10) }),
+  )
+  t.match(adoption(plainChange(10), units), { units: 1, failed: 1 })
+  t.end()
+})
+
+await t.test('when it is complete', (t) => {
+  const done = [unit('a', applied)]
+  t.ok(adoption(plainChange(10), done).isComplete)
+  t.notOk(adoption(plainChange(10), []).isComplete, 'no unit reports')
+  t.notOk(adoption(plainChange(10), done, false).isComplete, 'the node has just started')
+  t.notOk(adoption(rollout(naming('a')), done).isComplete, 'a stage is to come')
+  t.end()
+})
+
+await t.test('a running stage says what it waits for', (t) => {
+  const reach = rollout(naming('a'))
+  t.match(adoption(reach, [unit('a'), unit('b')]), { units: 2, reached: 1, waitsFor: /0 of 1/ })
+  t.match(adoption(reach, [unit('a', applied)]).waitsFor, /time of the stage/)
+  t.end()
+})
+
+await t.test(
+  'after a rollback it is about the old values, on the units that had the change',
+  (t) => {
+    const reach = rollout(naming('a'), 20)
+    t.match(adoption(reach, [unit('a', applied)]), {
+      of: 'rollback',
+      applied: 0,
+      isComplete: false,
+    })
+    t.match(adoption(reach, [unit('a', { revision: 20 }), unit('b')]), {
+      reached: 1,
+      isComplete: true,
+    })
+    t.end()
+  },
+)

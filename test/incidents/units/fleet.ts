@@ -1,0 +1,65 @@
+/** Units and a staged change, for tests of the pure evaluation. The change is activated at revision 10. */
+import type { Delivery, Selection, Stage, UnitProblemKind } from '../../../src/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
+import { Reach } from '../../../src/incidents/units/reach.js'
+import { standingsOf, type History } from '../../../src/incidents/units/standing.js'
+import type { KnownUnit } from '../../../src/incidents/units/types.js'
+import { reportersOf } from '../../../src/incidents/units/verdicts.js'
+
+export const canary = [{ name: 'canary', value: 'yes' }]
+export const shares = (...percents: number[]): Stage[] =>
+  [...percents, 100].map((share) => ({ share, bake: '1m' }))
+
+export function unit(name: string, fields: Partial<KnownUnit> = {}): KnownUnit {
+  const person = fields.person ?? 'shop'
+  return {
+    ...{ unit: name, signer: person, person, reads: ['/prod/'], presence: 'reporting' },
+    ...{ revision: 5, revisionSince: 0, heardAt: 100_000, ...fields },
+  }
+}
+
+export const fleet = (count: number, fields: Partial<KnownUnit> = {}): KnownUnit[] =>
+  Array.from({ length: count }, (_, n) => unit(`${fields.person ?? 'shop'}-${n}`, fields))
+
+/** A problem that began at that revision, and in the second after it. */
+export const problem = (kind: UnitProblemKind, revision: number, since = revision * 1000) => ({
+  problem: { kind, revision, since },
+})
+
+/** A change in the first of the stages 10 % and 100 %, with nobody selected. */
+export function rollout(fields: Partial<Delivery> = {}, rolledBackAt?: number): Reach {
+  const delivery = {
+    ...{ changeId: 'c'.repeat(32), stages: shares(10), moves: [{ index: 10 }], selections: [] },
+    ...fields,
+  }
+  return new Reach({ delivery, paths: ['/prod/a'], ...(rolledBackAt && { rolledBackAt }) })
+}
+
+/** The selection of these names at revision 11. */
+export const naming = (...units: string[]): Pick<Delivery, 'selections'> => ({
+  selections: [{ cutPpm: 0, units, index: 11 }],
+})
+
+export function plainChange(index: number, path = '/prod/a', rolledBackAt?: number): Reach {
+  const delivery = { changeId: String(index).padStart(32, '0'), moves: [{ index }] }
+  return new Reach({ delivery, paths: [path], ...(rolledBackAt && { rolledBackAt }) })
+}
+
+/** Adds a selection as the state machine does. */
+export function selecting(reach: Reach, added: Selection | null, index: number): Reach {
+  if (added === null) return reach
+  const { delivery } = reach.change
+  const { selections = [] } = delivery
+  const units = [...(selections.at(-1)?.units ?? []), ...added.units]
+  return rollout({ ...delivery, selections: [...selections, { ...added, units, index }] })
+}
+
+/** Revision n is applied in second n. Everybody counts but `stranger`. */
+export function evaluated(reach: Reach, units: readonly KnownUnit[], ...others: Reach[]) {
+  const revisionAt = (time: number): number => Math.floor(time / 1000)
+  const history: History = { changes: [reach, ...others], revisionAt }
+  const criteria = { delivery: reach.change.delivery, applied: 90, history }
+  const standings = atOnce(standingsOf(reach, units))
+  const reporters = reportersOf(standings, ({ person }) => person !== 'stranger', criteria)
+  return { standings, reporters, criteria, history }
+}

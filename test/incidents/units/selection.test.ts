@@ -1,0 +1,128 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { limits, positionOf } from '../../../src/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
+import { selectionOf, type KnownUnit, type Reach } from '../../../src/incidents/index.js'
+import '../../support/property-seed.js'
+import { evaluated, fleet, naming, problem, rollout, selecting, shares, unit } from './fleet.js'
+
+const select = (reach: Reach, units: readonly KnownUnit[], share = 10) =>
+  atOnce(selectionOf(reach, evaluated(reach, units).reporters, share))
+
+const reachedOf = (reach: Reach, units: readonly KnownUnit[]) =>
+  units.filter((one) => reach.deliveredAt(one) !== undefined)
+
+const changeIds = fc.nat().map((n) => n.toString(16).padStart(32, '0'))
+const percents = fc.integer({ min: 1, max: 60 })
+const sizes = fc.integer({ min: 1, max: 40 })
+
+await t.test(
+  'a stage has at least one unit, at most its share, and one of each large reporter',
+  (t) => {
+    const services = fc.array(sizes, { minLength: 1, maxLength: 4 })
+    fc.assert(
+      fc.property(changeIds, percents, services, (changeId, share, counts) => {
+        const fleets = counts.map((count, n) => fleet(count, { person: `service${n}` }))
+        const units = fleets.flat()
+        const before = rollout({ changeId, stages: shares(share) })
+        const after = selecting(before, select(before, units, share), 11)
+        const { length } = reachedOf(after, units)
+        const isServed = (own: KnownUnit[]) =>
+          own.length * share < 100 || reachedOf(after, own).length > 0
+        return (
+          length >= 1 &&
+          length <= Math.max(1, (units.length * share) / 100) &&
+          fleets.every(isServed)
+        )
+      }),
+    )
+    t.pass()
+    t.end()
+  },
+)
+
+await t.test('the order in which a node has heard the units does not matter', (t) => {
+  const units = [...fleet(12), ...fleet(15, { person: 'cart' })]
+  const expected = JSON.stringify(select(rollout(), units))
+  const orders = fc.shuffledSubarray(units, { minLength: units.length })
+  fc.assert(fc.property(orders, (order) => JSON.stringify(select(rollout(), order)) === expected))
+  t.pass()
+  t.end()
+})
+
+await t.test('a liar adds at most one unit to the signed share, and displaces no reporter', (t) => {
+  const honest = fleet(30)
+  const names = [...honest, ...fleet(100, { person: 'liar' })].map((one) => one.unit)
+  fc.assert(
+    fc.property(changeIds, fc.subarray(names), (changeId, claimed) => {
+      const units = [...honest, ...claimed.map((name) => unit(name, { person: 'liar' }))]
+      let reach = rollout({ changeId })
+      for (const index of [11, 12, 13]) reach = selecting(reach, select(reach, units), index)
+      const reached = reachedOf(reach, honest)
+      const beyond = reached.filter((one) => positionOf(changeId, one.unit) >= 100_000)
+      // One of them may stand in for the honest reporter.
+      return reached.length >= 1 && beyond.length <= 2
+    }),
+  )
+  t.pass()
+  t.end()
+})
+
+await t.test(
+  'each stage gains a unit of a large reporter, however many units a liar puts first',
+  (t) => {
+    const first = rollout({ stages: shares(10, 50) })
+    const early = fleet(3000, { person: 'liar' }).filter(
+      (one) => first.positionOf(one.unit) < 10_000,
+    )
+    const units = [...fleet(10), ...early]
+    const selected = selecting(first, select(first, units), 11)
+    const next = selecting(selected, select(selected, units, 50), 20)
+    t.ok(reachedOf(next, fleet(10)).length > reachedOf(selected, fleet(10)).length)
+    t.end()
+  },
+)
+
+await t.test('a stage names another unit only if its own has left or had an older problem', (t) => {
+  const reach = rollout(naming('chosen'))
+  const cases = [
+    ['pending', [unit('chosen')], 0],
+    ['failing with the change', [unit('chosen', problem('failing', 11))], 0],
+    ['silent with the change', [unit('chosen', problem('silent', 11))], 0],
+    ['failing before', [unit('chosen', problem('failing', 5))], 1],
+    ['left', [], 1],
+  ] as const
+  for (const [name, chosen, added] of cases) {
+    const after = selecting(reach, select(reach, [...chosen, ...fleet(12)]), 12)
+    t.equal(reachedOf(after, fleet(12)).length, added, name)
+  }
+  t.end()
+})
+
+await t.test('if all units fail already, one gets the change and no second', (t) => {
+  const units = fleet(12, problem('failing', 5))
+  const once = selecting(rollout(), select(rollout(), units), 11)
+  t.equal(reachedOf(once, units).length, 1)
+  t.equal(select(once, units), null)
+  t.end()
+})
+
+await t.test('only live readers of its paths whose reporter counts are selected', (t) => {
+  const units = [
+    unit('a', { reads: ['/other/'] }),
+    unit('b', { presence: 'unknown' }),
+    unit('c', { presence: 'unreporting' }),
+    unit('d', problem('silent', 10)),
+    unit('e', { person: 'stranger' }),
+  ]
+  t.equal(select(rollout(), units), null)
+  t.end()
+})
+
+await t.test('a signer for many persons does not use up the names', (t) => {
+  const many = Array.from({ length: 40 }, (_, n) => fleet(10, { signer: 'edge', person: `a${n}` }))
+  const selection = select(rollout(), [...many.flat(), ...fleet(10)])
+  t.ok(selection !== null && selection.units.length <= limits.unitsAddedMax)
+  t.ok(reachedOf(selecting(rollout(), selection, 11), fleet(10)).length > 0)
+  t.end()
+})

@@ -1,0 +1,36 @@
+/** Who runs a change, on the page. The test scripts the node's answer. */
+import t from 'tap'
+import { checkedCluster } from '../cli/checked-cluster.js'
+import { adoption, straggler } from '../support/adoptions.js'
+import { FakeNode } from '../support/fake-admin-node.js'
+import { faultsOf, pageHarness, picture } from './browser.js'
+
+const { client, signed, propose } = await checkedCluster(t)
+
+await t.test('a change and its value show who runs it, as text, and keep up', async (t) => {
+  const changeId = await propose('--set', '/prod/other=2')
+  for (const by of ['bob', 'carol']) await signed('approve', changeId, '--as', by)
+  const node = new FakeNode()
+  node.machine = client.machine
+  node.clusterId = client.machine.status().clusterId
+  node.receipt = (id) => client.receipt(id)
+  const { page, complaints } = await pageHarness(t, { node, status: { config: 'loopback' } })
+  let json = adoption(3, [straggler('shop-7', 'refused', '<img src=x> a\u202eb')])
+  await page.route(`**/changes/${changeId}/adoption`, (route) => route.fulfill({ json }))
+
+  await page.goto(new URL(`/#/changes/${changeId}`, page.url()).href)
+  const units = page.locator('.units')
+  const status = units.getByRole('status')
+  await status.getByText('applied by 2 of 3; shop-7 refused: "<img src=x> a\\u{202e}b"').waitFor()
+  await units.getByRole('rowheader', { name: 'shop-7' }).waitFor()
+  t.equal(await units.locator('img').count(), 0)
+  t.strictSame(await faultsOf(page), [])
+  await picture(page, 'units')
+
+  json = adoption(3)
+  await status.getByText('live', { exact: true }).waitFor()
+  await page.goto(new URL('/#/value?path=/prod/other', page.url()).href)
+  await page.getByRole('heading', { name: 'Current value' }).waitFor()
+  await status.getByText('applied by 3 of 3').waitFor()
+  t.strictSame(complaints, [])
+})
