@@ -4,7 +4,7 @@ import { fieldText } from '../base/refusals/approval-texts.js'
 import { sha256 } from '../signing/index.js'
 import { invalid } from './forms/shape.js'
 import { limits } from './limits.js'
-import type { Hex16, Label, ProposeBody, Reader, Revision, Selection, Stage } from './types.js'
+import type { Hex16, Label, ProposeBody, Reader, Ms, Revision, Selection, Stage } from './types.js'
 
 /** The trigger of a detector's report that units have failed. It takes the place of a signal's name. */
 export const unitReportsTrigger = 'unit-reports'
@@ -15,9 +15,15 @@ export interface Delivery {
   /** Absent for a change that reaches everybody at once. */
   readonly stages?: readonly Stage[]
   /** The log index at which each stage so far began. The first is that of the activation. */
-  readonly moves: readonly { readonly index: Revision }[]
+  readonly moves: readonly Step[]
   /** Set if the rules wait for reports. A share below 100 then reaches only the units that are selected here. */
-  readonly selections?: readonly (Selection & { readonly index: Revision })[]
+  readonly selections?: readonly (Selection & Step)[]
+}
+
+interface Step {
+  readonly index: Revision
+  /** The log time, which only nodes know. */
+  readonly at?: Ms
 }
 
 /** Returns the revision at which the reader got the change, or undefined if it has not. */

@@ -24,6 +24,7 @@ export { adoptionOf, firstOf, type AdoptionOptions } from './units/adoption.js'
 export { Reach, type DeliveredChange } from './units/reach.js'
 export { selectionOf } from './units/selection.js'
 export type { StandsIn } from './units/entries.js'
+export { countingReporters, membersOf } from './units/reporters.js'
 export { silenceMsOf, UnitRegistry, type RegistryOptions, type Taken } from './units/registry.js'
 export { relayCycleMs, reportClockSkewMsMax } from './units/registry-limits.js'
 export { countsAgainst, standingsOf, stragglerOf, type History } from './units/standing.js'
@@ -32,9 +33,9 @@ export {
   failureOf,
   firstHarmOf,
   lackOf,
+  lacksUnit,
   recoveryOf,
   reportersOf,
-  unitsOfStage,
   type Criteria,
   type Failure,
   type Reporters,

@@ -30,6 +30,8 @@ export function rolloutFields({
     // No policy lets one service act alone, so the detector of a single node cannot.
     { count: Math.max(2, Math.floor(nodes / 2) + 1), group: detectorsGroup },
   ]
+  // Nodes sign for the units that report over plain HTTP.
+  const reports = { from: [reportersGroup], relays: [detectorsGroup] }
   return {
     ...(stages && {
       stages: [
@@ -37,7 +39,7 @@ export function rolloutFields({
         { share: 100, bake: '15m' },
       ],
     }),
-    bake: { for: '15m', overlap: 'allow', ...(stages && { reports: { from: [reportersGroup] } }) },
+    bake: { for: '15m', overlap: 'allow', ...(stages && { reports }) },
     rollback: { plan: 'inverse', by },
   }
 }

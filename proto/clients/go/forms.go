@@ -211,7 +211,7 @@ var (
 	})
 	bakeForm = record(fields{
 		"for": duration, "watch?": ids, "overlap?": oneOf("allow"),
-		"reports?": record(fields{"from": ids, "applied?": integer(1, 100)}),
+		"reports?": record(fields{"from": ids, "relays?": ids, "applied?": integer(1, 100)}),
 	})
 	ruleFields = fields{
 		"id":        id,

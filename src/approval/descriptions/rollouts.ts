@@ -53,9 +53,13 @@ export const reports: FieldWording<RuleReports> = (before, after) => {
   }
   const [old, now] = [before?.applied ?? appliedByDefault, after.applied ?? appliedByDefault]
   const waits = `a stage waits until ${now} % of its units have applied the change`
+  const relays = names(
+    (groups) => clause(`${groups} can report for the units of others`, before ? 'access' : false),
+    (groups) => clause(`${groups} can no longer report for the units of others`, 'monitoring'),
+  )
   if (before === undefined) {
     const text = `${waits}, as reported by ${listed(after.from, 'or')}, and their failures can roll it back`
-    return [clause(text)]
+    return [clause(text), ...relays(undefined, after.relays, { before, after })]
   }
   const from = names(
     (groups) => clause(`reports from ${groups} can pass a stage, or roll a change back`, 'access'),
@@ -63,7 +67,7 @@ export const reports: FieldWording<RuleReports> = (before, after) => {
   )
   const applied = () =>
     now === old ? [] : [clause(`${waits}, instead of ${old} %`, now < old && 'monitoring')]
-  return compareFields({ from, applied }, before, after)
+  return compareFields({ from, relays, applied }, before, after)
 }
 
 export const overlap: FieldWording<'allow'> = (_before, after) => [

@@ -140,7 +140,11 @@ export const policySchema = {
             reports: {
               ...closed,
               required: ['from'],
-              properties: { from: names, applied: { type: 'integer', minimum: 1, maximum: 100 } },
+              properties: {
+                from: names,
+                relays: names,
+                applied: { type: 'integer', minimum: 1, maximum: 100 },
+              },
             },
             overlap: { enum: ['allow'] },
           },

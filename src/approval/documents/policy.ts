@@ -200,6 +200,7 @@ const promotion = object<RulePromotion>(
 
 const reports = object<RuleReports>({
   from: required(names),
+  relays: optional(names),
   applied: optional(integer({ min: 1, max: 100 })),
 })
 

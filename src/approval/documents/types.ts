@@ -112,6 +112,8 @@ export interface RulePromotion {
 export interface RuleReports {
   /** The groups whose members may report. */
   readonly from: readonly Id[]
+  /** The groups whose members may sign for the units of others, as edges and nodes do. */
+  readonly relays?: readonly Id[]
   /** The percentage of a reporter's units that must have applied the change. Default 90. */
   readonly applied?: number
 }

@@ -152,7 +152,8 @@ function namedGroups(rule: Rule): readonly Id[] {
     ...by,
     ...(rule.ratify?.need ?? []),
   ]
-  const reporters = rule.bake?.reports?.from ?? []
+  const { from = [], relays = [] } = rule.bake?.reports ?? {}
+  const reporters = [...from, ...relays]
   return [...(rule.propose?.groups ?? []), ...lines.map((line) => line.group), ...reporters]
 }
 

@@ -31,6 +31,8 @@ export interface Terms {
 export interface ReportTerms {
   /** The groups of each rule. A reporter must be in one group of each list. */
   readonly from: readonly (readonly Id[])[]
+  /** The same for relays. Absent if a rule names none. */
+  readonly relays?: readonly (readonly Id[])[]
   /** A percentage of a reporter's units: the highest that a rule asks for. */
   readonly applied: number
 }
@@ -69,7 +71,9 @@ function reportsOf(rules: readonly EffectiveRule[]): Pick<Terms, 'reports'> {
   const asked = rules.flatMap(({ rule }) => rule.bake?.reports ?? [])
   if (asked.length === 0) return {}
   const applied = Math.max(...asked.map((one) => one.applied ?? appliedByDefault))
-  return { reports: { from: asked.map(({ from }) => from), applied } }
+  const from = asked.map((one) => one.from)
+  const relays = asked.flatMap((one) => (one.relays === undefined ? [] : [one.relays]))
+  return { reports: { from, ...(relays.length === asked.length && { relays }), applied } }
 }
 
 function grantOf(rules: readonly EffectiveRule[]): Pick<Terms, 'grantBy' | 'freezeMs'> {

@@ -45,7 +45,7 @@ export function ruleFacts(rule: Rule, groups: readonly Group[]): readonly RuleFa
 }
 
 function rolloutFacts({ bake, promote, stages, risk }: Rule) {
-  const { from = [], applied = appliedByDefault } = bake?.reports ?? {}
+  const { from = [], relays, applied = appliedByDefault } = bake?.reports ?? {}
   return [
     ['', bake?.overlap && 'later changes to the same paths need not wait for that'],
     [
@@ -53,6 +53,7 @@ function rolloutFacts({ bake, promote, stages, risk }: Rule) {
       bake?.reports &&
         `from ${from.join(' or ')}: ${applied} % of the units must apply a change, and failures can roll it back`,
     ],
+    ['', relays && `${relays.join(' or ')} can report for their units`],
     [
       'promote',
       promote && `to ${promote.to} only what has stood under ${promote.from} for ${promote.stood}`,

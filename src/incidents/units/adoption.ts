@@ -3,6 +3,7 @@ import { groupedBy } from '../../base/grouped-by.js'
 import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import { Reach, type DeliveredChange } from './reach.js'
+import type { Reporter } from './reporters.js'
 import { standingsOf, stragglerOf, type History, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
 import { countsOf, lackOf, reportersOf } from './verdicts.js'
@@ -13,7 +14,7 @@ export interface AdoptionOptions {
   /** Set if the change's stages wait for reports. */
   readonly reports?: {
     readonly applied: number
-    readonly counts: (reporter: Pick<KnownUnit, 'signer' | 'person'>) => boolean
+    readonly counts: (reporter: Reporter) => boolean
   }
   /** Without it, a unit that died of the change before it could report is taken for one that was gone before. */
   readonly revisionAt?: History['revisionAt']
@@ -71,8 +72,19 @@ function waitOf(
 ): string | null {
   if (reports === undefined) return null
   const criteria = { delivery, applied: reports.applied, history: { changes: [], revisionAt } }
-  const lack = lackOf(reportersOf(readers, reports.counts, criteria), criteria)
-  return lack ?? 'its units have applied it, and must stay well for the time of the stage'
+  const reporters = reportersOf(readers, reports.counts, criteria)
+  const lack = lackOf(reporters, criteria)
+  if (lack === null)
+    return 'its units have applied it, and must stay healthy for the time of the stage'
+  const heard = readers.find(({ state }) => state !== 'unreporting')?.unit
+  if (reporters.length > 0 || heard === undefined || reports.counts(heard)) return lack
+  return `${lack}: ${whyUncounted(heard, reports.counts)}`
+}
+
+function whyUncounted({ signer, person }: Reporter, counts: (one: Reporter) => boolean): string {
+  return counts({ signer: person, person })
+    ? `${signer} reports for ${person}, and is not in bake.reports.relays`
+    : `${person} is not in bake.reports.from`
 }
 
 const statesInOrder: readonly Straggler['state'][] = [

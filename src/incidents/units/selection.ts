@@ -5,14 +5,14 @@ import type { Steps } from '../../base/steps.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Reach } from './reach.js'
 import type { Standing } from './standing.js'
-import { isEvidence, type Reporters } from './verdicts.js'
+import { independentOf, isEvidence, type Reporters } from './verdicts.js'
 
 const ppmPerPercent = 10_000
 
 /**
  * Returns the selection that holds `share` percent of the live units, and at least one more than have the change. The
- * cut never exceeds the share, so invented units cannot widen it. The names are those to add to the earlier ones.
- * Returns null if it would reach no further unit.
+ * cut never exceeds the share, so invented units cannot widen it. The names are those to add to the earlier ones. They
+ * include an independent unit if the others depend on one key. Returns null if it would reach no further unit.
  */
 export function* selectionOf(
   reach: Reach,
@@ -23,9 +23,39 @@ export function* selectionOf(
   const names = [...new Set(live.map(nameOf))]
   const ranked = yield* reach.map(names, (name) => ({ name, position: reach.positionOf(name) }))
   ranked.sort((a, b) => a.position - b.position)
-  const standIns = standInsOf(reach, reporters, share)
+  const isGuarded = isOftenSelected(reach, live, share)
+  const shared = isGuarded ? sharedNamesOf(live) : new Set<string>()
+  let standIns = isGuarded ? [] : standInsOf(reach, reporters, share)
+  for (;;) {
+    const selection = selectionWith(standIns, { reach, reporters, share, ranked })
+    const isSelected = ({ unit: { unit } }: Standing): boolean =>
+      selection !== null &&
+      (selection.units.includes(unit) || reach.positionOf(unit) < selection.cutPpm)
+    const willHave = (one: Standing): boolean =>
+      isEvidence(one) || (isLive(one) && one.unit.problem === undefined && isSelected(one))
+    const independent = independentOf(reporters, willHave).filter(
+      (one) => isLive(one) && !isSelected(one) && !shared.has(nameOf(one)),
+    )
+    if (independent.length === 0) return selection
+    // It goes first, since a selection has room for few names.
+    standIns = [...firstOf(reach, independent), ...standIns]
+  }
+}
+
+interface Choice {
+  readonly reach: Reach
+  readonly reporters: Reporters
+  readonly share: number
+  /** The names of the live units, by position. */
+  readonly ranked: readonly { readonly name: string; readonly position: number }[]
+}
+
+/** Returns the selection with these names, and with the cut that fills the rest of the share. */
+function selectionWith(
+  standIns: readonly string[],
+  { reach, reporters, share, ranked }: Choice,
+): Selection | null {
   const before = reach.change.delivery.selections?.at(-1)
-  // The named units are part of the share.
   const named = new Set([...(before?.units ?? []), ...standIns])
   const others = ranked.filter(({ name }) => !named.has(name))
   const room = Math.max(0, shareOf(ranked.length, share) - (ranked.length - others.length))
@@ -38,7 +68,35 @@ export function* selectionOf(
   const gains = standIns.length > 0 || candidates.map(nameOf).some(isBelowCut)
   const added = gains ? standIns : firstOf(reach, candidates)
   if (!gains && added.length === 0) return null
-  return { cutPpm, units: added.filter((name) => !isBelowCut(name)).sort(compareCodeUnits) }
+  const units = added.filter((name) => !isBelowCut(name)).slice(0, limits.unitsAddedMax)
+  return { cutPpm, units: units.sort(compareCodeUnits) }
+}
+
+/**
+ * True if the stage has a unit, and has been selected twice. A liar could otherwise have one honest unit after another
+ * selected, by appearing under their names.
+ */
+function isOftenSelected(reach: Reach, live: readonly Standing[], share: number): boolean {
+  const begunAt = begunAtOf(reach, share)
+  const { selections = [] } = reach.change.delivery
+  if (selections.filter(({ index }) => index >= begunAt).length < 2) return false
+  return live.some((one) => isEvidence(one) && (one.at ?? 0) >= begunAt)
+}
+
+/** Returns the names that several reporters use. */
+function sharedNamesOf(live: readonly Standing[]): ReadonlySet<string> {
+  const isShared = ([first, ...others]: readonly Standing[]): boolean =>
+    others.some(
+      ({ unit }) => unit.signer !== first?.unit.signer || unit.person !== first.unit.person,
+    )
+  return new Set([...groupedBy(live, nameOf)].flatMap(([name, all]) => (isShared(all) ? name : [])))
+}
+
+/** Returns the revision at which the stage with this share began, or Infinity if it is the next one. */
+function begunAtOf({ change: { delivery } }: Reach, share: number): number {
+  const current = delivery.stages?.[delivery.moves.length - 1]
+  const hasBegun = current !== undefined && 'share' in current && current.share === share
+  return hasBegun ? (delivery.moves.at(-1)?.index ?? 0) : Infinity
 }
 
 /**
@@ -66,10 +124,7 @@ function standInsOf(reach: Reach, reporters: Reporters, share: number): readonly
  * something. A unit with a problem can show little, but if all have one, the change may be their fix.
  */
 function candidatesOf(reach: Reach, own: readonly Standing[], share: number): readonly Standing[] {
-  const { stages, moves } = reach.change.delivery
-  const current = stages?.[moves.length - 1]
-  const hasBegun = current !== undefined && 'share' in current && current.share === share
-  const begunAt = hasBegun ? (moves.at(-1)?.index ?? 0) : Infinity
+  const begunAt = begunAtOf(reach, share)
   const ofStage = own.filter(({ at }) => at !== undefined && at >= begunAt)
   if (ofStage.some(isEvidence)) return []
   const unreached = own.filter((one) => one.at === undefined && isLive(one))

@@ -2,8 +2,9 @@
  * Evaluates a change by its units. Each reporter's units are counted on their own, so that units which one reporter invents
  * cannot outvote those of another.
  */
-import type { Delivery, Ms, Revision, UnitCounts } from '../../approval/index.js'
+import type { Delivery, Id, Ms, Revision, UnitCounts } from '../../approval/index.js'
 import { groupedBy } from '../../base/grouped-by.js'
+import type { Reporter } from './reporters.js'
 import {
   countsAgainst,
   isProblemOlder,
@@ -30,7 +31,7 @@ export interface Criteria {
  */
 export function reportersOf(
   standings: readonly Standing[],
-  counts: (reporter: Pick<KnownUnit, 'signer' | 'person'>) => boolean,
+  counts: (reporter: Reporter) => boolean,
   { delivery, history }: Criteria,
 ): Reporters {
   const activatedAt = delivery.moves[0]?.index ?? 0
@@ -126,7 +127,7 @@ const isEnough = (good: number, all: number, percent: number): boolean =>
   good * 100 >= all * percent
 
 /** Returns the units that the current stage has added, or that have its labels, except those with an older problem. */
-export function unitsOfStage(own: readonly Standing[], delivery: Delivery): readonly Standing[] {
+function unitsOfStage(own: readonly Standing[], delivery: Delivery): readonly Standing[] {
   const stage = delivery.stages?.[delivery.moves.length - 1]
   if (stage === undefined || 'share' in stage) {
     const begunAt: Revision = delivery.moves.at(-1)?.index ?? 0
@@ -139,6 +140,37 @@ export function unitsOfStage(own: readonly Standing[], delivery: Delivery): read
         unit.labels?.some((label) => label.name === name && label.value === value),
       ),
     )
+}
+
+/** True for a reader that a later selection may add. One that has fallen silent is waited for. */
+const isAwaited = ({ at, state, unit: { problem } }: Standing): boolean =>
+  state !== 'elsewhere' && at === undefined && (problem === undefined || problem.kind === 'silent')
+
+const keysOf = (own: readonly Standing[]): readonly Id[] =>
+  own.slice(0, 1).flatMap(({ unit }) => [unit.signer, unit.person])
+
+/**
+ * If one key could have invented all the units that have the change, returns the readers that do not depend on that key.
+ * A share stage needs one of them, so that no key passes it alone.
+ */
+export function independentOf(
+  reporters: Reporters,
+  hasChange: (one: Standing) => boolean = isEvidence,
+): readonly Standing[] {
+  const [first = [], ...others] = reporters.filter((own) => own.some(hasChange)).map(keysOf)
+  const sole = first.filter((key) => others.every((keys) => keys.includes(key)))
+  return reporters
+    .filter((own) => sole.some((key) => !keysOf(own).includes(key)))
+    .flatMap((own) => own.filter(isAwaited))
+}
+
+const isShare = ({ stages, moves }: Delivery): boolean =>
+  'share' in (stages?.[moves.length - 1] ?? {})
+
+/** True if the current stage has no unit, or needs an independent one. */
+export function lacksUnit(reporters: Reporters, delivery: Delivery): boolean {
+  if (reporters.every((own) => unitsOfStage(own, delivery).length === 0)) return true
+  return isShare(delivery) && independentOf(reporters).length > 0
 }
 
 /**
@@ -163,7 +195,11 @@ export function lackOf(
     const person = units[0]?.unit.person ?? ''
     return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must`
   }
-  return null
+  const [other] = isShare(delivery) ? independentOf(reporters) : []
+  if (other === undefined) return null
+  const { signer, person } = other.unit
+  const whose = signer === person ? person : `${person} behind ${signer}`
+  return `one key reports all its units, so it also needs another, such as a unit of ${whose}`
 }
 
 /** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
@@ -176,8 +212,6 @@ function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string 
     const kind = readers.some(({ hasOlderProblem }) => hasOlderProblem) ? 'healthy' : 'reporting'
     return `no ${kind} unit has ${labels.join(' and ')}`
   }
-  const isAwaited = ({ at, unit: { problem } }: Standing): boolean =>
-    at === undefined && (problem === undefined || problem.kind === 'silent')
   if (readers.some(isAwaited)) return 'the nodes have not selected the units of this stage yet'
   return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
 }

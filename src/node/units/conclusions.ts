@@ -2,16 +2,17 @@
 import { durationMs, type Hex16, type Id, type Ms, type TallyBody } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import {
+  countingReporters,
   countsAgainst,
   countsOf,
   failureOf,
   firstHarmOf,
   lackOf,
+  lacksUnit,
   recoveryOf,
   reportersOf,
   selectionOf,
   standingsOf,
-  unitsOfStage,
   type Criteria,
   type Failure,
   type History,
@@ -19,7 +20,7 @@ import {
   type Reporters,
 } from '../../incidents/index.js'
 import type { MachineReads } from '../../state-machine/index.js'
-import { countingReporters, type RecentChange } from './recent-changes.js'
+import type { RecentChange } from './recent-changes.js'
 
 export type Tally = Pick<TallyBody, 'verdict' | 'selection' | 'counts' | 'since' | 'harmedAt'>
 
@@ -50,7 +51,7 @@ const anyReporter = { from: [], applied: 100 }
 export class Conclusions {
   /** Since when the current stage of each change has had its evidence, and at which step of its delivery. */
   readonly #good = new Map<Hex16, { readonly step: number; readonly sinceMs: Ms }>()
-  /** Since when the current stage of each change has had no unit. */
+  /** Since when the current stage of each change has lacked a unit. */
   readonly #emptySince = new Map<Hex16, Ms>()
   readonly #harmedAt = new Map<Hex16, Ms>()
   /** From when silence counts against each change. Infinity while it is no failure. */
@@ -147,7 +148,7 @@ export class Conclusions {
     const { moves, stages = [], selections = [] } = delivery
     const [stage, next] = stages.slice(moves.length - 1)
     if (stage === undefined) return null
-    const isEmpty = reporters.every((own) => unitsOfStage(own, delivery).length === 0)
+    const isEmpty = lacksUnit(reporters, delivery)
     const emptySinceMs = this.#emptySince.get(changeId) ?? nowMs
     if (isEmpty) this.#emptySince.set(changeId, emptySinceMs)
     else this.#emptySince.delete(changeId)

@@ -1,8 +1,8 @@
 /** The changes that reports of units are compared with, and when this node applied them. */
-import type { Group, Hex16, Id, Person, ReportTerms } from '../../approval/index.js'
+import type { Delivery, Hex16 } from '../../approval/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import { Reach, type History, type KnownUnit } from '../../incidents/index.js'
+import { Reach, type History } from '../../incidents/index.js'
 import type { DeliveredChange, MachineEvent, MachineReads } from '../../state-machine/index.js'
 
 export interface RecentChange extends DeliveredChange {
@@ -30,7 +30,23 @@ export class RecentChanges {
   }
 
   readonly revisionAt: History['revisionAt'] = (time) =>
-    this.#times.findLast(({ atMs }) => atMs <= time)?.index ?? 0;
+    this.#times.findLast(({ atMs }) => atMs <= time)?.index ?? this.#loggedRevisionAt(time)
+
+  /** Log time stands in for what was applied before this node started, so that a restart excuses no silence. */
+  #loggedRevisionAt(time: number): number {
+    const firstHeard = this.#times[0]?.index ?? Infinity
+    const isBefore = ({ index, at = Infinity }: Delivery['moves'][number]): boolean =>
+      index < firstHeard && at <= time
+    return this.#changes.reduce(
+      (latest, { delivery: { moves, selections } }) =>
+        Math.max(
+          latest,
+          moves.findLast(isBefore)?.index ?? 0,
+          selections?.findLast(isBefore)?.index ?? 0,
+        ),
+      0,
+    )
+  }
 
   *read(): Steps<readonly RecentChange[]> {
     if (!this.#isOutdated) return this.#changes
@@ -50,22 +66,4 @@ export class RecentChanges {
   outdate(): void {
     this.#isOutdated = true
   }
-}
-
-/** Returns a test for the reporters that count: signer and person are active, and in a group of each rule. */
-export function countingReporters(
-  reads: Pick<MachineReads, 'get'>,
-  { from }: Pick<ReportTerms, 'from'>,
-): (reporter: Pick<KnownUnit, 'signer' | 'person'>) => boolean {
-  const documentAt = (path: string): unknown => {
-    const content = reads.get(path)?.content
-    return content?.kind === 'value' ? content.value : undefined
-  }
-  const membersOf = (group: Id): readonly Id[] =>
-    (documentAt(`/sys/groups/${group}`) as Group | undefined)?.members ?? []
-  const lists = from.map((groups) => new Set(groups.flatMap(membersOf)))
-  const counts = (id: Id): boolean =>
-    lists.every((members) => members.has(id)) &&
-    (documentAt(`/sys/people/${id}`) as Person | undefined)?.status === 'active'
-  return ({ signer, person }) => counts(signer) && counts(person)
 }

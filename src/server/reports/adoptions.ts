@@ -2,11 +2,16 @@
 import type { Hex16, Path } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import type { Steps } from '../../base/steps.js'
-import { adoptionOf, Reach, type Adoption, type KnownUnit } from '../../incidents/index.js'
+import {
+  adoptionOf,
+  countingReporters,
+  Reach,
+  type Adoption,
+  type KnownUnit,
+} from '../../incidents/index.js'
 import type { ConfigReads, UnitsPort } from '../../node/ports/index.js'
 import type { DeliveredChange } from '../../state-machine/index.js'
 import { adoptionsMax } from './limits.js'
-import { membersOf } from './stands-in.js'
 
 export interface AdoptionQuery {
   readonly changeIds: readonly Hex16[]
@@ -68,10 +73,7 @@ export function* adoptionsOf(
 
 function termsOf(reads: ConfigReads, { reports }: DeliveredChange) {
   if (reports === undefined) return {}
-  const lists = reports.from.map((groups) => new Set(groups.flatMap((id) => membersOf(reads, id))))
-  const counts = ({ signer, person }: Pick<KnownUnit, 'signer' | 'person'>): boolean =>
-    lists.every((members) => members.has(signer) && members.has(person))
-  return { reports: { applied: reports.applied, counts } }
+  return { reports: { applied: reports.applied, counts: countingReporters(reads, reports) } }
 }
 
 /** A reason may quote any value that its unit reads, also outside the change. */

@@ -1,35 +1,41 @@
 /** A unit that moves from one relay to another must not stay silent at the first. But no stranger may hide its silence. */
-import type { Group, Id, PolicyDocument } from '../../approval/index.js'
-import type { StandsIn } from '../../incidents/index.js'
+import type { Id, PolicyDocument } from '../../approval/index.js'
+import { membersOf, type StandsIn } from '../../incidents/index.js'
 import type { PresentState } from '../../node/ports/index.js'
 
 const keptMs = 1000
 
-/** A signer stands in for another if it is in each of the other's groups whose reports some rule counts. */
-export function standsInBy(present: PresentState, clock: { wallMs(): number }): StandsIn {
-  let groups: readonly (readonly Id[])[] = []
+type Policies = Pick<PresentState, 'get' | 'list'>
+
+/** The members of each group that some rule names in `from`, and in `relays`. */
+type NamedGroups = Readonly<Record<'from' | 'relays', readonly (readonly Id[])[]>>
+
+/**
+ * A relay stands in for another if it is in each of the other's groups of relays. Nobody stands in for a reporter that
+ * signs for itself, if its reports count.
+ */
+export function standsInBy(present: Policies, clock: { wallMs(): number }): StandsIn {
+  let groups: NamedGroups = { from: [], relays: [] }
   let readAtMs = Number.NEGATIVE_INFINITY
   return (signer, other, person) => {
     if (signer === person) return true
     if (Math.abs(clock.wallMs() - readAtMs) > keptMs) {
-      groups = reportingGroups(present)
+      groups = namedGroups(present)
       readAtMs = clock.wallMs()
     }
-    return groups.every((members) => members.includes(signer) || !members.includes(other))
+    if (other === person) return !groups.from.some((members) => members.includes(person))
+    return groups.relays.every((members) => members.includes(signer) || !members.includes(other))
   }
 }
 
-function reportingGroups(present: PresentState): readonly (readonly Id[])[] {
-  const names = present
+function namedGroups(present: Policies): NamedGroups {
+  const asked = present
     .list('/sys/policies/', { limit: Number.MAX_SAFE_INTEGER }, 'tree')
     .flatMap(({ content }) =>
       content.kind === 'value' ? (content.value as unknown as PolicyDocument).rules : [],
     )
-    .flatMap(({ bake }) => bake?.reports?.from ?? [])
-  return [...new Set(names)].map((name) => membersOf(present, name))
-}
-
-export function membersOf(documents: Pick<PresentState, 'get'>, group: Id): readonly Id[] {
-  const content = documents.get(`/sys/groups/${group}`, 'tree')?.content
-  return content?.kind === 'value' ? (content.value as unknown as Group).members : []
+    .flatMap(({ bake }) => bake?.reports ?? [])
+  const named = (field: keyof NamedGroups): readonly (readonly Id[])[] =>
+    [...new Set(asked.flatMap((one) => one[field] ?? []))].map((id) => membersOf(present, id))
+  return { from: named('from'), relays: named('relays') }
 }

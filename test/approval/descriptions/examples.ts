@@ -47,7 +47,11 @@ const stages = [
 export const staged = {
   ...{ id: 'staged', paths: ['/prod/**'], stages, risk: { medium: { stages }, high: { stages } } },
   promote: { from: '/staging/', to: '/prod/', stood: '2h' },
-  bake: { for: '2h', reports: { from: ['units'], applied: 95 }, overlap: 'allow' },
+  bake: {
+    for: '2h',
+    reports: { from: ['units'], relays: ['edges'], applied: 95 },
+    overlap: 'allow',
+  },
 }
 
 export const emergency = {

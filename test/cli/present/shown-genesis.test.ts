@@ -65,7 +65,7 @@ const example = genesisOf({
       bake: {
         for: '15m',
         watch: ['errors'],
-        reports: { from: ['oncall'], applied: 80 },
+        reports: { from: ['oncall'], relays: ['operators'], applied: 80 },
         overlap: 'allow',
       },
     },

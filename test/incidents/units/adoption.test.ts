@@ -50,6 +50,16 @@ await t.test('when it is complete', (t) => {
   t.end()
 })
 
+await t.test('a stage says why the units that it hears do not count', (t) => {
+  const counts = ({ signer, person }: Pick<KnownUnit, 'signer' | 'person'>): boolean =>
+    signer === 'shop' && person === 'shop'
+  const options = { isViewComplete: true, reports: { applied: 90, counts } }
+  const waitFor = (one: KnownUnit) => atOnce(adoptionOf(rollout(), [one], options)).waitsFor
+  t.match(waitFor(unit('a', { person: 'cart' })), /: cart is not in bake.reports.from$/)
+  t.match(waitFor(unit('a', { signer: 'edge' })), /: edge reports for shop, and is not in bake/)
+  t.end()
+})
+
 await t.test('a running stage says what it waits for', (t) => {
   const reach = rollout(naming('a'))
   t.match(adoption(reach, [unit('a'), unit('b')]), { units: 2, reached: 1, waitsFor: /0 of 1/ })

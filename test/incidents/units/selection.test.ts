@@ -2,7 +2,13 @@ import fc from 'fast-check'
 import t from 'tap'
 import { limits, positionOf } from '../../../src/approval/index.js'
 import { atOnce } from '../../../src/base/steps.js'
-import { selectionOf, type KnownUnit, type Reach } from '../../../src/incidents/index.js'
+import {
+  lackOf,
+  lacksUnit,
+  selectionOf,
+  type KnownUnit,
+  type Reach,
+} from '../../../src/incidents/index.js'
 import '../../support/property-seed.js'
 import { evaluated, fleet, naming, problem, rollout, selecting, shares, unit } from './fleet.js'
 
@@ -17,7 +23,7 @@ const percents = fc.integer({ min: 1, max: 60 })
 const sizes = fc.integer({ min: 1, max: 40 })
 
 await t.test(
-  'a stage has at least one unit, at most its share, and one of each large reporter',
+  'a stage has at least one unit, at most its share or two, and one of each large reporter',
   (t) => {
     const services = fc.array(sizes, { minLength: 1, maxLength: 4 })
     fc.assert(
@@ -31,7 +37,7 @@ await t.test(
           own.length * share < 100 || reachedOf(after, own).length > 0
         return (
           length >= 1 &&
-          length <= Math.max(1, (units.length * share) / 100) &&
+          length <= Math.max(Math.min(2, fleets.length), (units.length * share) / 100) &&
           fleets.every(isServed)
         )
       }),
@@ -124,5 +130,59 @@ await t.test('a signer for many persons does not use up the names', (t) => {
   const selection = select(rollout(), [...many.flat(), ...fleet(10)])
   t.ok(selection !== null && selection.units.length <= limits.unitsAddedMax)
   t.ok(reachedOf(selecting(rollout(), selection, 11), fleet(10)).length > 0)
+  t.end()
+})
+
+await t.test('no key passes a share stage alone, and the honest unit is selected at once', (t) => {
+  const honestOnes = fc.constantFrom({}, { signer: 'edge' })
+  const liars = fc.constantFrom({ person: 'liar' }, { signer: 'liar', person: 'shop' })
+  const many = fc.integer({ min: 1, max: 300 })
+  fc.assert(
+    fc.property(changeIds, sizes, many, honestOnes, liars, (changeId, size, count, own, lie) => {
+      const honest = fleet(size, own)
+      const invented = Array.from({ length: count }, (_, n) =>
+        unit(`ghost-${n}`, { ...lie, revision: 11 }),
+      )
+      const lackIn = (reach: Reach, units: readonly KnownUnit[]) => {
+        const { reporters, criteria } = evaluated(reach, units)
+        return lackOf(reporters, criteria)
+      }
+      const units = [...honest, ...invented]
+      const before = rollout({ changeId })
+      const onlyInvented = rollout({ changeId, ...naming('ghost-0') })
+      const after = selecting(before, select(before, units), 11)
+      const applied = [...fleet(size, { ...own, revision: 11 }), ...invented]
+      return (
+        lackIn(onlyInvented, units) !== null &&
+        reachedOf(after, honest).length > 0 &&
+        lackIn(after, units) !== null &&
+        lackIn(after, applied) === null
+      )
+    }),
+  )
+  t.pass()
+  t.end()
+})
+
+await t.test('a reporter that appears during a stage gets one unit selected', (t) => {
+  const reach = rollout(naming('shop-0'))
+  const units = [...fleet(3), ...fleet(3, { person: 'cart' })]
+  const lacks = (one: Reach) => lacksUnit(evaluated(one, units).reporters, one.change.delivery)
+  const after = selecting(reach, select(reach, units), 12)
+  t.same([lacks(reach), lacks(after)], [true, false])
+  t.match(reachedOf(after, units), [{ person: 'shop' }, { person: 'cart' }])
+  t.equal(reachedOf(after, units).length, 2)
+  t.end()
+})
+
+await t.test('a liar that appears under one honest name after another gains one unit', (t) => {
+  const honest = fleet(9)
+  let reach = selecting(rollout(), select(rollout(), honest), 11)
+  for (const [turn, { unit: name }] of honest.entries()) {
+    reach = selecting(reach, select(reach, [...honest, unit(name, { person: 'liar' })]), 12 + turn)
+  }
+  t.equal(reachedOf(reach, honest).length, 2)
+  const withNewcomer = [...honest, unit('cart-0', { person: 'cart' })]
+  t.same(select(reach, withNewcomer)?.units, ['cart-0'], 'a name of its own is still selected')
   t.end()
 })

@@ -208,15 +208,25 @@ await t.test('a report may reach each limit, and not exceed it', async (t) => {
   await t.resolves(send(failing(reasonOf('€'.repeat(500)))), 'a long reason is cut to fit')
 })
 
-await t.test('a relay stands in for another only where its reports count as well', (t) => {
+await t.test('only a relay of the same group stands in, and never for a reporter itself', (t) => {
   const entry = (value: unknown) => ({ content: { kind: 'value', value } })
+  const reports = { from: ['reporters'], relays: ['edges', 'detectors'] }
+  const members: Readonly<Record<string, readonly string[]>> = {
+    '/sys/groups/reporters': ['shop', 'cart'],
+    '/sys/groups/edges': ['edge-a', 'edge-b'],
+    '/sys/groups/detectors': ['detector-1'],
+  }
   const documents = {
-    list: () => [entry({ rules: [{ bake: { reports: { from: ['reporters'] } } }, {}] })],
-    get: () => entry({ members: ['edge-a', 'edge-b'] }),
+    list: () => [entry({ rules: [{ bake: { reports } }, {}] })],
+    get: (path: string) => entry({ members: members[path] }),
   } as unknown as NodePort['present']
   const standsIn = standsInBy(documents, { wallMs: () => 0 })
   t.ok(standsIn('edge-b', 'edge-a', 'shop'))
   t.ok(standsIn('shop', 'edge-a', 'shop'), 'a person knows its own units')
-  t.notOk(standsIn('stranger', 'edge-a', 'shop'))
+  for (const signer of ['stranger', 'cart', 'detector-1']) {
+    t.notOk(standsIn(signer, 'edge-a', 'shop'), signer)
+  }
+  for (const signer of ['cart', 'edge-a']) t.notOk(standsIn(signer, 'shop', 'shop'), signer)
+  t.ok(standsIn('edge-a', 'blog', 'blog'), 'a unit that no rule counts is shown once')
   t.end()
 })

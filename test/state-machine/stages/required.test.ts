@@ -231,6 +231,8 @@ await t.test('a policy under which no change could pass is refused', async (t) =
   t.match(adding({ stages }), /^POLICY_UNSATISFIABLE.*need a rollback/)
   t.match(adding({ stages, rollback: { plan: 'none' } }, rolloutHarness()), /need a rollback/)
   t.match(adding({ bake: { for: '1m', reports: { from: ['nobody'] } } }), /group nobody/)
+  const relayed = { from: ['operators'], relays: ['nobody'] }
+  t.match(adding({ bake: { for: '1m', reports: relayed } }), /group nobody/)
   t.match(adding({ ...undoable, stages: [everybody, tenth] }), /must end with a stage of share 100/)
   t.match(adding({ ...undoable, stages, kind: 'rollback' }), /for ordinary rules only/)
   t.equal(adding({ ...undoable, stages }), 'OPEN')

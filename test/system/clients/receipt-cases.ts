@@ -451,7 +451,11 @@ const fullRules: readonly Rule[] = [
     ...{ id: 'staged', paths: ['/prod/**'], stages: requiredStages.slice(1) },
     risk: { high: { stages: requiredStages } },
     promote: { from: '/staging/', to: '/prod/', stood: '1h' },
-    bake: { for: '5m', reports: { from: ['operators'], applied: 100 }, overlap: 'allow' },
+    bake: {
+      for: '5m',
+      reports: { from: ['operators'], relays: ['operators'], applied: 100 },
+      overlap: 'allow',
+    },
   },
   {
     ...{ id: 'glass', kind: 'emergency', paths: ['/prod/**'], propose: { groups: ['operators'] } },

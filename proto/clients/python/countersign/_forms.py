@@ -228,7 +228,7 @@ _rule = {
     'weakeningDelay?': duration,
     'bake?': record({
         'for': duration, 'watch?': _names, 'overlap?': one_of('allow'),
-        'reports?': record({'from': _names, 'applied?': integer(1, 100)}),
+        'reports?': record({'from': _names, 'relays?': _names, 'applied?': integer(1, 100)}),
     }),
     'stages?': list_of(_stage, 2, 8),
     'promote?': _promotion,

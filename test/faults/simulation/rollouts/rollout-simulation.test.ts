@@ -19,7 +19,15 @@ const kinds: readonly Kind[] = [
   { harm: 'none', lie: 'none', hasOutage: true, hasEdge: true },
   { harm: 'none', lie: 'none', hasOutage: true },
   { harm: 'none', lie: 'crowds', hasOutage: true },
+  { harm: 'failing', lie: 'crowds', isSmall: true },
+  { harm: 'none', lie: 'crowds', isSmall: true },
+  { harm: 'hangs', lie: 'poses' },
+  { harm: 'hangs', lie: 'poses', hasEdge: true },
 ]
+
+await t.test('nodes that restart still count the silence that an edge reports', async (t) => {
+  t.same(await simulateRollout({ harm: 'hangs', lie: 'none', hasEdge: true, seed: 27 }), [])
+})
 
 for (const [row, kind] of kinds.entries()) {
   const seeds = replay

@@ -7,6 +7,7 @@ import { atOnce } from '../../../../src/base/steps.js'
 import { UnitRegistry, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { AppliedListener, Statement } from '../../../../src/node/ports/index.js'
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
+import { standsInBy } from '../../../../src/server/reports/stands-in.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
 import type { Applied, Command } from '../../../../src/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
@@ -22,7 +23,7 @@ import {
 export const stepMs = 250
 const nodeIds = ['node-1', 'node-2', 'node-3']
 const detectorOf = (node: string): string => node.replace('node', 'detector')
-const reporters = ['cart', 'edge', 'liar', 'shop']
+const reporters = ['cart', 'liar', 'shop']
 
 class ObservedHarness extends StateMachineHarness {
   readonly listeners = new Set<AppliedListener>()
@@ -45,12 +46,16 @@ export class SimCluster {
     genesis: { featureLevel: 13 },
     people: [
       ...['alice', 'bob', 'carol'].map((id) => person(id)),
-      ...reporters.map((id) => person(id, { kind: 'service' })),
+      ...[...reporters, 'edge'].map((id) => person(id, { kind: 'service' })),
       ...nodeIds.map((node) => person(detectorOf(node), { kind: 'service', node })),
     ],
-    groups: [group('detectors', nodeIds.map(detectorOf)), group('reporters', reporters)],
+    groups: [
+      group('detectors', nodeIds.map(detectorOf)),
+      group('reporters', reporters),
+      group('edges', ['edge']),
+    ],
     prod: {
-      bake: { for: '15m', reports: { from: ['reporters'], applied: 90 } },
+      bake: { for: '15m', reports: { from: ['reporters'], relays: ['edges'], applied: 90 } },
       rollback: {
         plan: 'inverse',
         by: [
@@ -148,7 +153,8 @@ export class SimCluster {
 
   #start(nodeId: string): void {
     const { clock, harness } = this
-    const registry = new UnitRegistry({ startedAt: clock.wallMs() })
+    const standsIn = standsInBy(harness.machine.reads, clock)
+    const registry = new UnitRegistry({ startedAt: clock.wallMs(), standsIn })
     const responder = new UnitResponder({
       ...{ nodeId, clusterId: harness.clusterId, key: signerOf(detectorOf(nodeId)), mode: 'act' },
       ...{ machine: harness.machine, clock, agreementMs: minute, isSignalGood: () => true },

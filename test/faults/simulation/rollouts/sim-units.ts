@@ -4,13 +4,16 @@ import type { SeededRandom } from '../../../support/random.js'
 
 export type Harm = 'none' | 'refused' | 'failing' | 'hangs' | 'crashes'
 
-/** `crowds` puts invented units first, `borrows` uses honest units' names, and `accuses` reports failures. */
-export const lies = ['none', 'crowds', 'borrows', 'accuses'] as const
+/**
+ * `crowds` puts invented units first, `borrows` uses honest units' names, and `accuses` reports failures. `poses` claims
+ * to be the relay of the honest units, and that they are healthy.
+ */
+export const lies = ['none', 'crowds', 'borrows', 'accuses', 'poses'] as const
 export type Lie = (typeof lies)[number]
 
 export const everyMs = 2000
 export const canary = [{ name: 'canary', value: 'yes' }]
-const reads = ['/prod/']
+export const reads = ['/prod/']
 
 /** The revisions at which a reader got the change and its rollback. */
 export interface Delivered {
@@ -81,6 +84,7 @@ export function inventedUnits(
     crowds: invented.filter((name) => positionOf(changeId, name) < 80_000),
     borrows: random.sample(honest, 12).map(({ reader }) => reader.unit),
     accuses: invented,
+    poses: [],
   }[lie]
   const harm = lie === 'accuses' ? 'failing' : 'none'
   return names.map((unit, n) => {

@@ -1,12 +1,12 @@
 /** Runs one staged change under faults that its seed chooses, and returns the invariants that it broke. */
 import { durationMs, positionOf, type Stage } from '../../../../src/approval/index.js'
 import { Reach } from '../../../../src/incidents/index.js'
-import { silenceMsOf } from '../../../../src/incidents/units/registry.js'
+import { silenceMsOf, type HeardReport } from '../../../../src/incidents/units/registry.js'
 import type { DeliveredChange } from '../../../../src/state-machine/index.js'
 import { SeededRandom } from '../../../support/random.js'
 import { SimCluster, stepMs } from './sim-cluster.js'
 import { SimEdge } from './sim-edge.js'
-import { canary, everyMs, inventedUnits, SimUnit, type Harm, type Lie } from './sim-units.js'
+import { canary, everyMs, inventedUnits, reads, SimUnit, type Harm, type Lie } from './sim-units.js'
 
 export interface Scenario {
   readonly seed: number
@@ -16,6 +16,8 @@ export interface Scenario {
   readonly hasOutage?: boolean
   /** If set, the honest units report through an edge. */
   readonly hasEdge?: boolean
+  /** If set, no honest reporter has enough units to be owed one in the first stage. */
+  readonly isSmall?: boolean
 }
 
 const bake = '10s'
@@ -61,7 +63,9 @@ class Run {
     this.#cluster = new SimCluster(random.fork())
     this.#changeId = seed.toString(16).padStart(32, 'c')
     this.#stages = random.chance(0.3) ? [{ labels: canary, bake }, ...byShare] : byShare
-    this.#honest = [...service('shop', random.int(10, 20)), ...service('cart', random.int(0, 12))]
+    this.#honest = scenario.isSmall
+      ? service('shop', random.int(2, 9))
+      : [...service('shop', random.int(10, 20)), ...service('cart', random.int(0, 12))]
     this.#units = [...this.#honest, ...inventedUnits(lie, this.#changeId, this.#honest, random)]
     this.#cluster.harness.listeners.add(({ events }) => {
       this.#read()
@@ -86,6 +90,7 @@ class Run {
       for (const unit of this.#units) this.#report(unit, nowMs)
       const batch = this.#scenario.hasEdge ? this.#edge.step(cluster.clock.wallMs()) : null
       if (batch !== null) cluster.send(batch)
+      if (this.#scenario.lie === 'poses' && nowMs % 1000 === 0) cluster.send(this.#posed())
       await cluster.step()
     }
     this.#checkEnd()
@@ -100,6 +105,13 @@ class Run {
     const heard = { person, source, at: this.#cluster.clock.wallMs(), everyMs, units: [report] }
     if (this.#scenario.hasEdge && person !== 'liar') this.#edge.registry.take(heard, heard.at)
     else this.#cluster.send(heard)
+  }
+
+  #posed(): HeardReport {
+    const revision = this.#cluster.harness.index
+    const units = this.#honest.map(({ person, reader }) => ({ ...reader, person, reads, revision }))
+    const at = this.#cluster.clock.wallMs()
+    return { person: 'liar', source: 'posed', at, everyMs, relays: units.length, units }
   }
 
   #isInOutage(nowMs: number): boolean {
@@ -156,7 +168,7 @@ class Run {
       named.length <= size * shares.length,
       'more than one stand-in per reporter and stage',
     )
-    const isInShare = reached.length <= (this.#honest.length * share) / 100
+    const isInShare = reached.length <= Math.max(size, (this.#honest.length * share) / 100)
     this.#expect(isInShare || this.#scenario.lie !== 'none', 'it reached more than its share')
   }
 

@@ -1,0 +1,34 @@
+/** Says whose reports count for a change. */
+import type { Group, Id, Path, Person, ReportTerms } from '../../approval/index.js'
+import type { KnownUnit } from './types.js'
+
+/** The keys on which a report depends: that of the unit's person, and that of the relay which signs for it. */
+export type Reporter = Pick<KnownUnit, 'signer' | 'person'>
+
+export interface Documents {
+  get(
+    path: Path,
+    view: 'tree',
+  ): { readonly content: { readonly kind: string; readonly value?: unknown } } | null | undefined
+}
+
+export function membersOf(documents: Documents, group: Id): readonly Id[] {
+  const document = documents.get(`/sys/groups/${group}`, 'tree')?.content.value
+  return (document as Group | undefined)?.members ?? []
+}
+
+/** Returns a test for the reporters that count. Every rule must name the person in `from`, and a relay in `relays`. */
+export function countingReporters(
+  documents: Documents,
+  { from, relays = from.map(() => []) }: Pick<ReportTerms, 'from' | 'relays'>,
+): (reporter: Reporter) => boolean {
+  const isActive = (id: Id): boolean =>
+    (documents.get(`/sys/people/${id}`, 'tree')?.content.value as Person | undefined)?.status ===
+    'active'
+  const namedIn = (lists: ReportTerms['from']): ((id: Id) => boolean) => {
+    const sets = lists.map((groups) => new Set(groups.flatMap((id) => membersOf(documents, id))))
+    return (id) => sets.every((members) => members.has(id)) && isActive(id)
+  }
+  const [mayReport, mayRelay] = [namedIn(from), namedIn(relays)]
+  return ({ signer, person }) => mayReport(person) && (signer === person || mayRelay(signer))
+}
