@@ -207,3 +207,12 @@ export {
   type RecoverBody,
 } from './recovery.js'
 export { auditFromPath, noiseAcknowledgedPath } from './documents/cluster-settings.js'
+export {
+  objectKeyOf,
+  objectNameOf,
+  readRelease,
+  releasePath,
+  releaseTargetAt,
+  type ObjectName,
+  type Release,
+} from './release.js'
