@@ -30,7 +30,7 @@ const pollMs = 100
 /** Characters of a program's output that are kept for the error message if it exits. */
 const tailLength = 4000
 
-type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager'
+type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager' | 'kubectl'
 
 export interface ApiAnswer {
   readonly status: number
@@ -55,7 +55,7 @@ export function findProgram(name: Program): string {
   throw new CountersignError(
     'CONFIG_INVALID',
     `${name} was not found ${own === '' ? 'on the PATH' : `in ${own}`}. Install it with ` +
-      '`micromamba create -y -p /tmp/kubernetes -c conda-forge kubernetes-server etcd`, ' +
+      '`micromamba create -y -p /tmp/kubernetes -c conda-forge kubernetes-server kubernetes-client etcd`, ' +
       'and set KUBERNETES_BIN=/tmp/kubernetes/bin.',
   )
 }
@@ -145,11 +145,11 @@ export class KubernetesApi {
     }
   }
 
-  /** Starts the controllers that create a Deployment's ReplicaSet and pods. */
+  /** Starts the controllers that create the pods of Deployments and StatefulSets. stand-in-kubelet.ts makes them ready. */
   runControllers(): void {
     this.#run(findProgram('kube-controller-manager'), {
       kubeconfig: this.kubeconfig,
-      controllers: 'deployment,replicaset',
+      controllers: 'deployment,replicaset,statefulset',
       'bind-address': host,
       'secure-port': 0,
       'leader-elect': false,
