@@ -8,6 +8,7 @@ export { isOpen, openStates } from './change-state.js'
 export { defaultChangeLimits, limits } from './limits.js'
 
 // Signed bodies.
+export { keepsRunningText } from './descriptions/keeps-running.js'
 export { deploymentsPrefix, digestSegmentStart, isDeploymentPath } from './deployment-path.js'
 export { removedBy, whoLosesRights } from './rules/lost-rights.js'
 export { isAccount } from './forms/account.js'

@@ -3,7 +3,7 @@
  * signed. If a change is modified while the user reads it, the user is asked again about the new content.
  */
 import type { Command } from 'commander'
-import { isOfDrill } from '../../approval/index.js'
+import { isOfDrill, keepsRunningText } from '../../approval/index.js'
 import { CountersignError, errorTable } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
@@ -184,6 +184,8 @@ async function reportOne(
     output.note('Recorded. The change stays active until enough people ask for the rollback:')
     output.note(...rollbackRequirementLines(change.wayBack))
   }
+  const running = result.state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
+  if (running !== undefined) output.note(running)
   if (word === 'reject' && result.state !== 'REJECTED') {
     output.note(rejectionText(change, author.person))
   }

@@ -1,10 +1,10 @@
 import type { Command } from 'commander'
-import { hasFeature } from '../../approval/index.js'
+import { hasFeature, keepsRunningText } from '../../approval/index.js'
 import { CountersignError } from '../../base/errors.js'
 import {
   deploymentAt,
   deploymentsPrefix,
-  checkDeployment,
+  approvedBy,
   shortDigest,
   type Deployment,
 } from '../../client/deployments/index.js'
@@ -52,6 +52,7 @@ export function define(command: Command, open: OpenSession): void {
         rollback: { plan: 'none' } as const,
       }
       await proposeOps(session, request)
+      session.output.note(keepsRunningText([entry.path]) ?? '')
     })
 }
 
@@ -70,8 +71,8 @@ async function findApproval(
   const [found, ...others] = entries.flatMap((entry) => {
     const key = deploymentAt(entry.path)
     if (key?.target !== target || !key.digest.startsWith(digest)) return []
-    const checked = checkDeployment(entry, key)
-    return checked.kind === 'approved' ? { entry, deployment: checked.deployment } : []
+    const deployment = approvedBy(entry)
+    return deployment === null ? [] : { entry, deployment }
   })
   if (others.length > 0) throw usage(`Several digests begin with ${digest}.`, 'Give more digits.')
   if (found !== undefined) return found

@@ -1,4 +1,4 @@
-import { isOpen, restoreId } from '../../approval/index.js'
+import { isOpen, restoreId, keepsRunningText } from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { openRevision } from '../../client/index.js'
 import {
@@ -98,6 +98,8 @@ export function wholeChangeLines(
     const asked = change.wayBack?.asked ?? []
     const by = asked.length === 0 ? '' : `, requested by ${asked.map(escapeLine).join(', ')}`
     lines.push(...fact('rolled back', `at revision ${index}, ${timeText(at)}${by}`))
+    const running = keepsRunningText(change.paths, found.adoption)
+    if (running !== undefined) lines.push(...fact('', style.yellow(running)))
   }
   lines.push(...unitLines(found, style, nowMs))
   if (open && change.openDeadline !== undefined && change.state === 'OPEN') {

@@ -11,6 +11,7 @@ import {
   lengthInWords,
   ratifyingRules,
   ratifyWithinMs,
+  keepsRunningText,
   type EffectiveRule,
   type Group,
   type Id,
@@ -249,6 +250,7 @@ function ofRollback(asked: Signing): Consequence {
     'rolls-back',
     `This rolls back ${counted(steps.length, 'value')} at once, without further approvals.`,
     ...(stays.length === 0 ? [] : [`It does not restore ${stays.map(escapeLine).join(', ')}.`]),
+    ...[keepsRunningText(asked.change.paths) ?? []].flat(),
   )
 }
 

@@ -2,7 +2,13 @@
  * Shapes data for a model: few fields, whole sentences, readable times. Digests and diffs are computed locally from the
  * signed bytes, as they are for people.
  */
-import { isOpen, type PathRevision, type ProposeBody, type Sentence } from '../../approval/index.js'
+import {
+  isOpen,
+  keepsRunningText,
+  type PathRevision,
+  type ProposeBody,
+  type Sentence,
+} from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -261,7 +267,13 @@ function nextStepOf(change: ChangeView, adoption: Adoption | undefined): string 
         ? 'It is active. There is nothing left to do.'
         : `It is active, and not known to be live: see units. To wait: countersign show ${id} --wait 10m`
     case 'ROLLED_BACK':
-      return 'It was rolled back. Call explain_incident before you propose something similar.'
+      return [
+        'It was rolled back.',
+        keepsRunningText(change.paths, adoption) ?? [],
+        'Call explain_incident before you propose something similar.',
+      ]
+        .flat()
+        .join(' ')
     case 'REJECTED':
       return 'It was rejected. Read the comments in decisions before you propose again.'
     case 'STALE':

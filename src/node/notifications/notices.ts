@@ -1,5 +1,10 @@
 /** Derives webhook notices from the applied state, so that every leader sends the same ones. */
-import { openStates, unitReportsTrigger, type ChangeState } from '../../approval/index.js'
+import {
+  openStates,
+  unitReportsTrigger,
+  keepsRunningText,
+  type ChangeState,
+} from '../../approval/index.js'
 import { shortId } from '../../base/short-id.js'
 import { readEvidence } from '../../incidents/index.js'
 import { decodeDetached, type Json } from '../../signing/index.js'
@@ -77,8 +82,11 @@ function ofIncident(
     const { timeline = [], detections = [] } = reads.incident(changeId) ?? {}
     const back = timeline.find((step) => step.what === 'rolled-back')
     if (back === undefined) return recovered
-    const text = () =>
-      `${what} was rolled back${because} by ${back.by.join(', ')}.${failedUnitsText(detections)}`
+    const text = () => {
+      const running = keepsRunningText(reads.change(changeId)?.paths ?? [])
+      const sentence = `${what} was rolled back${because} by ${back.by.join(', ')}.${failedUnitsText(detections)}`
+      return running === undefined ? sentence : `${sentence} ${running}`
+    }
     return [
       ...noticeFor('incident.rolled-back', { index: back.index, at: back.at, text }),
       ...recovered,

@@ -1,5 +1,5 @@
 /** Shows how a change ended or when it took effect, with the verified receipt. */
-import { restoreId } from '../../approval/index.js'
+import { restoreId, keepsRunningText } from '../../approval/index.js'
 import { listOf, membersOf } from '../../base/unknown-json.js'
 import { escapeLine, plainWords, selectionText, stageText } from '../../client/review/index.js'
 import type { ChangeView, RolloutView } from '../../state-machine/index.js'
@@ -15,6 +15,7 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
   const { activation, closed, rollout, state } = change
   if (activation === undefined && closed === undefined) return null
   const writers = overtakenBy(shown)
+  const running = state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
   return (
     <section class="change-outcome">
       {closed === undefined ? (
@@ -32,6 +33,7 @@ export function Outcome({ shown }: { readonly shown: OpenedChange }) {
           <code class="quiet small">{escapeLine(closed.reason.code)}</code>
         </p>
       )}
+      {running !== undefined && <p>{running}</p>}
       {writers.length > 0 && (
         <p>
           Last written by <ChangeLinks ids={writers} />.
