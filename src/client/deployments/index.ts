@@ -25,5 +25,14 @@ export {
   type DeploymentApproval,
   type NotApproved,
 } from './verdict.js'
+export {
+  builtInKinds,
+  fieldsReadFor,
+  imagesIn,
+  isFieldPath,
+  kindName,
+  type ImageFields,
+  type ImageUse,
+} from './images.js'
 export { deploymentLimits } from './limits.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'

@@ -5,7 +5,12 @@
 import { membersOf } from '../../base/unknown-json.js'
 import { escapeLine, escapeSentence } from '../../client/review/index.js'
 import { checkImage, copyAge, nameReader, type Verdict } from './check-image.js'
-import { builtInKinds, imagesIn, type ImageFields, type ImageUse } from './images.js'
+import {
+  builtInKinds,
+  imagesIn,
+  type ImageFields,
+  type ImageUse,
+} from '../../client/deployments/index.js'
 import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { tooManyValues, type Answer, type Review } from './review.js'

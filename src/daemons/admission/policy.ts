@@ -6,7 +6,12 @@
 import { validateAgainst } from '../../approval/index.js'
 import { isTarget } from '../../client/deployments/index.js'
 import type { Json } from '../../signing/index.js'
-import { builtInKinds, isFieldPath, kindName, type ImageFields } from './images.js'
+import {
+  builtInKinds,
+  isFieldPath,
+  kindName,
+  type ImageFields,
+} from '../../client/deployments/index.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
 
 export interface Exception {
