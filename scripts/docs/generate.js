@@ -50,6 +50,7 @@ async function makePages() {
     admission: await built('daemons/admission/limits.js'),
     consumer: await built('client/config/limits.js'),
     unit: await built('client/unit/limits.js'),
+    applying: await built('daemons/file-agent/release/limits.js'),
     deployments: await built('client/deployments/limits.js'),
     witness: await built('daemons/witness/limits.js'),
     monitor: await built('client/audit-log/limits.js'),

@@ -652,6 +652,28 @@ const sections = [
     },
   },
   {
+    title: 'Applying releases',
+    source: 'src/daemons/file-agent/release/limits.ts',
+    intro: 'See [releases.md](releases.md#apply-it).',
+    values: ({ applying }) => applying,
+    rows: {
+      usualRolloutWaitMs: ['default of `release.wait`', 'the unit is `failing`'],
+      refusalPatienceMs: [
+        'time for which a refused apply is repeated before it is reported',
+        'the unit reports `refused`, and goes on trying',
+      ],
+      releasesRememberedMax: [
+        'releases that the agent remembers to have rolled out',
+        'a return to an older one is treated like a new release',
+      ],
+      statefulPodsMax: [
+        'pods of a StatefulSet that are examined',
+        'a later one is not deleted if it is stuck',
+      ],
+      kubectlOutputBytesMax: ['output of one run of kubectl', 'the run counts as failed'],
+    },
+  },
+  {
     title: 'Deployments',
     source: 'src/client/deployments/limits.ts',
     intro: 'A value above them [approves nothing](deployments.md#how-an-approval-is-stored).',

@@ -38,6 +38,7 @@ export const slowFiles = [
   'test/daemons/edge/same-as-node.test.ts',
   'test/daemons/edge/stages.test.ts',
   'test/daemons/file-agent/file-agent.test.ts',
+  'test/daemons/file-agent/release.test.ts',
   'test/daemons/mcp/mcp-client.test.ts',
   'test/faults/formal/quint.test.ts',
   'test/faults/fuzz/fuzz.test.ts',

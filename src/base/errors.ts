@@ -1357,6 +1357,14 @@ export const errorTable = {
     sentence:
       'A service rejected its new files, and keeps the old ones. Read the output of its command above, then correct the value or the template.',
   },
+  ROLLOUT_FAILED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 4,
+    retryable: false,
+    sentence:
+      'Kubernetes refused a release, or its workloads did not become ready. A part of it may be applied. Remove the cause that the message names, or roll the change back.',
+  },
   VALUE_TYPE: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,

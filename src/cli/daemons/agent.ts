@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander'
 import type { WatchEvent } from '../../client/index.js'
 import { CountersignError } from '../../base/errors.js'
+import { usage } from '../../base/failures.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
 import {
@@ -17,6 +18,7 @@ import type { Session } from '../session.js'
 import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
 import { runChecks } from './agent-check.js'
 import { Installer, type InstallerOptions } from './agent-installer.js'
+import { ReleaseInstaller } from './agent-releases.js'
 import { failureText } from './failure-line.js'
 
 interface Options extends ReaderOptions {
@@ -28,8 +30,8 @@ interface Options extends ReaderOptions {
 
 export function define(command: Command, open: OpenSession): void {
   addReaderOptions(command)
-    .argument('<file>', 'the plan: templates, target files and reload command (YAML)')
-    .option('--once', 'update the files, or check the changes that wait, and exit')
+    .argument('<file>', 'the plan: templates, target files and reload command, or a release (YAML)')
+    .option('--once', 'update the files or the release, or check the changes that wait, and exit')
     .option('--no-reload', 'write the files, but do not reload the service')
     .addOption(checkOption('--check', "write nothing: run the plan's check on open changes"))
     .addOption(checkOption('--recheck <change>', "run the plan's check on this change again"))
@@ -44,6 +46,10 @@ export function define(command: Command, open: OpenSession): void {
         return
       }
       const plan = reload && planned !== undefined ? { ...writing, reload: planned } : writing
+      const { release } = plan
+      if (release !== undefined && !reload) {
+        throw usage('--no-reload is for files, and this plan applies a release.', 'Leave it out.')
+      }
       const { clusterId, caNow: ca } = await session.cluster()
       const memory = await Memory.open(plan.memory, [clusterId, plan.prefix])
       const run: InstallOptions['run'] = (reload) => runReload(reload, environment.variables)
@@ -62,22 +68,21 @@ export function define(command: Command, open: OpenSession): void {
       const { configuration, outage } = initial
       if (outage !== null) {
         const since = `revision ${configuration.revision}`
-        output.warn(
-          `Cannot get verified values from the cluster. Using the last ones, from ${since}. (${outage.code})`,
-        )
+        const now = release ? 'Applying nothing meanwhile' : `Using the last ones, from ${since}`
+        output.warn(`Cannot get verified values from the cluster. ${now}. (${outage.code})`)
       }
       const isOnce = once === true
       const key = await reportKey(session)
       const aside = await environment.connect({ addresses: client.addresses, ca })
       const unit = { client: aside, key, isOnce, reader: reader.reader ?? { unit: consumer } }
-      const installer = new Installer({ plan, memory, run, session, ...unit })
+      const stop = new AbortController()
+      const installer = installerFor({ plan, memory, run, session, ...unit }, stop)
       if (isOnce) {
         await installer.start(configuration, outage === null).finally(() => installer.stop())
         return
       }
 
       environment.outliveOutput()
-      const stop = new AbortController()
       const done = environment.onInterrupt(() => {
         done()
         stop.abort()
@@ -96,10 +101,21 @@ export function define(command: Command, open: OpenSession): void {
       } catch (thrown) {
         if (!signal.aborted) throw thrown
       } finally {
-        await installer.stop()
-        done()
+        await installer.stop().finally(done)
       }
     })
+}
+
+function installerFor(
+  options: InstallerOptions,
+  stop: AbortController,
+): Installer | ReleaseInstaller {
+  const { release } = options.plan
+  if (release === undefined) return new Installer(options)
+  const end = (): void => {
+    stop.abort()
+  }
+  return new ReleaseInstaller({ ...options, release, end })
 }
 
 /** A key that may ask its owner cannot sign a heartbeat every few seconds. */
@@ -118,6 +134,10 @@ It writes only verified values. If a reload fails, it restores the previous
 files. With --json each event is one line; result.event is placed, kept, reverted
 or resuming. With --as it reports to the cluster what it has applied or refused.
 Plan and templates: docs/reading-configuration.md#file-agent
+
+A plan with release applies a target's release with kubectl; result.event is
+applying, deleted, applied, refused, failing, idle or resuming.
+See docs/releases.md#apply-it
 
 With --check it signs pass or fail for each open change whose rule requires the
 check; result.event is checked, unchecked, idle or resuming. See docs/checks.md`
@@ -141,9 +161,7 @@ function outageReporter(output: Output): (event: WatchEvent) => void {
     if (event.kind !== 'resuming' || isInOutage) return
     isInOutage = true
     const { error } = event
-    output.warn(
-      `Cannot follow the cluster. Keeping the current files and retrying. (${error.code})`,
-    )
+    output.warn(`Cannot follow the cluster. Changing nothing, and retrying. (${error.code})`)
     if (output.json) output.result({ event: 'resuming', error: failureJson(error) }, () => [])
   }
 }

@@ -3,14 +3,15 @@
  * - the last verified configuration, for a start without the cluster;
  * - the files that the service last accepted, in case they are gone when a reload fails;
  * - the previous files while new ones are tried, for a start after a crash;
- * - the values that the service last accepted, if the agent reports or may go back.
+ * - the values that the service last accepted, if the agent reports or may go back;
+ * - what it has applied to Kubernetes, if its plan names a release.
  */
 import { mkdir, readFile, rename } from 'node:fs/promises'
 import path from 'node:path'
 import { systemCodeOf } from '../../base/errors.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { KeptValues } from '../../client/unit/index.js'
-import type { Json } from '../../signing/index.js'
+import type { Json, JsonObject } from '../../signing/index.js'
 import { badInput } from '../../base/failures.js'
 import { placeFile, writeFailure } from './place-file.js'
 
@@ -27,6 +28,17 @@ export interface FormerFile {
   readonly mode: number | undefined
 }
 
+export interface AppliedReleases {
+  /** The revision that last rolled out. */
+  readonly revision: number
+  /** The digests of the releases that have rolled out, the latest first. */
+  readonly rolledOut: readonly string[]
+  /** True if another release was begun after the first of those. */
+  readonly isChanged: boolean
+  /** References to the objects that the agent may have applied and has not removed. */
+  readonly objects: readonly JsonObject[]
+}
+
 interface Stored {
   /** The cluster and prefix of the saved configuration. It is ignored for any other. */
   readonly of: string
@@ -41,6 +53,7 @@ interface Stored {
     readonly mode?: number | undefined
   }[]
   readonly accepted?: KeptValues | null
+  readonly release?: AppliedReleases | null
 }
 
 export class Memory {
@@ -73,7 +86,7 @@ export class Memory {
     if (stored !== null) {
       return new Memory(
         file,
-        stored.of === of ? stored : { ...stored, of, revision: 0, accepted: null },
+        stored.of === of ? stored : { ...stored, of, revision: 0, accepted: null, release: null },
         null,
       )
     }
@@ -89,6 +102,10 @@ export class Memory {
 
   get accepted(): KeptValues | null {
     return this.#stored.accepted ?? null
+  }
+
+  get release(): AppliedReleases {
+    return this.#stored.release ?? { revision: 0, rolledOut: [], isChanged: false, objects: [] }
   }
 
   /** The previous content of the files that were being replaced when the agent stopped. */
@@ -124,6 +141,10 @@ export class Memory {
       taken: Object.fromEntries(files.map(({ to, text }) => [to, text])),
       former: [],
     })
+  }
+
+  learnRelease(release: AppliedReleases): void {
+    this.#remember({ release })
   }
 
   async keep(): Promise<void> {
@@ -190,7 +211,7 @@ function storedIn(text: string): Stored | null {
     return null
   }
   if (typeof stored !== 'object' || stored === null) return null
-  const { of, revision, values, taken, former, accepted } = stored
+  const { of, revision, values, taken, former, accepted, release } = stored
   const isWhole =
     typeof of === 'string' &&
     Number.isSafeInteger(revision) &&
@@ -199,8 +220,18 @@ function storedIn(text: string): Stored | null {
     Object.values(taken).every((each) => typeof each === 'string') &&
     Array.isArray(former) &&
     former.every(isFormer) &&
+    (!release || isApplied(release)) &&
     (!accepted || (Number.isSafeInteger(accepted.revision) && Array.isArray(accepted.values)))
   return isWhole ? (stored as Stored) : null
+}
+
+function isApplied({ revision, rolledOut, objects }: AppliedReleases): boolean {
+  return (
+    Number.isSafeInteger(revision) &&
+    Array.isArray(rolledOut) &&
+    Array.isArray(objects) &&
+    objects.every(isObject)
+  )
 }
 
 function isFormer(value: unknown): boolean {

@@ -1,13 +1,15 @@
-/** The plan: which files a service reads, and the command that reloads it. */
+/** The plan: which files a service reads, and the command that reloads it. Or which release to apply, and where. */
 import { stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { validateCheckReport } from '../../approval/index.js'
+import { releasePath, validateCheckReport } from '../../approval/index.js'
 import { decodeText } from '../../base/text.js'
 import { badInput } from '../../base/failures.js'
+import { isTarget } from '../../client/deployments/index.js'
 import { revertAfterMsMin, timerMsMax } from '../../client/unit/index.js'
 import { Fields, readBytes, readDocument, readTextFile } from '../../formats/index.js'
 import { parseTime } from '../../base/time-text.js'
+import { usualRolloutWaitMs } from './release/limits.js'
 import { parseTemplate, type Template } from './template.js'
 
 export interface Plan {
@@ -20,11 +22,21 @@ export interface Plan {
   /** How long after a change the loss of the cluster makes the agent restore the values before it. */
   readonly revertAfterMs?: number
   readonly check?: Check
+  /** If set, there are no files. */
+  readonly release?: ReleasePlan
   /** The content of the service's identity file. If absent, sealed values stay sealed. */
   readonly identities?: string
   readonly memory: string
   /** The narrowest prefix that covers everything that the templates read. */
   readonly prefix: string
+}
+
+export interface ReleasePlan {
+  readonly target: string
+  /** With the options that choose the Kubernetes cluster and the namespace. */
+  readonly kubectl: Reload
+  /** How long a rollout may take before the unit is failing. */
+  readonly waitMs: number
 }
 
 export interface PlannedFile {
@@ -66,6 +78,10 @@ export async function readPlan(file: string): Promise<Plan> {
   const identity = fields.textOrNone('identity')
   const timeoutMs = parseTime(fields.textOrNone('timeout') ?? '30s')
   const running = runningOf(fields, { folder, timeoutMs })
+  if (fields.has('release')) {
+    const release = releaseOf(fields, { folder, timeoutMs })
+    return { service, files: [], memory, prefix: releasePath(release.target), release, ...running }
+  }
   const identityFile =
     identity === undefined ? undefined : resolvePath(folder, 'identity', identity)
   // The agent's own files, which no template may overwrite.
@@ -111,6 +127,41 @@ export async function readPlan(file: string): Promise<Plan> {
       check: checkOf(new Fields(checkGiven, 'check'), folder, targets),
     }),
   }
+}
+
+/** An agent that returned to an earlier release by itself would be denied by the webhook, so `revertAfter` is here too. */
+const fieldsForFiles = ['files', 'reload', 'identity', 'check', 'revertAfter']
+
+function releaseOf(plan: Fields, how: Pick<Reload, 'folder' | 'timeoutMs'>): ReleasePlan {
+  const misplaced = fieldsForFiles.find((name) => plan.names().includes(name))
+  if (misplaced !== undefined) {
+    throw badInput(
+      `A plan with release cannot have ${misplaced}.`,
+      'Write a second plan for files.',
+    )
+  }
+  plan.end()
+  const fields = new Fields(plan.any('release'), 'release')
+  const target = fields.text('target')
+  const [program = '', ...parameters] =
+    typeof fields.any('kubectl') === 'string' ? [] : fields.texts('kubectl').map(fromHome)
+  const wait = fields.textOrNone('wait')
+  fields.end()
+  if (!isTarget(target)) {
+    throw badInput(
+      'release.target is not a target.',
+      'Write it as for gate --for, such as prod/shop.',
+    )
+  }
+  // There is no default, because the current context of a kubeconfig can be any cluster.
+  if (program === '') {
+    throw badInput(
+      'release.kubectl must be a list, because it does not run in a shell.',
+      'Write kubectl: [kubectl, --context, prod-eu, --namespace, shop].',
+    )
+  }
+  const waitMs = wait === undefined ? usualRolloutWaitMs : parseTime(wait)
+  return { target, kubectl: { program, parameters, ...how }, waitMs }
 }
 
 /** Reads the fields about the running service. */

@@ -83,7 +83,7 @@ export function runCommand(
   })
 }
 
-function killGroup(leader: number | undefined): void {
+export function killGroup(leader: number | undefined): void {
   if (leader === undefined) return
   try {
     process.kill(process.platform === 'win32' ? leader : -leader, 'SIGKILL')

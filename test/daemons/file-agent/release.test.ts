@@ -1,0 +1,185 @@
+/** `countersign agent` with a plan for a release, and a script in the place of kubectl. */
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import t, { type Test } from 'tap'
+import { CountersignError } from '../../../src/base/errors.js'
+import type { WatchEvent } from '../../../src/client/index.js'
+import { batchOf, listing, objectOf, releaseAgents, releaseOf } from './release-agent.js'
+
+const agentIn = await releaseAgents(t.testdir())
+const script = await readFile('test/daemons/file-agent/fake-kubectl.mjs')
+
+interface Call {
+  readonly verb: string
+  readonly keys: readonly string[]
+  readonly words: readonly string[]
+}
+
+function shop(t: Test) {
+  const folder = t.testdir({ 'kubectl.mjs': script, calls: '' })
+  const read = (name: string) => readFile(path.join(folder, name), 'utf8')
+  const calls = async (): Promise<Call[]> =>
+    (await read('calls'))
+      .split('\n')
+      .slice(0, -1)
+      .map((line) => JSON.parse(line) as Call)
+  const objects = async () => JSON.parse(await read('objects.json')) as Record<string, object>
+  return {
+    ...agentIn(folder, [process.execPath, 'kubectl.mjs', '--context=eu']),
+    folder,
+    calls,
+    objects,
+    keys: async () => Object.keys(await objects()).sort(),
+    async called(verb: string, key: string): Promise<void> {
+      while (!(await calls()).some((one) => one.verb === verb && one.keys.includes(key))) {
+        await delay(20)
+      }
+    },
+  }
+}
+
+const faked = (fake: string) => ({ labels: { fake } })
+const deployment = (name: string, fake = 'ready') =>
+  objectOf('Deployment.apps', name, faked(fake), { spec: { replicas: 1 } })
+const settings = (name: string, fake = 'ready') => objectOf('ConfigMap', name, faked(fake))
+const good = releaseOf(deployment('web'))
+
+await t.test('it applies in steps, never a Secret, and nothing through arguments', async (t) => {
+  const { once, calls, objects } = shop(t)
+  const secret = objectOf('Secret', 'key', {}, { data: { key: '' } })
+  const ran = await once(
+    releaseOf(deployment('web'), secret, settings('--all'), objectOf('Namespace', 'shop')),
+  )
+  t.equal(ran.exit, 0, ran.stderr)
+  t.match(ran.stdout, /rolled out the release of prod\/shop/)
+  const all = await calls()
+  t.same(
+    all.map(({ verb, keys }) => [verb, ...keys].join(' ')),
+    ['apply Namespace/shop', 'apply ConfigMap/--all', 'apply Deployment/web', 'get Deployment/web'],
+  )
+  t.equal(
+    all[1]?.words.join(' '),
+    '--context=eu apply --server-side --force-conflicts --field-manager=countersign --filename=-',
+  )
+  t.match((await objects())['Deployment/web'], {
+    metadata: { annotations: { 'countersign/target': 'prod/shop' } },
+  })
+})
+
+await t.test('it removes only what it applied, and nothing that holds data', async (t) => {
+  const { once, keys, objects, folder } = shop(t)
+  const kept = [
+    objectOf('PersistentVolumeClaim', 'data'),
+    objectOf('Database.example.org', 'db', { annotations: { 'helm.sh/resource-policy': 'keep' } }),
+  ]
+  await once(releaseOf(settings('same'), settings('old'), settings('moved'), ...kept))
+  const moved = objectOf('ConfigMap', 'moved', { annotations: { 'countersign/target': 'other' } })
+  const more = { 'ConfigMap/moved': moved, 'ConfigMap/by-hand': settings('by-hand') }
+  await writeFile(
+    path.join(folder, 'objects.json'),
+    JSON.stringify({ ...(await objects()), ...more }),
+  )
+  const ran = await once(releaseOf(objectOf('ConfigMap', 'same', { namespace: 'shop' })))
+  t.same(ran.stdout.match(/^deleted .*/gm), ['deleted ConfigMap/shop/old'])
+  t.match(ran.stderr, /PersistentVolumeClaim\/shop\/data is not in the release, but may hold data/)
+  t.same(await keys(), [
+    ...['ConfigMap/by-hand', 'ConfigMap/moved', 'ConfigMap/same'],
+    ...['Database/db', 'PersistentVolumeClaim/data'],
+  ])
+})
+
+await t.test('a denial is tried again, and workloads wait for their ConfigMaps', async (t) => {
+  const { once, calls } = shop(t)
+  const ran = await once(releaseOf(deployment('web'), settings('a', 'denied-twice')))
+  t.equal(ran.exit, 0, ran.stderr)
+  t.same(
+    (await calls()).flatMap(({ verb, keys }) => (verb === 'apply' ? keys : [])),
+    ['ConfigMap/a', 'ConfigMap/a', 'ConfigMap/a', 'Deployment/web'],
+  )
+})
+
+await t.test('a lasting denial is reported, and the last release is not applied', async (t) => {
+  const { once, reports, calls } = shop(t)
+  await once(good)
+  const ran = await once(releaseOf(deployment('cart', 'denied')), '1ms')
+  t.equal(ran.exit, 4)
+  t.match(ran.stderr, /ROLLOUT_FAILED/)
+  const why =
+    'kubectl apply failed with exit code 1: Error from server (Forbidden): Deployment/cart is denied'
+  t.same(reports.at(-1)?.problem, { kind: 'refused', revision: 102, why })
+  t.match(reports.at(-1), { revision: 101, presence: undefined })
+  t.match((await calls()).slice(2), { length: 1, 0: { keys: ['Deployment/cart'] } })
+})
+
+await t.test('a rollout that takes too long is failing, and nothing is removed', async (t) => {
+  const { once, reports, keys } = shop(t)
+  await once(good)
+  t.equal((await once(releaseOf(deployment('cart', 'never-ready')), '1ms')).exit, 4)
+  const why = 'Deployment.apps/cart has 0 of 1 pods available'
+  t.same(reports.at(-1)?.problem, { kind: 'failing', revision: 102, why })
+  t.same(await keys(), ['Deployment/cart', 'Deployment/web'])
+})
+
+for (const [fake, verb] of [
+  ['never-ready', 'get'],
+  ['hangs', 'apply'],
+] as const) {
+  await t.test(`a rollback interrupts a release that ${fake}`, async (t) => {
+    const { agent, reported, reports, called, keys } = shop(t)
+    async function* watch(): AsyncGenerator<WatchEvent, void> {
+      await reported(({ revision }) => revision === 1)
+      yield batchOf(2, releaseOf(settings('new'), deployment('cart', fake)))
+      await called(verb, 'Deployment/cart')
+      yield batchOf(3, good)
+      await reported(({ revision }) => revision === 3)
+    }
+    const ran = await agent({ ...listing(1, good), watch }, ['--unit', 'eu'])
+    t.equal(ran.exit, 0, ran.stderr)
+    t.same(await keys(), ['Deployment/web'])
+    t.notOk(reports.some(({ revision, problem }) => revision === 2 || problem !== undefined))
+    t.match(reports.at(-1), { unit: 'eu', reads: ['/deployments/prod/shop/release'] })
+  })
+}
+
+await t.test('without a release nothing is deleted, and it says what keeps running', async (t) => {
+  const { once, reports, keys, folder } = shop(t)
+  t.match(await once(null), { exit: 0, stdout: /prod\/shop has no release/ })
+  await once(good)
+  t.equal((await once(null)).exit, 4)
+  const why = /last one keeps running. Approve another, or delete Deployment.apps\/shop\/web$/
+  t.match(reports.at(-1), { revision: 102, problem: { kind: 'refused', revision: 103, why } })
+  t.same(await keys(), ['Deployment/web'])
+  await writeFile(path.join(folder, 'objects.json'), '{}')
+  t.equal((await once(null)).exit, 0)
+})
+
+await t.test('a release that may be outdated is not applied', async (t) => {
+  const { agent, once, calls } = shop(t)
+  await once(good)
+  const away = { list: () => Promise.reject(new CountersignError('UNREACHABLE', 'no answer')) }
+  for (const client of [away, listing(50, releaseOf(deployment('older')))]) {
+    t.match(await agent(client, ['--once']), { exit: 4, stderr: /no node has confirmed/ })
+  }
+  t.match(await agent(listing(200, good), ['--no-reload']), { stderr: /--no-reload is for files/ })
+  t.equal((await calls()).length, 2)
+})
+
+await t.test('what was missed in an outage is applied in one step', async (t) => {
+  const { agent, reported, calls } = shop(t)
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    await reported(({ revision }) => revision === 1)
+    yield { kind: 'started', revision: 1, address: '' }
+    yield* [batchOf(2, releaseOf(deployment('bad'))), batchOf(3, good)]
+    yield { kind: 'progress', revision: 3 }
+    await reported(({ revision }) => revision === 3)
+  }
+  const ran = await agent({ ...listing(1, good), watch }, [])
+  t.equal(ran.stdout.match(/applying/g)?.length, 1)
+  t.equal((await calls()).length, 2)
+})
+
+await t.test('a missing kubectl is named', async (t) => {
+  const ran = await agentIn(t.testdir(), ['./no-kubectl']).once(good, '1ms')
+  t.match(ran, { exit: 4, stderr: /kubectl apply could not be started \(.*ENOENT\)/ })
+})
