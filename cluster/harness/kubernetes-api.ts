@@ -29,6 +29,7 @@ const answerWithinMs = 60_000
 const pollMs = 100
 /** Characters of a program's output that are kept for the error message if it exits. */
 const tailLength = 4000
+const controllersConfig = 'controllers.json'
 
 type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager' | 'kubectl'
 
@@ -81,8 +82,11 @@ export class KubernetesApi {
     this.#agent = new https.Agent({ ca, keepAlive: true })
   }
 
-  /** Resolves when the API is ready. Throws if {@link findProgram} does. */
-  static async start(): Promise<KubernetesApi> {
+  /**
+   * Resolves when the API is ready. Throws if {@link findProgram} does. With `serviceAccounts`, each pod needs an account
+   * and gets its token volume, so run the controller `serviceaccount` too.
+   */
+  static async start({ serviceAccounts = false } = {}): Promise<KubernetesApi> {
     const programs = { etcd: findProgram('etcd'), server: findProgram('kube-apiserver') }
     const directory = await mkdtemp(path.join(os.tmpdir(), 'countersign-kubernetes-'))
     const authority = await makeAuthority('kubernetes', { wallMs: Date.now() })
@@ -90,7 +94,7 @@ export class KubernetesApi {
     const { certificate: ca } = await authorityPem(authority)
     const api = new KubernetesApi(directory, authority, ca, port)
     try {
-      await api.#start(programs, port, etcdPorts)
+      await api.#start(programs, port, etcdPorts, serviceAccounts)
       return api
     } catch (thrown) {
       await api.stop()
@@ -145,11 +149,13 @@ export class KubernetesApi {
     }
   }
 
-  /** Starts the controllers that create the pods of Deployments and StatefulSets. stand-in-kubelet.ts makes them ready. */
-  runControllers(): void {
+  /** By default, starts the controllers that create the pods of Deployments and StatefulSets. stand-in-kubelet.ts makes them ready. */
+  runControllers(
+    controllers: readonly string[] = ['deployment', 'replicaset', 'statefulset'],
+  ): void {
     this.#run(findProgram('kube-controller-manager'), {
-      kubeconfig: this.kubeconfig,
-      controllers: 'deployment,replicaset,statefulset',
+      kubeconfig: path.join(this.directory, controllersConfig),
+      controllers: controllers.join(','),
       'bind-address': host,
       'secure-port': 0,
       'leader-elect': false,
@@ -176,6 +182,7 @@ export class KubernetesApi {
     programs: { readonly etcd: string; readonly server: string },
     port: number,
     etcdPorts: readonly number[],
+    serviceAccounts: boolean,
   ): Promise<void> {
     const [clients = '', peers = ''] = etcdPorts.map((each) => `https://${host}:${each}`)
     const ca = await this.#write('ca.pem', this.ca)
@@ -198,7 +205,14 @@ export class KubernetesApi {
     })
     const own = await this.issue('kube-apiserver')
     const accounts = await this.#write('accounts.key.pem', accountsKey())
-    const tokens = await this.#write('tokens.csv', `${this.#token},admin,admin,system:masters\n`)
+    // The controllers have their usual name, because the webhook tells them from people by it.
+    const controllers = randomBytes(24).toString('hex')
+    const tokens = await this.#write(
+      'tokens.csv',
+      `${this.#token},admin,admin,system:masters\n` +
+        `${controllers},system:kube-controller-manager,controllers,system:masters\n`,
+    )
+    await this.#write(controllersConfig, kubeconfigOf(this.url, ca, controllers))
     await this.#write('kubeconfig.json', kubeconfigOf(this.url, ca, this.#token))
     this.#run(programs.server, {
       'bind-address': host,
@@ -219,8 +233,7 @@ export class KubernetesApi {
       'service-account-key-file': accounts,
       'service-account-signing-key-file': accounts,
       'service-cluster-ip-range': '10.0.0.0/24',
-      // This plugin requires a service account for each pod, and no controller here creates one.
-      'disable-admission-plugins': 'ServiceAccount',
+      ...(!serviceAccounts && { 'disable-admission-plugins': 'ServiceAccount' }),
       'feature-gates': 'ImageVolume=true',
     })
     await this.until('kube-apiserver to be ready', async () => {
