@@ -244,6 +244,22 @@ tests:
           - labels: '{alertname="CountersignAdmissionCertificateEnds"}'
             value: 1
 
+  - name: an admission exception expires in six days, in eight days, or never
+    interval: 15s
+    input_series:
+      - series: countersign_admission_exception_expires_seconds{job="countersign-admission", instance="a"}
+        values: 518400x20
+      - series: countersign_admission_exception_expires_seconds{job="countersign-admission", instance="b"}
+        values: 691200x20
+      - series: countersign_admission_exception_expires_seconds{job="countersign-admission", instance="c"}
+        values: +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf +Inf
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing", job="countersign-admission"})
+        eval_time: 4m
+        exp_samples:
+          - labels: '{alertname="CountersignAdmissionExceptionEnds", instance="a"}'
+            value: 1
+
   - name: every node is down
     interval: 15s
     input_series:

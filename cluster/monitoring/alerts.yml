@@ -289,6 +289,14 @@ groups:
           summary: 'The admission webhook {{ $labels.instance }} has no policy without faults'
           description: 'It denies some or all new images. Its log lists the faults.'
           runbook_url: 'docs/runbook.md#the-admission-policy-is-missing-or-has-faults'
+      - alert: CountersignAdmissionExceptionEnds
+        expr: countersign_admission_exception_expires_seconds{job="countersign-admission"} - time() < 7 * 86400
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'An exception of the admission webhook {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          description: 'Pods that need it can then not be replaced. countersign admission check --running lists them.'
+          runbook_url: 'docs/runbook.md#an-admission-exception-expires-soon'
       - alert: CountersignAdmissionAlarm
         expr: countersign_admission_alarms{job="countersign-admission"} > 0
         labels: { severity: critical }

@@ -609,10 +609,10 @@ const sections = [
         'log lines that wait for a slow reader',
         'lines are dropped and counted',
       ],
-      namespacesMax: ['`namespaces` of a policy', 'the policy is not valid'],
+      namespacesMax: ['`namespaces` of a policy, and its `warnOnly`', 'the policy is not valid'],
       exceptionsMax: ['`exceptions` of a policy', 'the same'],
       kindsMax: ['`kinds` of a policy', 'the same'],
-      patternsMax: ['items of one list in an exception or a kind', 'the same'],
+      patternsMax: ['`sharedTargets`, and items of one list in an exception or a kind', 'the same'],
     },
   },
   {

@@ -120,8 +120,9 @@ function linesOf(event: AdmissionEvent): readonly string[] {
     case 'decision': {
       const { time, allowed, reason, operation, kind, namespace, name, user, images } = event
       const object = [namespace, name, event.subResource].filter((part) => part !== '').join('/')
+      const why = event.wouldDeny === undefined ? reason : `${reason}: ${event.wouldDeny}`
       const words = [
-        ...[time, allowed ? 'admitted' : 'DENIED', `(${reason})`, operation, kind, object],
+        ...[time, allowed ? 'admitted' : 'DENIED', `(${why})`, operation, kind, object],
         ...[`by ${user}`, ...(event.dryRun ? ['(dry run)'] : [])],
         ...new Set(images.flatMap(({ image }) => image ?? [])),
       ]

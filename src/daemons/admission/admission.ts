@@ -2,12 +2,14 @@ import { certificatesIn, summaryOf, type LiveIdentity } from '../../base/certifi
 import type { CountersignError } from '../../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
 import { listenOn } from '../../server/http/index.js'
-import { decide, imageFieldsOf, type Decision } from './decide.js'
+import { imageFieldsOf } from './decide.js'
 import { CopyReader, policyIfStale, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
+import { nextExceptionEndMs } from './policy.js'
 import { policiesPrefix } from './policy-schema.js'
 import { readReview, reviewAnswer, type Review } from './review.js'
 import { createAdmissionMetrics, createStatusServer, type AdmissionStatus } from './status.js'
+import { decideOrWarn, type FinalDecision } from './warn-only.js'
 import { createWebhookServer, webhookPath } from './webhook-server.js'
 
 export interface AdmissionOptions extends Omit<CopyOptions, 'completed'> {
@@ -37,7 +39,7 @@ export type AdmissionEvent =
       Review,
       'object' | 'oldObject'
     > &
-      Pick<Decision, 'allowed' | 'reason' | 'images'>)
+      Pick<FinalDecision, 'allowed' | 'reason' | 'wouldDeny' | 'images'>)
   | { readonly event: 'bad request'; readonly status: number }
   | { readonly event: 'error'; readonly message: string }
 
@@ -117,16 +119,17 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const beganMs = elapsedMs()
     const current = reader.now()
     const review = readReview(body, (kind) => imageFieldsOf(kind, current))
-    const decision = decide(review, current)
+    const decision = decideOrWarn(review, current)
     metrics.decided(decision, (elapsedMs() - beganMs) / 1000)
     // The objects stay out of the log: the environment of a container may hold secrets.
     const { object: _object, oldObject: _oldObject, ...request } = review
-    const { allowed, reason, images } = decision
+    const { allowed, reason, wouldDeny, images } = decision
     log({
       event: 'decision',
       time: new Date(wallMs()).toISOString(),
       allowed,
       reason,
+      ...(wouldDeny !== undefined && { wouldDeny }),
       ...request,
       images,
       revision: copy.replica.view.revision,
@@ -149,6 +152,8 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     // After a long downtime, stay unready for a few seconds of catching up: other replicas are more current.
     const isCatchingUp = stale && elapsedMs() - startedMs < admissionLimits.catchUpMs
     const ofCopy = copy.status()
+    const endMs =
+      state.kind === 'active' ? nextExceptionEndMs(state.policy, current.nowMs) : Infinity
     const [own] = certificatesIn(tls.certificate)
     return {
       ...ofCopy,
@@ -160,6 +165,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
         state: state.kind,
         faults: 'faults' in state ? state.faults.length : 0,
         fail: state.kind === 'active' ? state.policy.fail : null,
+        exceptionEndsAtMs: endMs === Infinity ? null : endMs,
       },
       certificate: { endsAtMs: own === undefined ? 0 : summaryOf(own).endsAtMs },
     }

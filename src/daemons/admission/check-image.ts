@@ -4,9 +4,16 @@ import { deploymentPath, readReference } from '../../client/deployments/index.js
 import { policyIfStale, type AdmissionState } from './state.js'
 import { admissionLimits } from './limits.js'
 import { exceptionFor, momentText, targetOf, type Policy } from './policy.js'
+import { approvalFor, sharedApproval } from './shared-approval.js'
 
 export type Verdict =
-  | { readonly allowed: true; readonly reason: 'approved'; readonly changeId: string }
+  | {
+      readonly allowed: true
+      readonly reason: 'approved'
+      readonly changeId: string
+      /** Set if the approval is that of a shared target. */
+      readonly sharedTarget?: string
+    }
   | { readonly allowed: true; readonly reason: 'exception' | 'fail-open'; readonly why: string }
   | Denial
 
@@ -44,6 +51,8 @@ export function checkImage(
   if (exception === null) return verdict
   const { reason, untilMs } = exception
   if (untilMs > current.nowMs) {
+    const revocation = revocationOf(image, namespace, policy, current)
+    if (revocation !== null) return revocation
     const until = untilMs === Infinity ? '' : ` until ${momentText(untilMs)}`
     return {
       allowed: true,
@@ -52,6 +61,29 @@ export function checkImage(
     }
   }
   return { ...verdict, why: `${verdict.why} Its exception expired at ${momentText(untilMs)}.` }
+}
+
+/**
+ * Looks for the digest itself, because the other checks may have stopped before they read the approval: at a name that
+ * only a runtime accepts, at a namespace without a target, or at a stale copy.
+ */
+function revocationOf(
+  image: string,
+  namespace: string,
+  policy: Policy,
+  current: AdmissionState,
+): Denial | null {
+  const digest = /sha256:[0-9a-f]{64}$/.exec(image.trim())?.[0]
+  if (digest === undefined) return null
+  const target = targetOf(policy, namespace)
+  const found =
+    target === null
+      ? sharedApproval(digest, policy, current)
+      : approvalFor({ target, digest }, policy, current)
+  if (found?.approval.kind !== 'revoked') return null
+  const gate = `countersign gate ${plainImage.test(image) ? image : digest} --for ${found.key.target}`
+  const why = `${found.approval.why} An exception does not cover a revoked image.`
+  return denied('revoked', why, `To get it approved, run: ${gate}`)
 }
 
 function checkApproval(
@@ -81,8 +113,7 @@ function checkApproval(
   if (reference.kind === 'malformed' || reference.name === null) {
     return invalid(`${image} is not a name with a SHA-256 digest.`)
   }
-  const key = { target, digest: reference.digest }
-  const approval = current.approvalOf(key)
+  const { key, approval } = approvalFor({ target, digest: reference.digest }, policy, current)
   if (approval.kind === 'restricted') {
     return denied('restricted', `The webhook may not read ${deploymentPath(key)}.`, nameReader)
   }
@@ -92,7 +123,8 @@ function checkApproval(
     return denied('fail-closed', `${copyAge(current)}, and the policy fails closed.`, next)
   }
   if (approval.kind === 'approved') {
-    return { allowed: true, reason: 'approved', changeId: approval.changeId }
+    const shared = key.target !== target && { sharedTarget: key.target }
+    return { allowed: true, reason: 'approved', changeId: approval.changeId, ...shared }
   }
   // An outage can hide a new approval, but it does not undo a known revocation.
   if (fail === 'open' && current.isCutOff && approval.kind === 'absent') {

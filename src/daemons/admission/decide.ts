@@ -19,6 +19,7 @@ const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLi
 
 /** The reasons to admit an object, weakest first. */
 export const allowingReasons = [
+  'warn-only',
   'fail-open',
   'exception',
   'approved',

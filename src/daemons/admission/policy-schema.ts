@@ -14,6 +14,8 @@ export type FailMode = (typeof failModes)[number]
 export interface PolicyDocument {
   readonly format: 1
   readonly namespaces: Readonly<Record<string, string>>
+  readonly warnOnly?: readonly string[]
+  readonly sharedTargets?: readonly string[]
   readonly stale?: { readonly afterMinutes: number; readonly fail: FailMode }
   readonly exceptions?: readonly {
     readonly namespaces: readonly string[]
@@ -71,6 +73,8 @@ export const policySchema: SchemaDocument = {
   schema: object(['format', 'namespaces'], {
     format: { const: 1 },
     namespaces: { type: 'object', additionalProperties: text(400), maxProperties: namespacesMax },
+    warnOnly: { type: 'array', items: text(64), maxItems: namespacesMax },
+    sharedTargets: { type: 'array', items: text(400), maxItems: patternsMax },
     stale: object(['afterMinutes', 'fail'], {
       // A healthy copy can be two minutes old. With a lower limit, failing open would be the normal state.
       afterMinutes: { type: 'integer', minimum: 5, maximum: 525_600 },

@@ -12,10 +12,12 @@ import {
   kindName,
   type ImageFields,
 } from '../../client/deployments/index.js'
+import { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
 
 export interface Exception {
   readonly namespaces: readonly string[]
+  /** Written in full, such as `docker.io/library/redis:*`. */
   readonly images: readonly string[]
   readonly reason: string
   /** Infinity if the exception never expires. */
@@ -25,6 +27,10 @@ export interface Exception {
 export interface Policy {
   /** Targets, keyed by a namespace or by a prefix that ends in `*`. */
   readonly targets: ReadonlyMap<string, string>
+  /** The namespaces, or patterns of them, in which a denial becomes a warning. */
+  readonly warnOnly: readonly string[]
+  /** Their approvals count for every target. */
+  readonly sharedTargets: readonly string[]
   readonly staleAfterMs: number
   readonly fail: FailMode
   readonly exceptions: readonly Exception[]
@@ -44,25 +50,57 @@ type Fault = (place: string, why: string) => void
 const usualStale = { afterMinutes: 10, fail: 'static' } as const
 const ownName = '{namespace}'
 const namespacePattern = /^(\*|[a-z0-9][a-z0-9-]{0,62}\*?)$/
-/** A star must follow a separator, or `registry.example*` would also match `registry.example.evil.test/`. */
-const imagePattern = /^(\*|[^*\s]+[/:@]\*|[^*\s]+)$/
+
+/** What to write at each place, with `[]` for an item of a list. */
+const forms = {
+  it: 'a policy such as {format: 1, namespaces: {shop: prod/shop}}',
+  namespaces: 'namespaces with their targets, such as {shop: prod/shop}',
+  'namespaces.*': `a target such as prod/shop or prod/${ownName}`,
+  warnOnly: "a list of namespaces such as [shop, preview-*], or ['*'] for all",
+  'warnOnly[]': 'a namespace such as shop, or a pattern such as preview-*',
+  sharedTargets: 'a list of targets such as [platform]',
+  'sharedTargets[]': 'a target such as platform',
+  stale: 'a setting such as {afterMinutes: 10, fail: static}',
+  'stale.afterMinutes': 'a number of minutes such as 10',
+  exceptions: 'a list such as [{namespaces: [tools], images: [redis:7], reason: WHY}]',
+  'exceptions[]': 'an entry such as {namespaces: [tools], images: [redis:7], reason: WHY}',
+  'exceptions[].namespaces': "a list of namespaces such as [shop, preview-*], or ['*'] for all",
+  'exceptions[].images': "a list of images such as [redis:7, registry.k8s.io/*], or ['*'] for all",
+  'exceptions[].until': 'a time in UTC such as 2030-01-31T18:00:00Z',
+  kinds: 'a list such as [{group: argoproj.io, kind: Rollout, podSpecs: [spec.template.spec]}]',
+  'kinds[].group': "an API group such as argoproj.io, or '' for the core group",
+  'kinds[].podSpecs': 'a list of fields such as [spec.template.spec]',
+  'kinds[].images': "a list of fields such as ['spec.steps[].image']",
+} as const
 
 export function readPolicy(value: Json): ReadPolicy {
   // No work budget is needed, because the size limit of a value bounds the work.
   const report = validateAgainst(policySchema.schema, value, { left: Infinity }, { faultsMax: 20 })
-  const faults = report.faults.map(({ place, why }) => `${place === '' ? 'it' : place} ${why}`)
+  const faults = report.faults.map(withForm)
   if (faults.length > 0) return { policy: null, faults }
   const fault: Fault = (place, why) => faults.push(`${place} ${why}`)
   const document = value as unknown as PolicyDocument
   const { afterMinutes, fail } = document.stale ?? usualStale
   const policy = {
     targets: targetsIn(document, fault),
+    warnOnly: validItems('warnOnly', document, fault),
+    sharedTargets: validItems('sharedTargets', document, fault),
     staleAfterMs: afterMinutes * 60_000,
     fail,
     exceptions: exceptionsIn(document, fault),
     kinds: kindsIn(document, fault),
   }
   return { policy, faults }
+}
+
+/** The schema speaks of types and lengths, which does not tell an author what to write. */
+function withForm(fault: { place: string; barePlace: string; why: string }): string {
+  const [place, { why }] = [fault.place || 'it', fault]
+  const key = fault.barePlace.replaceAll(/\[[^\]]*\]/g, '[]') || 'it'
+  if (!Object.hasOwn(forms, key)) return `${place} ${why}`
+  const form = forms[key as keyof typeof forms]
+  const isOfForm = /^must be (a list|an object|a string)$/.test(why) || key.endsWith('.until')
+  return isOfForm ? `${place} must be ${form}` : `${place} ${why} (write ${form})`
 }
 
 /** Returns the target of the exact namespace, else that of the longest matching pattern, else null. */
@@ -77,24 +115,55 @@ export function targetOf({ targets }: Policy, namespace: string): string | null 
 
 /** Returns the longest-lasting exception that covers the image in this namespace. It may have expired. */
 export function exceptionFor(policy: Policy, namespace: string, image: string): Exception | null {
+  const full = fullImage(image)
   let found: Exception | null = null
   for (const each of policy.exceptions) {
     const covers =
-      each.namespaces.some((pattern) => matches(pattern, namespace)) &&
-      each.images.some((pattern) => matchesImage(pattern, image))
+      coversNamespace(each.namespaces, namespace) &&
+      each.images.some((pattern) => matchesImage(pattern, full))
     if (covers && (found === null || each.untilMs > found.untilMs)) found = each
   }
   return found
 }
 
-function matches(pattern: string, name: string): boolean {
-  return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : pattern === name
+/** Returns the time at which the next exception ends, or Infinity. */
+export function nextExceptionEndMs({ exceptions }: Policy, nowMs: number): number {
+  return Math.min(...exceptions.map(({ untilMs }) => untilMs).filter((ms) => ms > nowMs))
 }
 
-function matchesImage(pattern: string, image: string): boolean {
-  if (!matches(pattern, image)) return false
-  // `busybox:*` means its tags, and not the registry `busybox:5000/`.
-  return !pattern.endsWith(':*') || !image.includes('/', pattern.length - 1)
+export function onlyWarns({ warnOnly }: Policy, namespace: string): boolean {
+  return coversNamespace(warnOnly, namespace)
+}
+
+export function coversNamespace(patterns: readonly string[], namespace: string): boolean {
+  return patterns.some((pattern) =>
+    pattern.endsWith('*') ? namespace.startsWith(pattern.slice(0, -1)) : pattern === namespace,
+  )
+}
+
+/** Reports whether the target is shared, or is that of some namespace. */
+export function usesTarget(policy: Policy, target: string): boolean {
+  if (policy.sharedTargets.includes(target)) return true
+  return [...policy.targets.values()].some((written) => {
+    const [before = '', ...after] = written.split(ownName)
+    if (after.length === 0) return written === target
+    const length = (target.length - before.length - after.join('').length) / after.length
+    const namespace = target.slice(before.length, before.length + length)
+    return namespacePattern.test(namespace) && targetOf(policy, namespace) === target
+  })
+}
+
+/** Leaves out the items that have a fault. */
+function validItems(
+  field: 'warnOnly' | 'sharedTargets',
+  document: PolicyDocument,
+  fault: Fault,
+): readonly string[] {
+  const isValid = field === 'warnOnly' ? (text: string) => namespacePattern.test(text) : isTarget
+  return (document[field] ?? []).filter((item, at) => {
+    if (!isValid(item)) fault(`${field}[${at}]`, `must be ${forms[`${field}[]`]}`)
+    return isValid(item)
+  })
 }
 
 /** An invalid target is kept. Without it, its namespace would get the target of a wider pattern. */
@@ -103,26 +172,28 @@ function targetsIn({ namespaces }: PolicyDocument, fault: Fault): Policy['target
     const place = `namespaces.${name.slice(0, 64)}`
     if (!namespacePattern.test(name)) fault(place, notNamespace)
     if (!isTarget(target.replaceAll(ownName, 'a'))) {
-      fault(place, `must be a target such as prod/shop or prod/${ownName}`)
+      fault(place, `must be ${forms['namespaces.*']}`)
     }
   }
   return new Map(Object.entries(namespaces))
 }
 
-const notNamespace = 'is not a namespace such as shop, or a pattern such as preview-*'
+const notNamespace = `is not ${forms['warnOnly[]']}`
 
 function exceptionsIn({ exceptions = [] }: PolicyDocument, fault: Fault): Policy['exceptions'] {
   return exceptions.flatMap(({ until, ...exception }, at) => {
     const untilMs = until === undefined ? Infinity : momentOf(until)
     const checks = [
       ['namespaces', exception.namespaces.every((one) => namespacePattern.test(one))],
-      ['images', exception.images.every((one) => imagePattern.test(one))],
+      ['images', exception.images.every(isImagePattern)],
       ['reason', exception.reason.trim() !== ''],
       ['until', !Number.isNaN(untilMs)],
     ] as const
     const wrong = checks.filter(([, holds]) => !holds)
     for (const [field] of wrong) fault(`exceptions[${at}].${field}`, exceptionFaults[field])
-    return wrong.length === 0 ? [{ ...exception, untilMs }] : []
+    return wrong.length === 0
+      ? [{ ...exception, images: exception.images.map(fullPattern), untilMs }]
+      : []
   })
 }
 
@@ -130,7 +201,7 @@ const exceptionFaults = {
   namespaces: `has an item that ${notNamespace}`,
   images: 'may have * only alone, or at the end after /, : or @',
   reason: 'must not be blank',
-  until: 'must be a time in UTC such as 2030-01-31T18:00:00Z',
+  until: `must be ${forms['exceptions[].until']}`,
 }
 
 /** Parses a UTC time. Returns NaN for any other format and for a date that does not exist. */

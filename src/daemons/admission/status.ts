@@ -19,6 +19,8 @@ export interface AdmissionStatus extends CopyStatus {
     readonly state: PolicyState['kind']
     readonly faults: number
     readonly fail: FailMode | null
+    /** The end of the exception that expires next, or null if none will. */
+    readonly exceptionEndsAtMs: number | null
   }
   readonly certificate: { readonly endsAtMs: number }
   readonly logLinesLost: number
@@ -76,6 +78,11 @@ const gauges: readonly (readonly [string, string, (status: AdmissionStatus) => n
     'countersign_admission_policy_valid',
     '1 while there is a policy without a fault.',
     (at) => Number(at.policy.state === 'active' && at.policy.faults === 0),
+  ],
+  [
+    'countersign_admission_exception_expires_seconds',
+    'When the next exception of the policy expires, in seconds since the Unix epoch; +Inf if none will.',
+    (at) => (at.policy.exceptionEndsAtMs ?? Infinity) / 1000,
   ],
   ['countersign_admission_revision', 'Revision of the latest change.', (at) => at.revision],
   [

@@ -3,7 +3,13 @@ import fc from 'fast-check'
 import t from 'tap'
 import { admissionLimits } from '../../../src/daemons/admission/limits.js'
 import { policySchema } from '../../../src/daemons/admission/policy-schema.js'
-import { exceptionFor, readPolicy, targetOf } from '../../../src/daemons/admission/policy.js'
+import {
+  exceptionFor,
+  nextExceptionEndMs,
+  readPolicy,
+  targetOf,
+  usesTarget,
+} from '../../../src/daemons/admission/policy.js'
 import { schemaDocument } from '../../../src/approval/index.js'
 import '../../support/property-seed.js'
 import { json } from '../../support/state-machine/harness.js'
@@ -38,6 +44,8 @@ await t.test('what the schema finds voids the whole policy', async (t) => {
   const sized = (more: number): object[] => [
     { exceptions: many(exceptionsMax + more, () => exception) },
     { exceptions: [{ ...exception, images: many(patternsMax + more, String) }] },
+    { warnOnly: many(namespacesMax + more, (n) => `n${n}`) },
+    { sharedTargets: many(patternsMax + more, (n) => `t${n}`) },
     { kinds: many(kindsMax + more, (n) => ({ ...kind, kind: `K${n}` })) },
     { namespaces: Object.fromEntries(many(namespacesMax + more, (n) => [`n${n}`, 'prod'])) },
   ]
@@ -50,7 +58,7 @@ await t.test('what the schema finds voids the whole policy', async (t) => {
     [{ stale: { afterMinutes: 5, fail: 'Open' } }, /fail must be one of/],
     [{ exceptions: [{ namespaces: ['a'], images: ['*'] }] }, /reason is missing/],
     [{ exceptions: [{ ...exception, expires: '2030' }] }, /expires is not a known name/],
-    [{ exceptions: [{ ...exception, until: '2030-01-31' }] }, /until must have at least 20/],
+    [{ exceptions: [{ ...exception, until: '2030-01-31' }] }, /until must be a time in UTC such/],
     [{ kinds: [{ group: 'a', kind: 'B' }] }, /with podSpecs; or with images/],
   ] as const
   for (const [fields, fault] of cases) {
@@ -111,8 +119,85 @@ await t.test('an exception covers its images in its namespaces, and no look-alik
   t.notOk(covers('exact:1', 'shop'))
 })
 
+await t.test('an exception covers every spelling of its images, and no other image', async (t) => {
+  const digest = `@sha256:${'a'.repeat(64)}`
+  const hub = (rest: string) =>
+    ['', 'library/', 'docker.io/', 'docker.io/library/', 'index.docker.io/library/'].map(
+      (start) => `${start}redis${rest}`,
+    )
+  const elsewhere = ['quay.io/redis:7', 'localhost/redis:7', 'a/redis:7', 'docker.io.test/redis:7']
+  const cases: readonly (readonly [patterns: string[], covered: string[], others: string[]])[] = [
+    [hub(':7'), hub(':7'), [...hub(''), ...hub(':7.2'), ...hub(`:7${digest}`), ...elsewhere]],
+    [
+      [...hub(''), ...hub(':latest')],
+      [...hub(''), ...hub(':latest')],
+      [...hub(':7'), ...hub(digest)],
+    ],
+    [hub(':*'), [...hub(''), ...hub(`:7${digest}`)], ['redis:5000/a', 'redis/a:7', ...elsewhere]],
+    [[...hub('@*'), ...hub('@sha256:*')], hub(digest), [...hub(''), ...hub(':7')]],
+    [['redis/*', 'index.docker.io/redis/*'], ['redis/a', 'docker.io/redis/a:1'], hub(':7')],
+    [['library/*', 'docker.io/library/*'], hub(':7'), elsewhere],
+    [['docker.io/*'], [...hub(''), 'a/redis:7'], ['quay.io/a', 'localhost/a', 'b:1/a', 'Host/a']],
+    [['localhost/*'], ['localhost/a'], ['localhost', 'localhost:1/a', 'docker.io/localhost/a']],
+    [['quay.io/*'], ['quay.io/a'], ['quay.io', 'docker.io/quay.io/a']],
+    [['b:5000/a'], ['b:5000/a:latest'], ['b:5000/library/a', 'b:5000/a:1']],
+  ]
+  for (const [patterns, covered, others] of cases) {
+    for (const pattern of patterns) {
+      const { policy } = read({ exceptions: [{ ...exception, images: [pattern] }] })
+      const covers = (image: string) => exceptionFor(policy!, 'kube-system', image) !== null
+      t.same([...covered, ...others].filter(covers), covered, pattern)
+    }
+  }
+})
+
+await t.test('a fault says what to write', async (t) => {
+  const within = (fields: object) => ({ exceptions: [{ ...exception, ...fields }] })
+  const cases = [
+    ...['2030-01-31', '2030-01-31T18:00:00+01:00', '2030-01-31 18:00:00Z', 2030].map(
+      (until) => [within({ until }), 'until must be a time in UTC such as 2030-'] as const,
+    ),
+    [within({ images: '*' }), 'images must be a list of images such as [redis:7'],
+    [within({ namespaces: [] }), 'at least 1 item (write a list of namespaces such as'],
+    [{ exceptions: exception }, 'exceptions must be a list such as [{namespaces'],
+    [{ namespaces: ['shop'] }, 'with their targets, such as {shop: prod/shop}'],
+    [{ namespaces: { shop: null } }, 'namespaces.shop must be a target such as'],
+    [{ warnOnly: true }, "or ['*'] for all"],
+    [{ warnOnly: ['Shop'] }, 'warnOnly[0] must be a namespace such as'],
+    [{ sharedTargets: 'platform' }, 'a list of targets such as [platform]'],
+    [{ sharedTargets: ['platform/*'] }, 'sharedTargets[0] must be a target such as'],
+    [{ stale: { afterMinutes: '10m', fail: 'open' } }, 'a number of minutes such as 10'],
+    [{ kinds: [{ ...kind, images: 'spec.image' }] }, 'must be a list of fields such as'],
+  ] as const
+  for (const [fields, fault] of cases) t.match(read(fields).faults, { length: 1, 0: fault })
+  t.match(readPolicy([]).faults, ['it must be a policy such as {format: 1'])
+  const { policy } = read({ warnOnly: ['*a', 'b'], sharedTargets: ['{namespace}', 'b'] })
+  t.same([policy?.warnOnly, policy?.sharedTargets], [['b'], ['b']], 'only that item is left out')
+})
+
+await t.test('the next end is that of an exception that has not ended', async (t) => {
+  const exceptions = [2032, 2030, 2031].map((year) => ({
+    ...exception,
+    until: `${year}-01-01T00:00:00Z`,
+  }))
+  const { policy } = read({ exceptions: [exception, ...exceptions] })
+  const next = (year: number) => nextExceptionEndMs(policy!, Date.UTC(year, 0))
+  t.same([2029, 2030, 2032].map(next), [Date.UTC(2030, 0), Date.UTC(2031, 0), Infinity])
+})
+
+await t.test('it uses a target that is shared, or that a namespace has', async (t) => {
+  const namespaces = { shop: 'eu/shop', 'a-*': '{namespace}/{namespace}', '*': 'prod/{namespace}' }
+  const { policy } = read({ namespaces, sharedTargets: ['platform'] })
+  const used = ['eu/shop', 'prod/bank', 'a-1/a-1', 'platform']
+  const others = ['prod/shop', 'prod', 'eu', 'a-1/a-2', 'b/b', 'prod/a-1', 'prod/bank/eu']
+  t.same(
+    [...used, ...others].filter((target) => usesTarget(policy!, target)),
+    used,
+  )
+})
+
 await t.test('any JSON is read without an exception being thrown', async (t) => {
-  const field = fc.constantFrom('namespaces', 'stale', 'exceptions', 'kinds')
+  const field = fc.constantFrom('namespaces', 'stale', 'exceptions', 'kinds', 'warnOnly')
   fc.assert(
     fc.property(field, fc.jsonValue(), (name, value) => {
       const { policy, faults } = read({ [name]: value })
