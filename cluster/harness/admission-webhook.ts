@@ -94,10 +94,10 @@ export async function registerWebhook(
 ): Promise<void> {
   const [manifest] = readManifests('admission-webhook.yaml', api.ca) as [Configuration]
   const clientConfig = { url: webhook.url, caBundle: Buffer.from(api.ca).toString('base64') }
-  const webhooks = manifest.webhooks.map((each) => ({
+  const webhooks = manifest.webhooks.map((each, at) => ({
     ...each,
     clientConfig,
-    rules: [...each.rules, ...moreRules],
+    rules: at === 0 ? [...each.rules, ...moreRules] : each.rules,
   }))
   await webhook.caughtUp()
   await api.create(configurationsRoute, { ...manifest, webhooks })

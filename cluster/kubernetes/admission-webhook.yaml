@@ -29,12 +29,21 @@ webhooks:
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
         resources: [deployments, replicasets, statefulsets, daemonsets]
+      # An old ReplicaSet that is scaled up would bring its release back.
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [replicasets/scale]
       - apiGroups: [batch]
         apiVersions: [v1]
         operations: [CREATE, UPDATE]
         resources: [jobs, cronjobs]
-    # The webhook is asked only if both are true.
+    # The webhook is asked only if all are true.
     matchConditions:
+      - name: not-scaling-down
+        expression: >-
+          request.kind.group != 'autoscaling' || request.kind.kind != 'Scale' ||
+          object.?spec.?replicas.orValue(0) > oldObject.?spec.?replicas.orValue(0)
       # Labels and finalizers of built-in kinds can be changed while no replica answers.
       - name: more-than-metadata
         expression: >-
@@ -52,3 +61,34 @@ webhooks:
           ).all(image, request.namespace + ' ' + image in [
             'countersign-admission ${IMAGE}'
           ])
+  # Holds the data of ConfigMaps to the release. If your policy has no `releases`, delete this entry.
+  - name: configmaps.admission.countersign
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    failurePolicy: Fail
+    timeoutSeconds: 5
+    matchPolicy: Equivalent
+    clientConfig:
+      service: { namespace: countersign-admission, name: countersign-admission, path: /validate }
+      caBundle: ${CA_BUNDLE}
+    # While no replica answers, no ConfigMap in these namespaces gets new data. To affect fewer, use `operator: In`
+    # with the namespaces of `releases`. Nobody can change this label, unlike any other.
+    namespaceSelector:
+      matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values: [kube-system, kube-public, countersign-admission]
+    rules:
+      - apiGroups: ['']
+        apiVersions: [v1]
+        operations: [CREATE, UPDATE]
+        resources: [configmaps]
+    matchConditions:
+      # Leader elections and finalizers change only metadata.
+      - name: new-data
+        expression: >-
+          request.operation != 'UPDATE' || object.?data != oldObject.?data ||
+          object.?binaryData != oldObject.?binaryData
+      # Kubernetes writes this one into each namespace, and no pod with a token starts without it.
+      - name: not-the-root-certificate
+        expression: request.name != 'kube-root-ca.crt'

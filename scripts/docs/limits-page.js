@@ -612,7 +612,14 @@ const sections = [
       namespacesMax: ['`namespaces` of a policy, and its `warnOnly`', 'the policy is not valid'],
       exceptionsMax: ['`exceptions` of a policy', 'the same'],
       kindsMax: ['`kinds` of a policy', 'the same'],
-      patternsMax: ['`sharedTargets`, and items of one list in an exception or a kind', 'the same'],
+      patternsMax: [
+        '`sharedTargets`, and items of one list in an exception, a kind or `releases`',
+        'the same',
+      ],
+      earlierReleasesMax: [
+        'earlier releases of a target that replacements are compared with',
+        'the pods of an older one count as older than the first release',
+      ],
     },
   },
   {

@@ -9,9 +9,10 @@ import { addCopyOptions, copyOptionsOf, followCertificate, type CopyFlags } from
 import { readTextFile } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
+import { addReaderOptions, readerOf, type ReaderOptions } from '../shared-options.js'
 import { escapeLine } from '../terminal-text.js'
 
-interface Options extends CopyFlags {
+interface Options extends CopyFlags, ReaderOptions {
   readonly name: string
   readonly listen: string
   readonly http: string
@@ -28,7 +29,7 @@ export function define(command: Command, open: OpenSession): void {
     .option('--certificate-key <file>', 'private key of that certificate (PEM)')
     .option('--client-ca <file>', 'answer only callers with a certificate of this CA (PEM)')
     .option('--http <host:port>', 'address to serve probes and metrics on', '127.0.0.1:7501')
-  addCopyOptions(command, 'admission')
+  addCopyOptions(addReaderOptions(command), 'admission')
     .addHelpText('after', remarks)
     .action(async (options: Options) => {
       await serve(open(), options)
@@ -38,6 +39,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 The defaults of --join, --genesis and --ca come from the cluster folder (--dir).
 The webhook answers from its own verified copy, also while the cluster is down. SIGTERM or SIGINT stops it.
+Give it the --unit and --label of the agent that applies releases to its Kubernetes cluster.
 More: docs/kubernetes-admission.md`
 
 const makeCertificate = 'Create them with `countersign edge certificate NAME`, or use your own CA.'
@@ -49,6 +51,7 @@ async function serve(session: Session, options: Options): Promise<void> {
   if (certificate === undefined || certificateKey === undefined) {
     throw usage('The webhook needs --certificate and --certificate-key.', makeCertificate)
   }
+  const { reader: unit } = readerOf(options)
   environment.outliveOutput()
   const { stop, done } = session.abortOnInterrupt()
   const tls = await followCertificate(session, certificate, certificateKey)
@@ -61,6 +64,7 @@ async function serve(session: Session, options: Options): Promise<void> {
     const admission = await startAdmission({
       ...(await copyOptionsOf(session, options, 'admission')),
       name,
+      unit,
       listen,
       http,
       tls,

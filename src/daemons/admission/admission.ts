@@ -1,3 +1,4 @@
+import type { Reader } from '../../approval/index.js'
 import { certificatesIn, summaryOf, type LiveIdentity } from '../../base/certificates.js'
 import type { CountersignError } from '../../base/errors.js'
 import { openCopy, type CopyOptions } from '../edge/index.js'
@@ -15,6 +16,8 @@ import { createWebhookServer, webhookPath } from './webhook-server.js'
 export interface AdmissionOptions extends Omit<CopyOptions, 'completed'> {
   /** The webhook's name. Its policy is at `/admission/<name>`. */
   readonly name: string
+  /** Its Kubernetes cluster as a unit of staged rollouts. Without one, a change arrives in its last stage. */
+  readonly unit?: Reader | undefined
   /** The `host:port` of the webhook. `http` is that of the probes and metrics. */
   readonly listen: string
   readonly http: string
@@ -37,7 +40,7 @@ export type AdmissionEvent =
     }
   | ({ readonly event: 'decision'; readonly time: string; readonly revision: number } & Omit<
       Review,
-      'object' | 'oldObject'
+      'object' | 'oldObject' | 'body'
     > &
       Pick<FinalDecision, 'allowed' | 'reason' | 'wouldDeny' | 'images'>)
   | { readonly event: 'bad request'; readonly status: number }
@@ -78,6 +81,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     copy,
     policyPath,
     reader: options.readAs?.person ?? null,
+    unit: options.unit,
     silentMs: () => elapsedMs() - refreshedMs,
   })
   const metrics = createAdmissionMetrics(status)
@@ -122,7 +126,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const decision = decideOrWarn(review, current)
     metrics.decided(decision, (elapsedMs() - beganMs) / 1000)
     // The objects stay out of the log: the environment of a container may hold secrets.
-    const { object: _object, oldObject: _oldObject, ...request } = review
+    const { object: _object, oldObject: _oldObject, body: _body, ...request } = review
     const { allowed, reason, wouldDeny, images } = decision
     log({
       event: 'decision',

@@ -11,8 +11,11 @@ import {
   type ImageFields,
   type ImageUse,
 } from '../../client/deployments/index.js'
+import { holdToRelease, type Passed } from './hold-to-release.js'
 import { policyIfStale, type AdmissionState, type PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
+import { isNamedIn } from './release-policy.js'
+import { editsTemplate } from './review-parts.js'
 import { tooManyValues, type Answer, type Review } from './review.js'
 
 const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLimits
@@ -21,6 +24,7 @@ const { imagesMax, imagesShownMax, imageLengthMax, valuesReadMax } = admissionLi
 export const allowingReasons = [
   'warn-only',
   'fail-open',
+  'replacement',
   'exception',
   'approved',
   'unchanged',
@@ -30,6 +34,7 @@ export const allowingReasons = [
 export const denyingReasons = [
   ...(['not-approved', 'revoked', 'tag', 'invalid-image', 'no-target', 'restricted'] as const),
   ...(['fail-closed', 'starting', 'no-policy', 'unknown-kind', 'invalid-object'] as const),
+  'not-released' as const,
 ]
 
 type Allowing = (typeof allowingReasons)[number]
@@ -42,19 +47,27 @@ export interface Decision extends Answer {
 }
 
 interface CheckedImage extends ImageUse {
-  readonly reason: Verdict['reason']
+  readonly reason: Checked['verdict']['reason']
   readonly changeId?: string
 }
 
 interface Checked extends ImageUse {
-  readonly verdict: Verdict
+  readonly verdict: Verdict | Replacement
+}
+
+interface Replacement {
+  readonly allowed: true
+  readonly reason: 'replacement'
+  readonly why: string
 }
 
 /** Returns the image fields of a kind, or undefined if it is neither built in nor in the policy. */
 export function imageFieldsOf(kind: string, { state }: AdmissionState): ImageFields | undefined {
   const ofPolicy = state.kind === 'active' ? state.policy.kinds.get(kind) : undefined
-  return builtInKinds.get(kind) ?? ofPolicy
+  return builtInKinds.get(kind) ?? ofPolicy ?? (kind === 'ConfigMap' ? noImages : undefined)
 }
+
+const noImages: ImageFields = { podSpecs: [], images: [], optional: true }
 
 export function decide(review: Review, current: AdmissionState): Decision {
   const { operation, kind, object, namespace } = review
@@ -74,14 +87,22 @@ export function decide(review: Review, current: AdmissionState): Decision {
     return deny('unknown-kind', `It is not known where ${kind} has its images. ${next}`)
   }
 
+  // Without the policy it is not known which ConfigMaps belong to a release.
+  if (kind === 'ConfigMap' && state.kind === 'starting')
+    return withoutPolicy(state.kind, policyPath)
+
   // Unchanged images are not checked again, so that finalizers can still be removed after a revocation or in an outage.
+  // But an edit of a pod template replaces the pods, and so it is checked as they will be.
   const uses = imagesIn(object, fields)
   const before = operation === 'UPDATE' ? imagesIn(review.oldObject, fields) : null
-  const kept = new Set(before?.map(keyOf))
-  const fresh =
-    before === null ? uses : uses.filter((use) => use.image === null || !kept.has(keyOf(use)))
+  const isNew = before === null || (kind !== 'Pod' && editsTemplate(review, fields))
+  const kept = new Set(isNew ? [] : before.map(keyOf))
+  const added = uses.filter((use) => use.image === null || !kept.has(keyOf(use)))
+  const held = holdToRelease(review, isNew || added.length > 0, current)
+  if (!held.allowed) return { ...deny(held.reason, ''), message: escapeLine(held.why) }
+  const fresh = held.isRevived === true ? uses : added
   if (uses.length === 0) {
-    if (fields.optional || before?.length === 0) return allow('no-images')
+    if (fields.optional || before?.length === 0) return withRelease(allow('no-images'), held)
     const where = [...fields.podSpecs, ...fields.images].join(', ')
     const next = `Correct the object, or its entry of \`kinds\` in ${policyPath}.`
     return deny('invalid-object', `This ${kind} has no image at ${where}. ${next}`)
@@ -92,18 +113,38 @@ export function decide(review: Review, current: AdmissionState): Decision {
   if (state.kind !== 'active') {
     return fresh.length === 0 ? allow('unchanged') : withoutPolicy(state.kind, policyPath)
   }
-  const check = (use: ImageUse): Checked => ({
-    ...use,
-    verdict: checkImage(use.image, namespace, state.policy, current),
-  })
-  if (fresh.length > 0) return conclude(fresh.map(check), current)
+  const check = (use: ImageUse, isReplacement = false): Checked => {
+    const verdict = checkImage(use.image, namespace, state.policy, current)
+    if (verdict.reason !== 'revoked' || !isReplacement) return { ...use, verdict }
+    const why = `${verdict.why} It is admitted as a replacement until its workload is updated.`
+    return { ...use, verdict: { allowed: true, reason: 'replacement', why } }
+  }
+  if (fresh.length > 0) {
+    const checked = fresh.map((use) => check(use, held.isReplacement))
+    return withRelease(conclude(checked, current), held)
+  }
 
   // Warn now: this object's pods are checked later, and their denial would show only in its events.
-  const doomed = kind === 'Pod' ? [] : uses.slice(0, imagesMax).map(check)
-  const warnings = doomed.flatMap(({ place, verdict }) =>
-    verdict.allowed ? [] : [line(place, `New pods will be denied. ${verdict.why}`)],
-  )
+  const doomed = kind === 'Pod' ? [] : uses.slice(0, imagesMax)
+  const areReplaced = isNamedIn(state.policy.releases?.namespaces, namespace)
+  const warnings = doomed.flatMap((use) => {
+    const { place, verdict } = check(use, areReplaced)
+    if (verdict.reason === 'replacement') return [line(place, verdict.why)]
+    return verdict.allowed ? [] : [line(place, `New pods will be denied. ${verdict.why}`)]
+  })
   return { ...allow('unchanged'), warnings: truncated(warnings) }
+}
+
+/** Adds what the comparison with the release found to the decision about the images. */
+function withRelease(decision: Decision, { changeId, despite }: Passed): Decision {
+  if (!decision.allowed) return decision
+  const reasons = [decision.reason, despite?.reason, changeId === undefined ? null : 'approved']
+  return {
+    ...decision,
+    reason: allowingReasons.find((each) => reasons.includes(each)) ?? decision.reason,
+    changes: [...new Set([...decision.changes, changeId ?? []].flat())],
+    warnings: [...(despite === undefined ? [] : [despite.why]), ...decision.warnings],
+  }
 }
 
 /** The key includes the container, so that a revoked image running in one container cannot start in another. */

@@ -25,4 +25,5 @@ export const admissionLimits = {
   exceptionsMax: 128,
   kindsMax: 64,
   patternsMax: 32,
+  earlierReleasesMax: 16,
 } as const

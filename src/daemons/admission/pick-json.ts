@@ -7,10 +7,12 @@
 export interface Selection {
   readonly members: { readonly name: string; readonly bytes: Buffer; readonly inner: Selection }[]
   items?: Selection
+  /** If true, the value is returned as the Buffer of its text. */
+  isText?: boolean
 }
 
 /** Fields are written as `spec.steps[].image`, where `[]` stands for each item of a list. */
-export function selectionOf(fields: readonly string[]): Selection {
+export function selectionOf(fields: readonly string[], as: 'value' | 'text' = 'value'): Selection {
   const root: Selection = { members: [] }
   for (const field of fields) {
     let selection = root
@@ -21,6 +23,7 @@ export function selectionOf(fields: readonly string[]): Selection {
       if (known === undefined) selection.members.push({ name, bytes: Buffer.from(name), inner })
       selection = name === step ? inner : (inner.items ??= { members: [] })
     }
+    if (as === 'text') selection.isText = true
   }
   return root
 }
@@ -35,6 +38,12 @@ export class TooManyValues extends Error {
  */
 export function pickJson(text: Buffer, selection: Selection, valuesMax: number): unknown {
   return new Picker(text, valuesMax).whole(selection)
+}
+
+/** Parses all of a text. Throws like {@link pickJson}, before it has built any value. */
+export function parseBounded(text: Buffer, valuesMax: number): unknown {
+  new Picker(text, valuesMax).countAll()
+  return JSON.parse(text.toString('utf8'))
 }
 
 const [quote, backslash, comma, colon] = [0x22, 0x5c, 0x2c, 0x3a]
@@ -61,13 +70,27 @@ class Picker {
     return value
   }
 
+  /** Each value but the outermost follows a comma or an opening bracket. */
+  countAll(): void {
+    while (this.#at < this.#text.length) {
+      const byte = this.#text[this.#at]
+      if (byte === comma || byte === openList || byte === openObject) this.#count()
+      if (byte === quote) this.#skipString()
+      else this.#at += 1
+    }
+  }
+
   /** The recursion depth is bounded by the selection, not by the text. */
   #value(selection: Selection): unknown {
     this.#count()
     const first = this.#peek()
+    const start = this.#at
+    if (selection.isText === true) {
+      this.#skipValue()
+      return this.#text.subarray(start, this.#at)
+    }
     if (first === openObject) return this.#object(selection)
     if (first === openList && selection.items !== undefined) return this.#list(selection.items)
-    const start = this.#at
     this.#skipValue()
     return first === openList ? [] : this.#parseFrom(start)
   }

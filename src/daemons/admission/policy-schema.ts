@@ -4,6 +4,7 @@
  */
 import type { SchemaDocument, ValueSchema } from '../../approval/index.js'
 import { admissionLimits } from './limits.js'
+import { releasePolicySchema, type ReleasePolicy } from './release-policy.js'
 
 export const policiesPrefix = '/admission/'
 
@@ -30,6 +31,7 @@ export interface PolicyDocument {
     readonly images?: readonly string[]
     readonly optional?: boolean
   }[]
+  readonly releases?: ReleasePolicy
 }
 
 const { namespacesMax, exceptionsMax, kindsMax, patternsMax, imageLengthMax } = admissionLimits
@@ -82,5 +84,6 @@ export const policySchema: SchemaDocument = {
     }),
     exceptions: { type: 'array', items: exception, maxItems: exceptionsMax },
     kinds: { type: 'array', items: kind, maxItems: kindsMax },
+    releases: releasePolicySchema,
   }),
 }

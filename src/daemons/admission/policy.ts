@@ -14,6 +14,7 @@ import {
 } from '../../client/deployments/index.js'
 import { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
+import type { ReleasePolicy } from './release-policy.js'
 
 export interface Exception {
   readonly namespaces: readonly string[]
@@ -36,6 +37,7 @@ export interface Policy {
   readonly exceptions: readonly Exception[]
   /** Custom kinds, keyed by {@link kindName}. */
   readonly kinds: ReadonlyMap<string, ImageFields>
+  readonly releases: ReleasePolicy | null
 }
 
 export interface ReadPolicy {
@@ -71,6 +73,8 @@ const forms = {
   'kinds[].group': "an API group such as argoproj.io, or '' for the core group",
   'kinds[].podSpecs': 'a list of fields such as [spec.template.spec]',
   'kinds[].images': "a list of fields such as ['spec.steps[].image']",
+  releases: "a setting such as {namespaces: [shop]}, or {namespaces: ['*']} for all",
+  'releases.namespaces': "a list of namespaces such as [shop, preview-*], or ['*'] for all",
 } as const
 
 export function readPolicy(value: Json): ReadPolicy {
@@ -89,6 +93,7 @@ export function readPolicy(value: Json): ReadPolicy {
     fail,
     exceptions: exceptionsIn(document, fault),
     kinds: kindsIn(document, fault),
+    releases: releasesIn(document, fault),
   }
   return { policy, faults }
 }
@@ -213,6 +218,14 @@ function momentOf(text: string): number {
 
 export function momentText(ms: number): string {
   return new Date(ms).toISOString().replace('.000Z', 'Z')
+}
+
+/** A mistyped namespace would be held to nothing, so with such a fault all of them are held. */
+function releasesIn({ releases }: PolicyDocument, fault: Fault): Policy['releases'] {
+  if (releases === undefined) return null
+  if (releases.namespaces.every((one) => namespacePattern.test(one))) return releases
+  fault('releases.namespaces', exceptionFaults.namespaces)
+  return { ...releases, namespaces: ['*'] }
 }
 
 /** A kind with a fault is left out, so its objects are denied as unknown. */

@@ -22,6 +22,8 @@ export interface Review {
   /** Only the fields that lead to images, or {@link tooManyValues}. */
   readonly object: unknown
   readonly oldObject: unknown
+  /** The text of the review, for the decisions that need more of it. */
+  readonly body: Buffer
 }
 
 export interface Answer {
@@ -70,6 +72,7 @@ export function readReview(
   return {
     uid,
     namespace,
+    body,
     ...(fields === undefined
       ? { object: request['object'], oldObject: null }
       : objectsIn(body, fields)),
@@ -100,7 +103,7 @@ function objectsIn(body: Buffer, fields: ImageFields): Pick<Review, 'object' | '
   return { object, oldObject }
 }
 
-function pick(body: Buffer, selection: Selection): unknown {
+export function pick(body: Buffer, selection: Selection): unknown {
   try {
     return pickJson(body, selection, admissionLimits.valuesReadMax)
   } catch (thrown) {

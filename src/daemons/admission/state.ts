@@ -1,5 +1,5 @@
 /** Reads the policy and the approvals from the verified copy. All reads are synchronous and from memory. */
-import type { Id, Path } from '../../approval/index.js'
+import { releasePath, type Id, type Path, type Reader } from '../../approval/index.js'
 import {
   deploymentPath,
   checkDeployment,
@@ -10,6 +10,7 @@ import type { Copy } from '../edge/index.js'
 import { pathsOpenTo } from '../../server/access/index.js'
 import { admissionLimits } from './limits.js'
 import { readPolicy, type Policy } from './policy.js'
+import { ReleaseHistory, type Releases } from './release-history.js'
 
 export type PolicyState =
   | { readonly kind: 'active'; readonly policy: Policy; readonly faults: readonly string[] }
@@ -30,6 +31,7 @@ export interface AdmissionState {
   /** True if this process has long waited for a newer checkpoint. No restart or wrong clock then explains the age. */
   readonly isCutOff: boolean
   approvalOf(key: DeploymentKey): Approval
+  releasesOf(target: string): Releases | 'restricted'
 }
 
 export function policyIfStale({ state, ageMs }: AdmissionState): Policy | null {
@@ -41,6 +43,8 @@ interface Sources {
   readonly policyPath: Path
   /** The person that the copy reads as, or null for anonymous reads. */
   readonly reader: Id | null
+  /** The unit whose stage counts. Without one, a staged change counts in its last stage. */
+  readonly unit?: Reader | undefined
   /** The time since the copy last got a newer checkpoint, or since the start. */
   readonly silentMs: () => number
 }
@@ -50,6 +54,7 @@ export class CopyReader {
   #isOpen: ((path: Path) => boolean) | null = null
   /** Parsed policies, keyed by their entry. The view replaces the entry object on each write. */
   readonly #policies = new WeakMap<object, PolicyState>()
+  readonly #releases = new ReleaseHistory()
 
   constructor(sources: Sources) {
     this.#sources = sources
@@ -58,10 +63,11 @@ export class CopyReader {
   /** Call this in the same event-loop turn in which the view changes. */
   changed(): void {
     this.#isOpen = null
+    this.#releases.changed()
   }
 
   now(): AdmissionState {
-    const { copy, policyPath, silentMs } = this.#sources
+    const { copy, policyPath, silentMs, unit } = this.#sources
     const nowMs = copy.nowMs()
     return {
       policyPath,
@@ -70,14 +76,18 @@ export class CopyReader {
       ageMs: copy.replica.ageMs(nowMs),
       isCutOff: silentMs() > admissionLimits.silenceMs,
       approvalOf: (key) => this.#approvalOf(key),
+      releasesOf: (target) =>
+        this.#mayRead(releasePath(target))
+          ? this.#releases.of(target, copy.replica.view, unit)
+          : 'restricted',
     }
   }
 
   #policyState(): PolicyState {
-    const { copy, policyPath } = this.#sources
+    const { copy, policyPath, unit } = this.#sources
     if (copy.replica.confirmed === null) return { kind: 'starting' }
     if (!this.#mayRead(policyPath)) return { kind: 'restricted' }
-    const entry = copy.replica.view.get(policyPath)
+    const entry = copy.replica.view.get(policyPath, unit)
     if (entry === undefined) return { kind: 'missing' }
     let state = this.#policies.get(entry)
     if (state === undefined) {
@@ -96,8 +106,10 @@ export class CopyReader {
     const { view } = this.#sources.copy.replica
     const path = deploymentPath(key)
     if (!this.#mayRead(path)) return { kind: 'restricted' }
-    const entry = view.get(path)
-    const deleted = view.isDeleted(path) ? ({ path, content: { kind: 'deleted' } } as const) : null
+    const entry = view.get(path, this.#sources.unit)
+    // A staged revocation may have reached this unit before the others.
+    const isGone = view.isDeleted(path) || view.get(path) !== undefined
+    const deleted = isGone ? ({ path, content: { kind: 'deleted' } } as const) : null
     const found = checkDeployment(entry ?? deleted, key)
     return found.kind === 'approved' ? { kind: 'approved', changeId: entry?.changeId ?? '' } : found
   }

@@ -26,6 +26,7 @@ function knowing(fields: object = {}, more: Partial<AdmissionState> = {}): Admis
         ? { kind: 'revoked', why: 'Revoked.' }
         : { kind: 'absent', why: 'No approval.' }
     },
+    releasesOf: () => ({ current: null, earlier: [] }),
     ...more,
   }
 }
@@ -111,6 +112,18 @@ await t.test('an update is checked for what it adds', async (t) => {
     ...{ allowed: true, reason: 'unchanged' },
     warnings: ['container web: New pods will be denied. Revoked.'],
   })
+})
+
+await t.test('an edit of a pod template is denied if its pods would be', async (t) => {
+  const edits = (image: string) => [
+    { spec: { template: pod(image, { hostname: 'a' }) } },
+    { spec: { template: { ...pod(image), metadata: { annotations: { restartedAt: 'now' } } } } },
+  ]
+  const edit = (object: object, image: string) =>
+    ask(object, { ...ofKind('apps', 'StatefulSet'), ...update(workload(image)) }).reason
+  for (const object of edits(revoked)) t.equal(edit(object, revoked), 'revoked')
+  for (const object of edits(approved)) t.equal(edit(object, approved), 'approved')
+  t.equal(edit(workload(revoked, { replicas: 0 }), revoked), 'unchanged')
 })
 
 await t.test('without a policy nothing new is admitted, and cleaning up works', async (t) => {

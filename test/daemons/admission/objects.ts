@@ -3,8 +3,9 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { text } from 'node:stream/consumers'
+import { objectKeyOf, objectNameOf } from '../../../src/approval/index.js'
 import { deploymentPath, deploymentValue } from '../../../src/client/deployments/index.js'
-import type { Json } from '../../../src/signing/index.js'
+import type { Json, JsonObject } from '../../../src/signing/index.js'
 
 export const digestOf = (n: number): string => `sha256:${n.toString(16).padStart(64, 'a')}`
 export const imageOf = (n: number): string => `registry.example/shop@${digestOf(n)}`
@@ -22,6 +23,13 @@ export function approvalsOf(
       deploymentValue({ artifact: 'registry.example/shop', digest: digestOf(n), target }),
     ]),
   )
+}
+
+/** Returns the value of a release with these objects. */
+export function releaseOf(objects: readonly object[], target = 'prod/shop') {
+  const plain = JSON.parse(JSON.stringify(objects)) as readonly JsonObject[]
+  const entries = plain.map((object) => [objectKeyOf(objectNameOf(object)!), object] as const)
+  return { format: 1, target, objects: Object.fromEntries(entries) }
 }
 
 export function podSpec(image: unknown, more: object = {}): object {
