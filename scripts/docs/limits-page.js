@@ -689,6 +689,13 @@ const sections = [
       targetBytesMax: ['a target', '`INPUT_INVALID`'],
       targetSegmentsMax: ['segments of a target', '`INPUT_INVALID`'],
       textBytesMax: ["the artifact's name, repository and commit, each", '`INPUT_INVALID`'],
+      manifestBytesMax: ['a manifest, or a file for `--pin`', '`INPUT_INVALID`'],
+      releaseBytesMax: ['the objects of a release, as JSON', '`INPUT_INVALID`'],
+      releaseImagesMax: ['different digests in a release', '`INPUT_INVALID`'],
+      releasesSearchedMax: [
+        "a target's latest releases, and changes for them, that the gate remembers",
+        'an older release is proposed as a new one',
+      ],
     },
   },
   {

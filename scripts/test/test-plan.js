@@ -18,6 +18,7 @@ export const slowFiles = [
   'test/cli/changes/required-plans.test.ts',
   'test/cli/changes/why-blocked.test.ts',
   'test/cli/deployments/gate-people.test.ts',
+  'test/cli/deployments/gate-release.test.ts',
   'test/cli/init/default-rollouts.test.ts',
   'test/cli/init/founding.test.ts',
   'test/cli/init/init.test.ts',

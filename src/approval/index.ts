@@ -209,11 +209,13 @@ export {
 } from './recovery.js'
 export { auditFromPath, noiseAcknowledgedPath } from './documents/cluster-settings.js'
 export {
+  expandedObject,
   objectKeyOf,
   objectNameOf,
   readRelease,
   releasePath,
   releaseTargetAt,
+  storedObject,
   type ObjectName,
   type Release,
 } from './release.js'

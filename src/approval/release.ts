@@ -1,6 +1,6 @@
 /** A target's release: the Kubernetes objects that should run there, as one value (docs/releases.md). */
-import { isObject } from '../base/unknown-json.js'
-import type { Json, JsonObject } from '../signing/index.js'
+import { isObject, membersOf } from '../base/unknown-json.js'
+import { valueDepthMax, type Json, type JsonObject } from '../signing/index.js'
 import { deploymentsPrefix } from './deployment-path.js'
 import type { Path } from './types.js'
 
@@ -83,4 +83,57 @@ function faultOf(value: Json, target: string): string | null {
   return Object.entries(objects).some(isMisfiled)
     ? 'each object must stand under its own kind, namespace and name'
     : null
+}
+
+/**
+ * Returns the object as a release stores it. The schemas of real CustomResourceDefinitions are nested deeper than a
+ * value may be, or have 64-bit bounds. Such a schema is stored as JSON text.
+ */
+export function storedObject(object: JsonObject): JsonObject {
+  return withSchemas(object, (schema) =>
+    isObject(schema) && !fits(schema, schemaDepthMax) ? sortedText(schema) : schema,
+  )
+}
+
+/** The inverse of {@link storedObject}. Text that is not JSON stays, so that Kubernetes refuses it. */
+export function expandedObject(object: JsonObject): JsonObject {
+  return withSchemas(object, (schema) => {
+    try {
+      return typeof schema === 'string' ? (JSON.parse(schema) as Json) : schema
+    } catch {
+      return schema
+    }
+  })
+}
+
+/** Around a schema are the release, `objects`, the object, `spec`, `versions` and the version. */
+const schemaDepthMax = valueDepthMax - 6
+
+function withSchemas(object: JsonObject, convert: (schema: Json) => Json): JsonObject {
+  const name = objectNameOf(object)
+  if (name?.group !== 'apiextensions.k8s.io' || name.kind !== 'CustomResourceDefinition') {
+    return object
+  }
+  const spec = membersOf(object['spec']) as JsonObject
+  if (!Array.isArray(spec['versions'])) return object
+  const versions = (spec['versions'] as readonly Json[]).map((version) => {
+    const { schema } = membersOf(version) as JsonObject
+    return schema === undefined ? version : { ...(version as JsonObject), schema: convert(schema) }
+  })
+  return { ...object, spec: { ...spec, versions } }
+}
+
+function fits(value: Json, depth: number): boolean {
+  if (typeof value === 'number') return Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  if (typeof value !== 'object' || value === null) return true
+  return depth > 0 && Object.values(value).every((inner: Json) => fits(inner, depth - 1))
+}
+
+/** Sorts the keys, so that the order in which a tool printed them makes no new release. */
+function sortedText(schema: Json): string {
+  return JSON.stringify(schema, (_, value: unknown) =>
+    isObject(value)
+      ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+      : value,
+  )
 }

@@ -38,6 +38,7 @@ export const exitCodes = {
   16: 'the approval of a deployment was revoked',
   17: 'the change that was waited for was rolled back',
   18: 'the change or rollback that was waited for has not reached all units',
+  19: 'a release was superseded by a later one, or rolled back',
   70: 'internal error',
   130: 'cancelled',
 } as const
@@ -1317,6 +1318,14 @@ export const errorTable = {
     sentence:
       'The approval of this digest for this target was revoked. Deploy another build, or ask again with `countersign gate --again`.',
   },
+  DEPLOYMENT_SUPERSEDED: {
+    grpc: 'FAILED_PRECONDITION',
+    http: 409,
+    exit: 19,
+    retryable: false,
+    sentence:
+      'A later release replaced this one, or it was rolled back. Do not apply it. To go back to it, ask with `countersign gate --again`.',
+  },
   DEPLOYMENT_NOT_APPROVED: {
     grpc: 'FAILED_PRECONDITION',
     http: 409,
@@ -1331,7 +1340,7 @@ export const errorTable = {
     exit: 13,
     retryable: false,
     sentence:
-      'The approval is older than the age limit. Ask the cluster with `countersign gate` whether it still holds.',
+      'The approval is older than the age limit. Ask for a fresh approval with `countersign gate --max-age`, and use its receipt.',
   },
   CHANGE_ROLLED_BACK: {
     grpc: 'FAILED_PRECONDITION',

@@ -18,3 +18,5 @@ export {
 } from './settings/raw-value.js'
 export { formatOf, parseTyped, readValues } from './settings/read-values.js'
 export type { ConfigurationFile } from './settings/flat-settings.js'
+export { readManifest, type ManifestObject } from './manifests/read-manifest.js'
+export { holdsSecretData, withoutSecretData } from './manifests/secrets.js'

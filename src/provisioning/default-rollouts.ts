@@ -25,13 +25,6 @@ export function rolloutFields({
   stages,
 }: RolloutChoices): Pick<Rule, 'bake' | 'rollback' | 'stages'> {
   if (!hasDefaultRollouts(featureLevel)) return {}
-  const by = [
-    { count: 1, group: 'operators' },
-    // No policy lets one service act alone, so the detector of a single node cannot.
-    { count: Math.max(2, Math.floor(nodes / 2) + 1), group: detectorsGroup },
-  ]
-  // Nodes sign for the units that report over plain HTTP.
-  const reports = { from: [reportersGroup], relays: [detectorsGroup] }
   return {
     ...(stages && {
       stages: [
@@ -40,8 +33,26 @@ export function rolloutFields({
       ],
     }),
     bake: { for: '15m', overlap: 'allow', ...(stages && { reports }) },
-    rollback: { plan: 'inverse', by },
+    rollback: rollbackFor(nodes),
   }
+}
+
+/** Nodes sign for the units that report over plain HTTP. */
+const reports = { from: [reportersGroup], relays: [detectorsGroup] }
+
+function rollbackFor(nodes: number): NonNullable<Rule['rollback']> {
+  const by = [
+    { count: 1, group: 'operators' },
+    // No policy lets one service act alone, so the detector of a single node cannot.
+    { count: Math.max(2, Math.floor(nodes / 2) + 1), group: detectorsGroup },
+  ]
+  return { plan: 'inverse', by }
+}
+
+/** All releases of a target write one path. Neither the next one nor a revocation may wait for the bake time. */
+function deploymentFields({ featureLevel, nodes }: RolloutChoices): Partial<Rule> {
+  if (!hasDefaultRollouts(featureLevel)) return {}
+  return { bake: { for: '1h', overlap: 'allow' }, rollback: rollbackFor(nodes) }
 }
 
 /** Returns the field for a rule whose paths one person must not roll back, even if another rule would allow it. */
@@ -52,6 +63,7 @@ export function noRollbackFields(featureLevel: number): Pick<Rule, 'rollback'> {
 export function withExampleRollouts(founding: GenesisPlan, choices: RolloutChoices): GenesisPlan {
   const fields: Readonly<Record<string, Partial<Rule>>> = {
     'prod-default': rolloutFields(choices),
+    deployments: deploymentFields(choices),
     // One change can write under both /prod/ and /admission/.
     admission: noRollbackFields(choices.featureLevel),
   }

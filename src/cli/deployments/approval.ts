@@ -1,17 +1,14 @@
 import { Option } from 'commander'
+import type { Path } from '../../approval/index.js'
 import type { KeysFrom, ProvenLevel, Trust } from '../../audit/receipt/index.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  deploymentPath,
-  checkDeploymentReceipt,
-  type DeploymentApproval,
-  type DeploymentKey,
-} from '../../client/deployments/index.js'
+import { checkReceiptAt, type DeploymentApproval } from '../../client/deployments/index.js'
 import { fact } from '../present/review.js'
 import { checkNamedFile } from '../../client/audit-log/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { distanceText, timeText } from '../../base/time-text.js'
+import type { Claim } from './subject.js'
 
 export const policyOption = [
   '--policy <file>',
@@ -31,6 +28,7 @@ export interface Trusted {
 }
 
 export interface VerifiedApproval extends DeploymentApproval {
+  readonly path: Path
   readonly keysFrom: KeysFrom | null
 }
 
@@ -38,12 +36,13 @@ export interface VerifiedApproval extends DeploymentApproval {
 export function approvalIn(
   receipt: { readonly name: string; readonly bytes: Uint8Array },
   { trust, level }: Trusted,
-  requested: DeploymentKey,
+  requested: Claim,
 ): VerifiedApproval {
   const { report, failure } = checkNamedFile(receipt, trust, level)
   if (failure !== null) throw failure
-  const checked = checkDeploymentReceipt(report, requested)
-  if (checked.kind === 'approved') return { ...checked, keysFrom: report.keysFrom }
+  const checked = checkReceiptAt(report, requested)
+  if (checked.kind === 'approved')
+    return { ...checked, path: requested.path, keysFrom: report.keysFrom }
   const details = { target: requested.target, digest: requested.digest }
   if (checked.kind === 'revoked') {
     throw new CountersignError('DEPLOYMENT_REVOKED', checked.why, { details })
@@ -54,12 +53,35 @@ export function approvalIn(
   throw new CountersignError('DEPLOYMENT_NOT_APPROVED', `${checked.why}${other}`, { details })
 }
 
+/** How far this machine's clock may be behind the cluster's. */
+const clockSkewMs = 60_000
+
+/**
+ * Returns why the approval needs renewing, or null. It checks the age of the approval, not of the file: a node issues
+ * fresh receipts even for undone changes. Throws for an approval from the future, which renewing would not cure.
+ */
+export function whyTooOld(
+  { signed, changeId, restoredAt }: DeploymentApproval,
+  { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },
+): string | null {
+  if (signed === null) {
+    return `The age of the approval is not known: ${restoredAt === undefined ? 'it is from before a restore of the cluster' : 'a rollback brought it back'}.`
+  }
+  if (signed.at > nowMs + clockSkewMs) {
+    const message = `The age of the approval is not known: it is dated ${timeText(signed.at)}, which is in the future.`
+    const next = "Check this machine's clock, and the cluster's with `countersign status`."
+    throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
+  }
+  if (nowMs - signed.at <= maxAgeMs) return null
+  return `The approval is older than --max-age: it was given ${distanceText(signed.at, nowMs)}.`
+}
+
 export function approvalJson(approval: VerifiedApproval, receiptFile: string): object {
   const { deployment, changeId, revision, signed, restoredAt = null } = approval
   return {
     ...deployment,
     source: deployment.source ?? {},
-    path: deploymentPath(deployment),
+    path: approval.path,
     changeId,
     revision,
     author: signed?.author ?? null,

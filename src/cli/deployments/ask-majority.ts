@@ -5,18 +5,14 @@
  */
 import { pause } from '../../base/backoff.js'
 import { CountersignError } from '../../base/errors.js'
-import {
-  deploymentPath,
-  checkDeployment,
-  type DeploymentApproval,
-} from '../../client/deployments/index.js'
 import type { CountersignClient, ClusterDirectory } from '../../client/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import { decodeReceiptFile, signersOf, type Trust } from '../../audit/receipt/index.js'
 import { trustInFolder } from '../../client/audit-log/index.js'
+import type { Standing } from './subject.js'
 
 export interface MajorityQuery {
-  readonly approval: Pick<DeploymentApproval, 'deployment' | 'revision'>
+  readonly approvals: readonly Standing[]
   /** Node ids, proven by a receipt. */
   readonly voters: readonly string[]
   /** These need no proof, because a node is identified by its certificate. */
@@ -92,25 +88,26 @@ export async function askMajority(poll: MajorityQuery): Promise<Dissent | null> 
 /** Returns null if no node answers at `address`, or if its answer may be stale. */
 async function askOnce(
   address: string,
-  { approval, dial, signal }: MajorityQuery,
+  { approvals, dial, signal }: MajorityQuery,
 ): Promise<Dissent | { readonly nodeId: string } | null> {
-  const { deployment, revision: approvedAt } = approval
   const names = new Set<string | null>()
   const client = await dial(address, (nodeId) => names.add(nodeId))
   try {
     const { ready, lastIndex } = await client.status(address, { signal })
     for (let time = 0; time < catchUp.times; time += 1) {
-      const query = { limit: 1, local: true, signal }
-      const { value, revision } = await client.history(deploymentPath(deployment), query)
-      const [nodeId = null, ...others] = names
-      if (nodeId === null || others.length > 0) return null
-      const write = value.find(({ modRevision }) => modRevision >= approvedAt)
-      if (write !== undefined && checkDeployment(write, deployment).kind !== 'approved') {
-        return { nodeId, write }
+      let isCaughtUp = true
+      for (const { path, revision: approvedAt, holds } of approvals) {
+        const { value, revision } = await client.history(path, { limit: 1, local: true, signal })
+        const [nodeId = null, ...others] = names
+        if (nodeId === null || others.length > 0) return null
+        const write = value.find(({ modRevision }) => modRevision >= approvedAt)
+        if (write !== undefined && !holds(write)) return { nodeId, write }
+        isCaughtUp &&= write !== undefined && revision >= lastIndex
       }
+      const [nodeId = null] = names
       // A node without a leader may have missed a revocation. A revocation may also be in its log but not yet applied.
-      if (!ready) return null
-      if (write !== undefined && revision >= lastIndex) return { nodeId }
+      if (!ready || nodeId === null) return null
+      if (isCaughtUp) return { nodeId }
       await pause(catchUp.pauseMs, signal)
     }
     return null

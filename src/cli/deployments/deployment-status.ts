@@ -2,14 +2,15 @@
  * Determines the status of a deployment: approved, requested, refused, or none of these. Everything is read from the
  * cluster, so the gate keeps no state and every attempt of a job gets the same answer.
  */
-import { isOpen, type Hex16, type Hex32, type Id, type Revision } from '../../approval/index.js'
+import { isOpen, type Hex32, type Path, type Revision } from '../../approval/index.js'
 import {
   deploymentPath,
+  deploymentValue,
   checkDeployment,
   type Deployment,
-  type DeploymentKey,
+  type Entry,
 } from '../../client/deployments/index.js'
-import { openRevision, type CountersignClient, type OpenedRevision } from '../../client/index.js'
+import { openRevision, type OpenedRevision } from '../../client/index.js'
 import {
   isClosedAsTwin,
   objectionIn,
@@ -18,47 +19,46 @@ import {
   type Objection,
 } from '../../client/review/index.js'
 import type { ChangeSummary, ChangeView, HistoryView } from '../../state-machine/index.js'
-
-export type DeploymentStatus =
-  | { readonly kind: 'approved'; readonly changeId: Hex16 }
-  | { readonly kind: 'asked'; readonly change: ChangeView }
-  | Unrequested
-
-export interface Unrequested {
-  readonly kind: 'unasked'
-  /** The latest rejection, withdrawal or revocation. It blocks new proposals until `--again` names its change. */
-  readonly objection: Objection | null
-  /** The newest change on the path, in any state. */
-  readonly newest: Hex16 | null
-  /** The path's revision, or 0 if the path is not set. */
-  readonly modRevision: Revision
-}
-
-export interface GateIdentity {
-  readonly client: CountersignClient
-  readonly clusterId: Hex32
-  /** The person that the gate runs as, if any. */
-  readonly person: Id | undefined
-}
+import type { Approved, Claim, DeploymentStatus, GateIdentity, Unrequested } from './subject.js'
 
 /** Prefix of the reason of a change that the gate proposes after an objection. */
 export const askedAgain = 'Asked again.'
 
+/** Prefix of the reason of a change that the gate proposes for something that is approved already. */
+export const askedToRenew = 'Renews an approval.'
+
 export async function readStatus(
   identity: GateIdentity,
   deployment: Deployment,
+  expired: Revision,
 ): Promise<DeploymentStatus> {
+  const { clusterId } = identity
+  const { status, changes } = await readDigest(identity, deployment, expired)
+  const change = oldestAsking(changes, clusterId, (each) => asksFor(each, clusterId, deployment))
+  return change === undefined ? status : { kind: 'asked', change }
+}
+
+/** Returns whether the digest is approved, and if it is not, the changes that have asked for it since its last write. */
+export async function readDigest(
+  identity: GateIdentity,
+  deployment: Deployment,
+  expired: Revision,
+): Promise<{ readonly status: Approved | Unrequested; readonly changes: readonly ChangeView[] }> {
   const { client, clusterId } = identity
   const path = deploymentPath(deployment)
+  const check: Claim['check'] = (entry) => checkDeployment(entry, deployment)
   // List the changes first, so that one that becomes active between the two reads appears in the write.
   const { value: listed } = await client.listChanges({ prefix: path })
   const [write] = (await client.history(path, { limit: 1 })).value
   const summaries = listed.filter(({ paths }) => paths.includes(path))
-  const isApproved = write !== undefined && checkDeployment(write, deployment).kind === 'approved'
+  const isApproved = write !== undefined && check(write).kind === 'approved'
   const overruled = isApproved
-    ? await vetoAgainst(write, summaries, identity, deployment)
+    ? await vetoAgainst(write, summaries, identity, { path, check })
     : undefined
-  if (isApproved && overruled === undefined) return { kind: 'approved', changeId: write.changeId }
+  if (isApproved && overruled === undefined && write.modRevision > expired) {
+    const { changeId, modRevision: revision } = write
+    return { status: { kind: 'approved', changeId, revision, needs: [] }, changes: [] }
+  }
 
   const changes: ChangeView[] = []
   for (const { changeId, updatedIndex, state } of summaries) {
@@ -68,22 +68,36 @@ export async function readStatus(
     if (setsPath(change, clusterId, path) && !isClosedAsTwin(change)) changes.push(change)
   }
   if (overruled !== undefined) changes.push(overruled)
+  const objections = changes.flatMap((change) => objectionFor(identity, change) ?? [])
+  const revocation = write === undefined || isApproved ? [] : [revocationIn(write)]
+  const status: Unrequested = {
+    kind: 'unasked',
+    obstacles: [...objections, ...revocation].slice(0, 1),
+    newest: summaries[0]?.changeId ?? null,
+    isRenewal: isApproved,
+    writes: [{ path, value: deploymentValue(deployment), modRevision: revisionOf(write) }],
+    asserts: [],
+  }
+  return { status, changes }
+}
+
+export function revisionOf(write: HistoryView | undefined): Revision {
+  return write === undefined || write.content.kind === 'deleted' ? 0 : write.modRevision
+}
+
+/** Takes the oldest open change, so that all jobs wait for the same one. `changes` has the newest first. */
+export function oldestAsking(
+  changes: readonly ChangeView[],
+  clusterId: Hex32,
+  asks: (change: ChangeView) => boolean,
+): ChangeView | undefined {
   const veto = lastVeto(changes)
-  // Take the oldest, so that all jobs wait for the same change.
-  const asked = changes.findLast(
+  return changes.findLast(
     (change) =>
       isOpen(change) &&
-      asksFor(change, clusterId, deployment) &&
+      asks(change) &&
       (veto === undefined || isAskedAgain(change, veto, clusterId)),
   )
-  if (asked !== undefined) return { kind: 'asked', change: asked }
-  const [latestObjection] = changes.flatMap((change) => objectionFor(identity, change) ?? [])
-  return {
-    kind: 'unasked',
-    objection: latestObjection ?? (write === undefined ? null : revocationIn(write)),
-    newest: summaries[0]?.changeId ?? null,
-    modRevision: write === undefined || write.content.kind === 'deleted' ? 0 : write.modRevision,
-  }
 }
 
 /** A withdrawal is an objection only on the gate's own change, because any proposer can open one and withdraw it. */
@@ -94,11 +108,11 @@ export function objectionFor({ person }: GateIdentity, change: ChangeView): Obje
 }
 
 /** Returns the vetoed change that this approval bypassed. Below feature level 11, identical changes survive a veto. */
-async function vetoAgainst(
+export async function vetoAgainst(
   write: HistoryView,
   summaries: readonly ChangeSummary[],
   { client, clusterId }: GateIdentity,
-  key: DeploymentKey,
+  { path, check }: Pick<Claim, 'path' | 'check'>,
 ): Promise<ChangeView | undefined> {
   const rejected = summaries.filter(
     ({ state, updatedIndex }) => state === 'REJECTED' && updatedIndex < write.modRevision,
@@ -108,7 +122,7 @@ async function vetoAgainst(
   const vetoed: ChangeView[] = []
   for (const { changeId } of rejected) {
     const { value: change } = await client.getChange(changeId)
-    const isOfThis = approvalIn(openRevision(change, { clusterId }), key) !== null
+    const isOfThis = check(entryIn(openRevision(change, { clusterId }), path)).kind === 'approved'
     if (isOfThis && !isClosedAsTwin(change)) vetoed.push(change)
   }
   const veto = lastVeto(vetoed)
@@ -129,7 +143,9 @@ function lastVeto(changes: readonly ChangeView[]): ChangeView | undefined {
 function isAskedAgain(change: ChangeView, veto: ChangeView, clusterId: Hex32): boolean {
   const { body, rationale = '' } = openRevision(change, { clusterId })
   const isLater = (change.revisions.at(-1)?.index ?? 0) > veto.updatedIndex
-  return isLater && (body.sponsor === undefined || rationale.startsWith(askedAgain))
+  // The gate renews only an approval that has answered the veto.
+  const isOfGate = [askedAgain, askedToRenew].some((prefix) => rationale.startsWith(prefix))
+  return isLater && (body.sponsor === undefined || isOfGate)
 }
 
 /**
@@ -138,16 +154,15 @@ function isAskedAgain(change: ChangeView, veto: ChangeView, clusterId: Hex32): b
  */
 export function asksFor(change: ChangeView, clusterId: Hex32, deployment: Deployment): boolean {
   const opened = openRevision(change, { clusterId })
-  return (
-    opened.body.ops.length === 1 && approvalIn(opened, deployment)?.artifact === deployment.artifact
-  )
+  const checked = checkDeployment(entryIn(opened, deploymentPath(deployment)), deployment)
+  const isSame = checked.kind === 'approved' && checked.deployment.artifact === deployment.artifact
+  return isSame && opened.body.ops.length === 1
 }
 
-function approvalIn({ body, values }: OpenedRevision, key: DeploymentKey): Deployment | null {
-  const op = body.ops.find(({ path }) => path === deploymentPath(key))
-  if (op?.action !== 'put' || 'sealed' in op) return null
+/** Returns the value that a revision puts at the path, unless it is sealed or missing. */
+export function entryIn({ body, values }: OpenedRevision, path: Path): Entry | undefined {
+  const op = body.ops.find((each) => each.path === path)
+  if (op?.action !== 'put' || 'sealed' in op) return undefined
   const value = 'value' in op ? op.value : values.get(op.detached.digest)
-  if (value === undefined) return null
-  const checked = checkDeployment({ path: op.path, content: { kind: 'value', value } }, key)
-  return checked.kind === 'approved' ? checked.deployment : null
+  return value === undefined ? undefined : { path, content: { kind: 'value', value } }
 }

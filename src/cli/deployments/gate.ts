@@ -6,6 +6,7 @@ import { messageOf, type CountersignError } from '../../base/errors.js'
 import {
   deploymentValue,
   readDeploymentValue,
+  releaseDigest,
   shortDigest,
   type Deployment,
 } from '../../client/deployments/index.js'
@@ -20,22 +21,35 @@ import {
   readTarget,
   targetOption,
   usualReceiptFile,
+  type Artifact,
 } from './artifact.js'
 import { ciRunOf, withoutCredentials, type CiRun } from './ci-run.js'
 import { Gate, type GateRequest } from './run-gate.js'
 import { badInput, usage } from '../../base/failures.js'
-import { createOutput } from '../output.js'
+import { createOutput, type Output } from '../output.js'
 import type { Session } from '../session.js'
 import { addTextOptions, type TextOptions } from '../shared-options.js'
 import { parseDurationText, parseTime } from '../../base/time-text.js'
 import { definedFields } from '../../base/defined-fields.js'
+import { digestSubject } from './digest-subject.js'
+import {
+  addManifestOptions,
+  loadManifest,
+  refuseWithoutManifest,
+  type Manifest,
+  type ManifestOptions,
+} from './manifest.js'
+import { releaseSubject } from './release-subject.js'
+import type { Subject } from './subject.js'
 
-interface Options extends TextOptions {
+interface Options extends TextOptions, ManifestOptions {
   readonly for: string
   readonly receipt: string
   readonly wait: string
   readonly open?: string
   readonly again?: string
+  readonly maxAge?: string
+  readonly out?: string
   readonly name?: string
   readonly repository?: string
   readonly commit?: string
@@ -53,9 +67,17 @@ export function define(command: Command, open: OpenSession): void {
     .requiredOption(...targetOption)
     .option('--wait <time>', 'how long to wait for the approvals; 0 asks and does not wait', '1h')
     .option('--receipt <file>', 'write the receipt to this file', usualReceiptFile)
+    .option('--max-age <time>', 'ask for a fresh approval if the last one is older, e.g. 24h')
+  addManifestOptions(command).option(
+    '--out <file>',
+    'with --manifest: once approved, write what to apply to this file',
+  )
   addTextOptions(command)
     .option('--open <time>', 'time to collect approvals, if shorter than in the policy')
-    .option('--again <change>', 'ask again after this change was rejected, withdrawn or revoked')
+    .option(
+      '--again <change>',
+      'ask again after this change was rejected, withdrawn, revoked or superseded; several with commas',
+    )
     .option('--name <text>', 'name of the artifact (default: that of the image or file)')
     .option('--repository <url>', 'where its source is (default: from the CI system)')
     .option('--commit <hash>', 'what it was built from (default: from the CI system)')
@@ -74,9 +96,12 @@ export function define(command: Command, open: OpenSession): void {
       const { environment, output } = session
       // Otherwise a closed pipe ends the program with 0, which here means "deploy".
       environment.outliveOutput()
-      const request = await requestOf(session, text, options)
-      const file = session.resolve(options.receipt)
-      await refuseUnwritable(file, session.resolve(text))
+      readTarget(options.for)
+      refuseWithoutManifest(options)
+      const manifest = options.manifest && (await loadManifest(session, text, options))
+      const subject = await subjectOf(session, manifest ?? text, options)
+      const request = await requestOf(session, subject, options)
+      await refuseUnwritable(session, text, options)
       const { clusterId } = await session.cluster()
       const client = await session.client({ proven: false, requireIdentity: true })
       const log = createOutput(environment, { json: false, command: () => 'gate' })
@@ -88,9 +113,8 @@ export function define(command: Command, open: OpenSession): void {
       const identity = { client, clusterId, person: session.person() }
       const gate = new Gate({ ...identity, session, log, signal: stop.signal }, request)
       const { approval, receipt } = await gate.pass().finally(done)
-      await writeFile(file, receipt).catch((thrown: unknown) => {
-        throw unwritable(file, thrown)
-      })
+      await write(session.resolve(options.receipt), 'receipt', receipt)
+      if (manifest !== undefined) await handOver({ session, log }, manifest, options)
       const how = { style: output.style, nowMs: environment.wallMs() }
       output.result(approvalJson(approval, options.receipt), () =>
         approvalLines(approval, options.receipt, how),
@@ -107,37 +131,56 @@ Running it again is safe: it finds the same change. Exit codes:
    14  stale: the path, the change or its rules were changed
    15  not decided within --wait; the change stays open
    16  the approval was revoked
+   19  a later release superseded this one, or it was rolled back
   130  interrupted; the change stays open
-See docs/deployments.md.`
+See docs/deployments.md and docs/releases.md.`
 
-async function requestOf(session: Session, text: string, options: Options): Promise<GateRequest> {
+async function requestOf(
+  session: Session,
+  subject: Subject,
+  options: Options,
+): Promise<GateRequest> {
   const { variables } = session.environment
-  const { title, reason, open, model, level, wait } = options
+  const { title, reason, open, model, level, wait, maxAge } = options
   const run = ciRunOf(variables)
   const page = options.page ?? variables['COUNTERSIGN_PAGE'] ?? ''
   return {
-    deployment: await deploymentOf(session, text, options, run),
+    subject,
     level,
     trust: await trustOf(session, options),
     waitMs: wait === '0' ? 0 : parseTime(wait),
     reasons: [reason, run.started].flatMap((line) => (line?.trim() ? line : [])),
     requesters: requestersOf(session, options.requestedBy),
     trustsOneNode: options.trustOneNode === true,
-    ...againOf(options),
+    again: againOf(options),
+    ...(maxAge !== undefined && { maxAgeMs: parseTime(maxAge) }),
     ...definedFields({ title, model }),
     ...(open !== undefined && { open: parseDurationText(open) }),
     ...(page !== '' && { page: page.replace(/\/+$/, '') }),
   }
 }
 
-async function deploymentOf(
+async function subjectOf(
   session: Session,
-  text: string,
+  given: Manifest | string,
+  options: Options,
+): Promise<Subject> {
+  const run = ciRunOf(session.environment.variables)
+  if (typeof given === 'string') {
+    return digestSubject(deploymentOf(await readArtifact(session, given), options, run))
+  }
+  if (options.name !== undefined)
+    throw usage('A release has no name.', 'Use --title instead of --name.')
+  const { release } = given
+  const { source } = deploymentOf({ name: null, digest: releaseDigest(release) }, options, run)
+  return releaseSubject({ ...release, ...definedFields({ source }) })
+}
+
+function deploymentOf(
+  artifact: Artifact,
   { for: target, name, repository, commit }: Options,
   run: CiRun,
-): Promise<Deployment> {
-  readTarget(target)
-  const artifact = await readArtifact(session, text)
+): Deployment {
   const read = readDeploymentValue(
     deploymentValue({
       target,
@@ -171,9 +214,10 @@ async function trustOf(session: Session, { policy, level }: Options): Promise<Tr
 }
 
 /** Treats an empty --again as absent, so that a job can pass on an optional parameter. */
-function againOf({ again = '', reason = '' }: Options): { readonly again?: string } {
-  if (again === '') return {}
-  if (!/^[0-9a-f]{8,32}$/i.test(again)) {
+function againOf({ again = '', reason = '' }: Options): readonly string[] {
+  if (again === '') return []
+  const ids = again.toLowerCase().split(',')
+  if (!ids.every((id) => /^[0-9a-f]{8,32}$/.test(id))) {
     throw usage(
       `--again ${again}: this is not a change id.`,
       'Give the first 8 digits or more. The gate prints them when it refuses.',
@@ -182,24 +226,73 @@ function againOf({ again = '', reason = '' }: Options): { readonly again?: strin
   if (reason.trim() === '') {
     throw usage('--again needs a reason.', 'Add --reason "...": say what is different now.')
   }
-  return { again: again.toLowerCase() }
+  return ids
 }
 
-/** Checks that the receipt can be written, so that the gate fails before the wait and not after it. */
-async function refuseUnwritable(file: string, artifact: string): Promise<void> {
-  if (file === artifact) throw usage('The receipt would overwrite the artifact.')
-  const found = await stat(file).catch(() => null)
-  if (found?.isDirectory() === true) throw unwritable(file, 'it is a folder')
-  await access(found === null ? path.dirname(file) : file, constants.W_OK).catch(
+/** Writes what to apply, or says that the file which the job has is not that. */
+async function handOver(
+  { session, log }: { readonly session: Session; readonly log: Output },
+  { objects }: Manifest,
+  { out, pin, namespace }: Options,
+): Promise<void> {
+  if (out !== undefined) {
+    // JSON means the same to every reader.
+    const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects }, null, 2)
+    await write(session.resolve(out), 'out', `${list}\n`)
+  } else if (pin !== undefined || namespace !== undefined) {
+    const lacks = pin === undefined ? 'namespace' : 'digests'
+    log.note(
+      `The release has the ${lacks} that your manifest may lack. If no agent applies it, add --out FILE and apply that file.`,
+    )
+  }
+}
+
+type FileOption = 'receipt' | 'out'
+
+async function write(
+  file: string,
+  option: FileOption,
+  content: Uint8Array | string,
+): Promise<void> {
+  // A manifest can have Secrets.
+  await writeFile(file, content, option === 'out' ? { mode: 0o600 } : {}).catch(
     (thrown: unknown) => {
-      throw unwritable(file, thrown)
+      throw unwritable(file, option, thrown)
     },
   )
 }
 
-function unwritable(file: string, thrown: unknown): CountersignError {
+/** Checks that the results can be written, so that the gate fails before the wait and not after it. */
+async function refuseUnwritable(
+  { resolve }: Session,
+  artifact: string,
+  options: Options,
+): Promise<void> {
+  const taken = new Map([[resolve(artifact), 'the artifact']])
+  if (options.pin !== undefined) taken.set(resolve(options.pin), 'the file of --pin')
+  for (const option of ['receipt', 'out'] as const) {
+    const name = options[option]
+    if (name === undefined) continue
+    if (option === 'out' && name === '-')
+      throw usage('--out needs a file.', 'Name one, and apply it once the gate has passed.')
+    const file = resolve(name)
+    const what = option === 'out' ? '--out' : 'The receipt'
+    const other = taken.get(file)
+    if (other !== undefined) throw usage(`${what} would overwrite ${other}.`)
+    taken.set(file, 'the receipt')
+    const found = await stat(file).catch(() => null)
+    if (found?.isDirectory() === true) throw unwritable(file, option, 'it is a folder')
+    await access(found === null ? path.dirname(file) : file, constants.W_OK).catch(
+      (thrown: unknown) => {
+        throw unwritable(file, option, thrown)
+      },
+    )
+  }
+}
+
+function unwritable(file: string, option: FileOption, thrown: unknown): CountersignError {
   return badInput(
     `${file} cannot be written: ${messageOf(thrown)}`,
-    'Name another file with --receipt.',
+    `Name another file with --${option}.`,
   )
 }

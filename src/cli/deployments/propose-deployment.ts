@@ -1,24 +1,21 @@
 import { randomUUID } from 'node:crypto'
 import type { Hex16, Hex32 } from '../../approval/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
-import {
-  deploymentPath,
-  deploymentValue,
-  shortDigest,
-  type Deployment,
-} from '../../client/deployments/index.js'
+import { shortDigest, type Deployment } from '../../client/deployments/index.js'
 import { readCurrent, signAsync, valueOf, type CountersignClient } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
 import { encodeCanonical, sha256Hex } from '../../signing/index.js'
 import { composeChange, verifiedSheet } from '../../client/changes/index.js'
+import { ratingAuthor } from '../changes/rating-author.js'
 import { explainUnsatisfiable, lookUpRequesters } from '../changes/requesters.js'
 import type { Output } from '../output.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
-import { askedAgain, type Unrequested } from './deployment-status.js'
+import { askedAgain, askedToRenew } from './deployment-status.js'
+import type { Subject, Unrequested } from './subject.js'
 
 export interface DeploymentRequest {
-  readonly deployment: Deployment
+  readonly subject: Subject
   readonly title?: string
   readonly reasons: readonly string[]
   /** Accounts of the people who requested the deployment. */
@@ -41,38 +38,33 @@ const derivedIdsMax = 4
  */
 export function changeIdFor(
   clusterId: Hex32,
-  deployment: Deployment,
-  { newest }: Unrequested,
+  { path, name }: Pick<Subject, 'path' | 'name'>,
+  { newest }: Pick<Unrequested, 'newest'>,
   taken: number,
 ): Hex16 {
-  const what = [deploymentPath(deployment), deployment.artifact]
   const attempt = taken < derivedIdsMax ? taken : randomUUID()
-  const named = ['countersign gate', clusterId, what, newest, attempt]
+  const named = ['countersign gate', clusterId, [path, name], newest, attempt]
   return sha256Hex(encodeCanonical(named)).slice(0, 32)
 }
 
 /** Returns false if another proposal won the race. The caller should then read the state again. */
 export async function proposeDeployment(
   { session, client, log }: { session: Session; client: CountersignClient; log: Output },
-  { deployment, title, reasons, requesters, open, model }: DeploymentRequest,
+  { subject, title, reasons, requesters, open, model }: DeploymentRequest,
   { changeId, status }: { readonly changeId: Hex16; readonly status: Unrequested },
 ): Promise<boolean> {
-  const author = await session.author()
+  const author = await ratingAuthor(session)
   const { signer } = await session.signer()
   const isAgent = await isAgentIn(client, author.person)
   const asked = await lookUpRequesters(session, client, requesters)
-  const { objection } = status
-  // Approvers must see the earlier objection.
-  const before = objection ? [`${askedAgain} ${objection.text}`] : []
-  const reason = [...before, ...reasons, ...asked.caveats].join('\n')
+  const { writes, asserts } = status
+  const reason = [...forewordOf(status), ...reasons, ...asked.caveats].join('\n')
   const { message, reviewed } = await composeChange(
     client,
     {
-      ops: [
-        { action: 'put', path: deploymentPath(deployment), value: deploymentValue(deployment) },
-      ],
-      title: title ?? titleFor('Deploy', deployment),
-      asserts: [],
+      ops: writes.map(({ path, value }) => ({ action: 'put', path, value })),
+      title: title ?? subject.title,
+      asserts,
       dependsOn: [],
       requestedBy: asked.requestedBy,
       ...(reason !== '' && { reason }),
@@ -82,7 +74,8 @@ export async function proposeDeployment(
     author,
     { changeId },
   )
-  if (message.body.base[0]?.modRevision !== status.modRevision) return false
+  const base = new Map(message.body.base.map(({ path, modRevision }) => [path, modRevision]))
+  if (writes.some(({ path, modRevision }) => base.get(path) !== modRevision)) return false
   const signsAs = isAgent ? [] : signatoryLines(message.body, (await session.cluster()).name)
   log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), ...signsAs, '')
   // An agent is never prompted, even if its CI runner provides a terminal.
@@ -97,12 +90,18 @@ export async function proposeDeployment(
     // revision.
     if (!errorTable[error.code].retryable && (await isTaken(client, changeId))) return false
     if (error.code !== 'AUTHOR_NOT_ALLOWED') throw error
-    const next = `Check --for, and that a rule lets ${author.person} propose on ${deploymentPath(deployment).replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
+    const next = `Check --for, and that a rule lets ${author.person} propose on ${subject.path.replace(/[^/]+$/, '')}. See docs/deployments.md#set-it-up.`
     throw new CountersignError(error.code, plainWords(error.message), {
       cause: error,
       details: { ...error.details, next },
     })
   }
+}
+
+/** Approvers must see each earlier objection, and that they have approved this before. */
+function forewordOf({ obstacles, isRenewal }: Unrequested): readonly string[] {
+  if (obstacles.length > 0) return [`${askedAgain} ${obstacles.map(({ text }) => text).join('\n')}`]
+  return isRenewal ? [askedToRenew] : []
 }
 
 async function isTaken(client: CountersignClient, id: Hex16): Promise<boolean> {

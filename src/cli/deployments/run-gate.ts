@@ -1,36 +1,29 @@
 /** The gate of a CI pipeline: finds or proposes a deployment's change, waits for approval, verifies the receipt. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { isOpen, type Hex16 } from '../../approval/index.js'
+import { isOpen, type Hex16, type Revision } from '../../approval/index.js'
 import { asksForLineage } from '../../audit/receipt/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
-import {
-  isClosedAsTwin,
-  plainWords,
-  revocationIn,
-  type Objection,
-} from '../../client/review/index.js'
+import { isClosedAsTwin, plainWords } from '../../client/review/index.js'
+import type { CountersignClient } from '../../client/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
 import { explain } from '../failure-text.js'
 import type { Output } from '../output.js'
 import type { Session } from '../session.js'
 import { escapeLine } from '../terminal-text.js'
-import { approvalIn, type Trusted, type VerifiedApproval } from './approval.js'
+import { approvalIn, whyTooOld, type Trusted, type VerifiedApproval } from './approval.js'
 import { askMajority, votersOf } from './ask-majority.js'
 import { Progress, waitsFor } from './progress.js'
 import { changeIdFor, proposeDeployment, type DeploymentRequest } from './propose-deployment.js'
-import {
-  asksFor,
-  objectionFor,
-  readStatus,
-  type GateIdentity,
-  type Unrequested,
-} from './deployment-status.js'
+import { objectionFor } from './deployment-status.js'
+import type { Approved, GateIdentity, Obstacle, Standing, Unrequested } from './subject.js'
 
 export interface GateRequest extends DeploymentRequest, Trusted {
   readonly waitMs: number
-  /** Id prefix of the rejected, withdrawn or revoked change that `--again` overrides. */
-  readonly again?: string
+  /** Id prefixes of the rejected, withdrawn, revoked or superseded changes that `--again` overrides. */
+  readonly again: readonly string[]
+  /** An older approval is asked for anew. */
+  readonly maxAgeMs?: number
   /** URL of the web page. The default is the page of a node. */
   readonly page?: string
   /** Skips asking a majority whether the approval was revoked. */
@@ -43,6 +36,7 @@ export interface GateResult {
 }
 
 interface GateContext extends GateIdentity {
+  readonly client: CountersignClient
   readonly session: Session
   /** Human-readable progress, printed even with `--json`. */
   readonly log: Output
@@ -55,10 +49,11 @@ const pauseMs = { first: 100, most: 1000 }
 /** The poll after a lost race normally finds the winner. This many losses mean that ids are taken deliberately. */
 const racesMax = 16
 
-const objectionCodes: Readonly<Record<Objection['kind'], ErrorCode>> = {
+const obstacleCodes: Readonly<Record<Obstacle['kind'], ErrorCode>> = {
   rejected: 'DEPLOYMENT_REJECTED',
   withdrawn: 'DEPLOYMENT_WITHDRAWN',
   revoked: 'DEPLOYMENT_REVOKED',
+  superseded: 'DEPLOYMENT_SUPERSEDED',
 }
 
 export class Gate {
@@ -68,6 +63,8 @@ export class Gate {
   /** The change that the gate waits for, and its URL on the web page. */
   #followed: { readonly changeId: Hex16; readonly url: string } | null = null
   #racesLost = 0
+  /** The revision of an approval that is too old. */
+  #expired: Revision = 0
 
   constructor(context: GateContext, request: GateRequest) {
     this.#context = context
@@ -95,41 +92,68 @@ export class Gate {
   /** Polls once, proposing the change if necessary. Returns the approval, or the change if it is still open. */
   async #poll(): Promise<GateResult | ChangeView> {
     const { client, clusterId } = this.#context
-    const { deployment } = this.#request
+    const { subject } = this.#request
     while (this.#followed === null) {
-      const status = await readStatus(this.#context, deployment)
-      if (status.kind === 'approved') return this.#verify(status.changeId)
+      const status = await subject.status(this.#context, this.#expired)
       if (status.kind === 'unasked') await this.#propose(status)
-      else {
+      else if (status.kind === 'asked') {
         const { changeId, title, author } = status.change
         await this.#follow(changeId, 'Found', ` by ${author}: ${escapeLine(title)}`)
+      } else {
+        const result = await this.#verify(status)
+        if ('approval' in result) return result
+        this.#expired = status.revision
+        this.#progress.say(`${result.tooOld} Asking for a fresh approval.`)
       }
     }
     const { value: change } = await client.getChange(this.#followed.changeId)
     this.#progress.seen(change)
-    if (isOpen(change) && asksFor(change, clusterId, deployment)) return change
-    // Check the stored value: another change may have approved the same digest, or this one may already be revoked.
-    const status = await readStatus(this.#context, deployment)
-    if (status.kind === 'approved') return this.#verify(status.changeId)
+    if (isOpen(change) && subject.asksFor(change, clusterId)) return change
+    return this.#conclude(change)
+  }
+
+  /** Checks the stored value: another change may have approved the same thing, or this one may already be revoked. */
+  async #conclude(change: ChangeView): Promise<GateResult> {
+    const status = await this.#request.subject.status(this.#context, this.#expired)
+    if (status.kind === 'approved') {
+      const result = await this.#verify(status)
+      if ('approval' in result) return result
+      throw this.#failure(
+        'APPROVAL_TOO_OLD',
+        result.tooOld,
+        'Run the job again. It asks for a fresh approval.',
+      )
+    }
     const isOverruled = change.activation !== undefined || isClosedAsTwin(change)
-    const objection =
-      isOverruled && status.kind === 'unasked'
-        ? status.objection
-        : objectionFor(this.#context, change)
-    throw objection === null ? this.#lapsed(change) : this.#refused(objection)
+    const own = objectionFor(this.#context, change)
+    const found = status.kind === 'unasked' ? status.obstacles : []
+    if (own !== null && !(isOverruled && found.length > 0)) throw this.#refused([own])
+    // A release goes stale when a later one is approved first.
+    const isOvertaken = found.some(
+      (each) => each.kind === 'superseded' && !this.#isOverridden(each),
+    )
+    throw (isOverruled ? found.length > 0 : isOvertaken && change.state === 'STALE')
+      ? this.#refused(found)
+      : this.#lapsed(change)
+  }
+
+  #isOverridden({ changeId }: Obstacle): boolean {
+    return this.#request.again.some((prefix) => changeId.startsWith(prefix))
   }
 
   async #propose(status: Unrequested): Promise<void> {
-    const { again, deployment } = this.#request
-    const { objection } = status
-    if (objection !== null && (again === undefined || !objection.changeId.startsWith(again))) {
-      throw this.#refused(objection)
-    }
+    const { obstacles } = status
+    if (!obstacles.every((obstacle) => this.#isOverridden(obstacle))) throw this.#refused(obstacles)
     if (this.#racesLost >= racesMax) {
       const message = 'Other changes keep taking the id or the path of this deployment.'
       throw this.#failure('DEPLOYMENT_STALE', message, 'See who proposes them: countersign changes')
     }
-    const changeId = changeIdFor(this.#context.clusterId, deployment, status, this.#racesLost)
+    const changeId = changeIdFor(
+      this.#context.clusterId,
+      this.#request.subject,
+      status,
+      this.#racesLost,
+    )
     if (await proposeDeployment(this.#context, this.#request, { changeId, status })) {
       await this.#follow(changeId, 'Proposed', '.')
     } else this.#racesLost += 1
@@ -152,24 +176,31 @@ export class Gate {
     return `http://${node?.status ?? ''}`
   }
 
-  async #verify(changeId: Hex16): Promise<GateResult> {
-    const { deployment, level, trust } = this.#request
-    const lineage = asksForLineage(trust)
-    const receipt = await this.#context.client.receipt(changeId, { level, lineage })
+  async #verify({ changeId, needs }: Approved): Promise<GateResult | { readonly tooOld: string }> {
+    const { client, session } = this.#context
+    const { subject, level, trust, maxAgeMs } = this.#request
+    const receipt = await client.receipt(changeId, { level, lineage: asksForLineage(trust) })
     const name = `The receipt of change ${shortId(changeId)}`
-    const approval = approvalIn({ name, bytes: receipt }, this.#request, deployment)
-    if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval })
+    const approval = approvalIn({ name, bytes: receipt }, this.#request, subject)
+    const nowMs = session.environment.wallMs()
+    const tooOld = maxAgeMs === undefined ? null : whyTooOld(approval, { nowMs, maxAgeMs })
+    if (tooOld !== null) return { tooOld }
+    const remarks = await subject.remarks(client, approval.revision)
+    if (!this.#request.trustsOneNode) await this.#confirm({ receipt, approval }, needs)
+    if (remarks.length > 0) this.#progress.say(...remarks.map(escapeLine))
     return { receipt, approval }
   }
 
-  async #confirm({ receipt, approval }: GateResult): Promise<void> {
+  async #confirm({ receipt, approval }: GateResult, needs: readonly Standing[]): Promise<void> {
+    const { path, check, endedBy } = this.#request.subject
+    const holds: Standing['holds'] = (write) => check(write).kind === 'approved'
     const { session, client, signal } = this.#context
     const cluster = await session.cluster()
     const { nodes, caNow: ca } = cluster
     const reader = await session.readAs()
     const timeoutMs = session.timeoutMs()
     const dissent = await askMajority({
-      approval,
+      approvals: [{ path, revision: approval.revision, holds }, ...needs],
       timeoutMs,
       signal,
       voters: await votersOf(client, receipt, cluster, this.#request.trust),
@@ -184,13 +215,20 @@ export class Gate {
         }),
     })
     if (dissent === null) return
-    const objection = revocationIn(dissent.write)
-    throw this.#refused({ ...objection, text: `${dissent.nodeId} says: ${objection.text}` })
+    const obstacle = endedBy(dissent.write, approval.changeId)
+    throw this.#refused([{ ...obstacle, text: `${dissent.nodeId} says: ${obstacle.text}` }])
   }
 
-  #refused({ kind, changeId, text }: Objection): CountersignError {
-    const next = `Running the job again does not change this. To ask the approvers again, add --again ${shortId(changeId)} --reason "..."`
-    return this.#failure(objectionCodes[kind], text, next, changeId)
+  /** The first obstacle that `--again` does not name gives the code. */
+  #refused(obstacles: readonly Obstacle[]): CountersignError {
+    const { kind, changeId } = (obstacles.find((each) => !this.#isOverridden(each)) ??
+      obstacles[0]) as Obstacle
+    const ids = obstacles.map((each) => shortId(each.changeId)).join(',')
+    const how = kind === 'superseded' ? 'To go back to this release' : 'To ask the approvers again'
+    const next = `Running the job again does not change this. ${how}, add --again ${ids} --reason "..."`
+    // A text can quote a title, which must not begin a line of its own.
+    const message = obstacles.map(({ text }) => text.replace(/\s+/g, ' ')).join('\n')
+    return this.#failure(obstacleCodes[kind], message, next, changeId)
   }
 
   /** The error for a change that ended with neither an approval nor an objection. */
@@ -229,7 +267,7 @@ export class Gate {
   }
 
   #failure(code: ErrorCode, message: string, next: string, about?: Hex16): CountersignError {
-    const { target, digest } = this.#request.deployment
+    const { target, digest } = this.#request.subject
     const changeId = about ?? this.#followed?.changeId ?? null
     const url = changeId === this.#followed?.changeId ? this.#followed.url : null
     return new CountersignError(code, message, { details: { target, digest, changeId, url, next } })

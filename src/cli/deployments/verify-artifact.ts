@@ -12,6 +12,7 @@ import {
   approvalLines,
   policyOption,
   provenLevelOption,
+  whyTooOld,
 } from './approval.js'
 import {
   artifactArgument,
@@ -24,9 +25,19 @@ import { readBytes } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
 import { restoreOption } from '../shared-options.js'
-import { distanceText, parseTime, timeText } from '../../base/time-text.js'
+import { parseTime } from '../../base/time-text.js'
+import { shellWord } from '../terminal-text.js'
+import { digestClaim } from './digest-subject.js'
+import {
+  addManifestOptions,
+  loadManifest,
+  refuseWithoutManifest,
+  type ManifestOptions,
+} from './manifest.js'
+import { releaseClaim } from './release-subject.js'
+import type { Claim } from './subject.js'
 
-interface Options extends TrustFlags {
+interface Options extends TrustFlags, ManifestOptions {
   readonly for: string
   readonly receipt: string
   readonly maxAge?: string
@@ -34,9 +45,8 @@ interface Options extends TrustFlags {
 }
 
 export function define(command: Command, open: OpenSession): void {
-  command
-    .argument(...artifactArgument)
-    .requiredOption(...targetOption)
+  command.argument(...artifactArgument).requiredOption(...targetOption)
+  addManifestOptions(command)
     .option('--receipt <file>', 'the receipt that `gate` or `receipt` wrote', usualReceiptFile)
     .option('--max-age <time>', 'refuse an approval that is older than this, e.g. 24h')
     .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
@@ -50,19 +60,18 @@ export function define(command: Command, open: OpenSession): void {
       // Otherwise a closed pipe ends the program with 0, which here means "deploy".
       environment.outliveOutput()
       const { receipt: name, level, maxAge } = options
-      const maxAgeMs = maxAge === undefined ? undefined : parseTime(maxAge)
-      const target = readTarget(options.for)
-      const { digest } = await readArtifact(session, text)
+      const maxAgeMs = maxAge === undefined ? Infinity : parseTime(maxAge)
+      const claim = await claimOf(session, text, options)
       const receipt = { name, bytes: await readReceipt(session, name) }
       const trust = await trustOf(session, options)
-      const approval = approvalIn(receipt, { trust, level }, { target, digest })
+      const approval = approvalIn(receipt, { trust, level }, claim)
       const nowMs = environment.wallMs()
-      if (maxAgeMs !== undefined) refuseOld(approval, { nowMs, maxAgeMs })
+      if (maxAge !== undefined) refuseOld(approval, maxAge, { nowMs, maxAgeMs })
       output.result(approvalJson(approval, name), () =>
         approvalLines(approval, name, { style: output.style, nowMs }),
       )
       output.note(
-        `A receipt cannot show a later revocation. ${maxAge === undefined ? 'Limit its age with --max-age, or ask' : 'To be sure, ask'} the cluster with \`countersign gate\`.`,
+        `A receipt cannot show a later ${options.manifest ? 'release or ' : ''}revocation. ${maxAge === undefined ? 'Limit its age with --max-age, or ask' : 'To be sure, ask'} the cluster with \`countersign gate\`.`,
       )
     })
 }
@@ -70,12 +79,20 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 Works offline, so it cannot know whether the approval was revoked since. Exit codes:
    0  approved
-   1  the receipt is for another digest or target
+   1  the receipt is for another digest, release or target
    3  the file is not a receipt
    9  the receipt is not valid
   10  cannot tell: something is missing
   13  older than --max-age, or dated more than a minute ahead
   16  the receipt shows that the approval was revoked`
+
+async function claimOf(session: Session, text: string, options: Options): Promise<Claim> {
+  const target = readTarget(options.for)
+  refuseWithoutManifest(options)
+  return options.manifest === true
+    ? releaseClaim((await loadManifest(session, text, options)).release)
+    : digestClaim({ target, digest: (await readArtifact(session, text)).digest })
+}
 
 async function readReceipt({ resolve }: Session, name: string): Promise<Uint8Array> {
   if (existsSync(resolve(name))) return textBytes(await readBytes(resolve(name), receiptBytesMax))
@@ -91,34 +108,18 @@ async function trustOf(session: Session, options: Options): Promise<Trust> {
   throw usage('Use --genesis or --policy, not both.')
 }
 
-/** How far this machine's clock may be behind the cluster's. */
-const clockSkewMs = 60_000
-
-/** Checks the age of the approval, not of the file: a node issues fresh receipts even for undone changes. */
 function refuseOld(
-  { signed, changeId, deployment, restoredAt }: DeploymentApproval,
-  { nowMs, maxAgeMs }: { readonly nowMs: number; readonly maxAgeMs: number },
+  approval: DeploymentApproval,
+  maxAge: string,
+  age: Parameters<typeof whyTooOld>[1],
 ): void {
-  if (signed !== null && signed.at > nowMs + clockSkewMs) {
-    const message = `The age of the approval is not known: it is dated ${timeText(signed.at)}, which is in the future.`
-    const next = "Check this machine's clock, and the cluster's with `countersign status`."
-    throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
-  }
-  if (signed === null) {
-    const isRestored = restoredAt === undefined
-    const message = `The age of the approval is not known: ${isRestored ? 'it is from before a restore of the cluster' : 'a rollback brought it back'}.`
-    const next = [
-      isRestored
-        ? 'Use the receipt from before the restore: it still verifies, and has the age.'
-        : '',
-      'A new receipt from `gate` has no age. To have the digest approved again, run',
-      `\`countersign deployments revoke ${deployment.digest} --for ${deployment.target}\`, then \`countersign gate\` with --again.`,
-    ]
-      .join(' ')
-      .trim()
-    throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
-  }
-  if (nowMs - signed.at <= maxAgeMs) return
-  const message = `The approval is older than --max-age: it was given ${distanceText(signed.at, nowMs)}.`
-  throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId } })
+  const message = whyTooOld(approval, age)
+  if (message === null) return
+  const { signed, restoredAt, changeId } = approval
+  const earlier =
+    signed === null && restoredAt === undefined
+      ? 'Use the receipt from before the restore: it still verifies, and has the age. '
+      : ''
+  const next = `${earlier}For a fresh approval and its receipt, run \`countersign gate\` with --max-age ${shellWord(maxAge)}.`
+  throw new CountersignError('APPROVAL_TOO_OLD', message, { details: { changeId, next } })
 }

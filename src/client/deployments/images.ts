@@ -89,6 +89,26 @@ export function imagesIn(object: unknown, { podSpecs, images }: ImageFields): re
   return uses
 }
 
+/** Returns a copy of the object in which each image of a pod is replaced. */
+export function withImages<T>(
+  object: T,
+  { podSpecs }: ImageFields,
+  replace: (image: string) => string,
+): T {
+  const copy = structuredClone(object)
+  for (const field of podSpecs.flatMap((spec) =>
+    inPodSpec.map((at) => `${spec}.${at.list}.${at.field}`),
+  )) {
+    const steps = field.split('.')
+    const name = steps.pop() ?? ''
+    visit(copy, steps, (holder) => {
+      const image = membersOf(holder)[name]
+      if (typeof image === 'string') Object.assign(holder as object, { [name]: replace(image) })
+    })
+  }
+  return copy
+}
+
 /** Replaces a value that cannot be traversed, so that it is denied and not skipped. */
 const wrongType = Symbol('wrong type')
 

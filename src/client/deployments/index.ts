@@ -22,7 +22,10 @@ export {
 export {
   checkDeployment,
   checkDeploymentReceipt,
+  checkReceiptAt,
   type DeploymentApproval,
+  type Entry,
+  type EntryVerdict,
   type NotApproved,
 } from './verdict.js'
 export {
@@ -31,8 +34,16 @@ export {
   imagesIn,
   isFieldPath,
   kindName,
+  withImages,
   type ImageFields,
   type ImageUse,
 } from './images.js'
+export {
+  checkRelease,
+  imageFieldsOf,
+  imagesOfObject,
+  imagesOfRelease,
+  releaseDigest,
+} from './releases.js'
 export { deploymentLimits } from './limits.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'

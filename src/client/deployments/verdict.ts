@@ -18,7 +18,7 @@ export interface NotApproved {
 export type EntryVerdict =
   { readonly kind: 'approved'; readonly deployment: Deployment } | NotApproved
 
-interface Entry {
+export interface Entry {
   readonly path: Path
   readonly content: HistoryView['content']
 }
@@ -81,25 +81,43 @@ export function checkDeploymentReceipt(
   report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
   requested: DeploymentKey,
 ): ReceiptVerdict {
+  const check = (entry: Entry | undefined): EntryVerdict => checkDeployment(entry, requested)
+  return checkReceiptAt(report, { ...requested, path: deploymentPath(requested), check })
+}
+
+/** As {@link checkDeploymentReceipt}, for whatever `check` accepts at `path`. */
+export function checkReceiptAt(
+  report: Pick<FileReport, 'verdict' | 'change'> & Partial<Pick<FileReport, 'stood'>>,
+  {
+    path,
+    check,
+    ...requested
+  }: DeploymentKey & {
+    readonly path: Path
+    readonly check: (entry: Entry | undefined) => EntryVerdict
+  },
+): ReceiptVerdict {
   const { verdict, change, stood = [] } = report
   if (verdict !== 'valid' || (change === null && stood.length === 0)) {
     return { kind: 'unverified', why: 'The receipt is not verified.' }
   }
-  const path = deploymentPath(requested)
   const at = <T extends Entry>(entries: readonly T[] = []): T | undefined =>
     entries.find((entry) => entry.path === path)
   if (change === null) {
     const entry = at(stood)
-    const checked = checkDeployment(entry, requested)
+    const checked = check(entry)
     if (checked.kind !== 'approved') return checked
     const { changeId, modRevision: revision } = entry as (typeof stood)[number]
     return { ...checked, changeId, revision, signed: null }
   }
   const { changeId, author, approvers, emergency, takenBack, undoneBy } = change
   const restored = at(takenBack?.written)
-  const checked = checkDeployment(restored ?? at(change.written), requested)
-  if (checked.kind !== 'approved') return checked
-  if (undoneBy !== undefined) {
+  const written = check(at(change.written))
+  const checked = restored === undefined ? written : check(restored)
+  // The rollback of a release writes the previous release in its place.
+  const isReplaced = checked.kind === 'malformed' && written.kind === 'approved'
+  if (checked.kind !== 'approved' && !isReplaced) return checked
+  if (checked.kind !== 'approved' || undoneBy !== undefined) {
     const what = `${shortDigest(requested.digest)} for ${requested.target}`
     return { kind: 'revoked', why: `The change that approved ${what} was rolled back.` }
   }

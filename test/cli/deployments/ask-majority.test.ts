@@ -2,12 +2,21 @@
 import t from 'tap'
 import { CountersignError } from '../../../src/base/errors.js'
 import { askMajority, votersOf } from '../../../src/cli/deployments/ask-majority.js'
-import { deploymentPath } from '../../../src/client/deployments/index.js'
+import {
+  checkDeployment,
+  deploymentPath,
+  type Entry,
+} from '../../../src/client/deployments/index.js'
 import type { ClusterDirectory, CountersignClient } from '../../../src/client/index.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 
 const deployment = { artifact: 'shop', target: 'prod', digest: `sha256:${'5'.repeat(64)}` }
 const path = deploymentPath(deployment)
+const standing = {
+  path,
+  revision: 10,
+  holds: (write: Entry) => checkDeployment(write, deployment).kind === 'approved',
+}
 const approvedAt = (modRevision: number) => ({
   ...{ path, modRevision, content: { kind: 'value', value: deployment } },
 })
@@ -52,7 +61,7 @@ async function outcomeOf(addresses: readonly (readonly Node[])[], timeoutMs = 60
     return Promise.resolve(client as unknown as CountersignClient)
   }
   const poll = {
-    ...{ approval: { deployment, revision: 10 }, voters: ['a', 'b', 'c'], dial, timeoutMs },
+    ...{ approvals: [standing], voters: ['a', 'b', 'c'], dial, timeoutMs },
     ...{ addresses: Object.keys(addresses), signal: new AbortController().signal },
   }
   return askMajority(poll).then(

@@ -1,0 +1,64 @@
+/** A single digest as what the gate asks for. */
+import type { Revision } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { shortId } from '../../base/short-id.js'
+import {
+  approvedBy,
+  checkDeployment,
+  deploymentPath,
+  deploymentsPrefix,
+  shortDigest,
+  type Deployment,
+  type DeploymentKey,
+} from '../../client/deployments/index.js'
+import type { CountersignClient } from '../../client/index.js'
+import { revocationIn } from '../../client/review/index.js'
+import { asksFor, readStatus } from './deployment-status.js'
+import { titleFor } from './propose-deployment.js'
+import type { Claim, Subject } from './subject.js'
+
+export function digestClaim({ target, digest }: DeploymentKey): Claim {
+  const key = { target, digest }
+  return { ...key, path: deploymentPath(key), check: (entry) => checkDeployment(entry, key) }
+}
+
+export function digestSubject(deployment: Deployment): Subject {
+  return {
+    ...digestClaim(deployment),
+    title: titleFor('Deploy', deployment),
+    name: deployment.artifact,
+    status: (identity, expired) => readStatus(identity, deployment, expired),
+    asksFor: (change, clusterId) => asksFor(change, clusterId, deployment),
+    endedBy: revocationIn,
+    remarks: (client, approvedAt) => newerVersion(client, deployment, approvedAt),
+  }
+}
+
+/** Several digests of a target are approved at once, so an older one still passes. Its job must not go back unawares. */
+async function newerVersion(
+  client: CountersignClient,
+  { target, artifact, digest }: Deployment,
+  approvedAt: Revision,
+): Promise<readonly string[]> {
+  const listed = await client.list(`${deploymentsPrefix}${target}/`).catch((thrown: unknown) => {
+    if (thrown instanceof CountersignError) return null
+    throw thrown
+  })
+  if (listed === null) return ['Could not check whether a newer version was approved since.']
+  const later = listed.value.filter(({ modRevision }) => modRevision > approvedAt)
+  for (const entry of later.sort((a, b) => b.modRevision - a.modRevision)) {
+    const other = approvedBy(entry)
+    if (other?.target !== target || other.digest === digest) continue
+    if (productOf(other.artifact) !== productOf(artifact)) continue
+    return [
+      `A newer version was approved since: ${other.artifact} (${shortDigest(other.digest)}), in change ${shortId(entry.changeId)}. Deploying this one may go back.`,
+    ]
+  }
+  return []
+}
+
+/** The name without its registry, tag and version: `till` for `registry.example/till:7` and for `till-1.4`. */
+function productOf(artifact: string): string {
+  const words = artifact.replace(/^.*\/|:[^/]*$/g, '').split(/[-_.+ ]/)
+  return words.filter((word, at) => at === 0 || !/\d/.test(word)).join('-')
+}
