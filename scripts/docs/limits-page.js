@@ -692,6 +692,9 @@ const sections = [
       manifestBytesMax: ['a manifest, or a file for `--pin`', '`INPUT_INVALID`'],
       releaseBytesMax: ['the objects of a release, as JSON', '`INPUT_INVALID`'],
       releaseImagesMax: ['different digests in a release', '`INPUT_INVALID`'],
+      planLinesMax: ['changes in an infrastructure plan', '`INPUT_INVALID`'],
+      planJsonBytesMax: ['the output of `show -json` for a plan', '`INPUT_INVALID`'],
+      planReadMsMax: ['the time that this takes', '`INPUT_INVALID`'],
       releasesSearchedMax: [
         "a target's latest releases, and changes for them, that the gate remembers",
         'an older release is proposed as a new one',

@@ -219,3 +219,4 @@ export {
   type ObjectName,
   type Release,
 } from './release.js'
+export { isPlanSummary, planActions, type PlanAction, type PlanSummary } from './plan-summary.js'

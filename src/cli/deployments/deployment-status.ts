@@ -6,6 +6,7 @@ import { isOpen, type Hex32, type Path, type Revision } from '../../approval/ind
 import {
   deploymentPath,
   deploymentValue,
+  approvedBy,
   checkDeployment,
   type Deployment,
   type Entry,
@@ -69,7 +70,7 @@ export async function readDigest(
   }
   if (overruled !== undefined) changes.push(overruled)
   const objections = changes.flatMap((change) => objectionFor(identity, change) ?? [])
-  const revocation = write === undefined || isApproved ? [] : [revocationIn(write)]
+  const revocation = write === undefined || isApproved ? [] : [endOf(write, check)]
   const status: Unrequested = {
     kind: 'unasked',
     obstacles: [...objections, ...revocation].slice(0, 1),
@@ -79,6 +80,13 @@ export async function readDigest(
     asserts: [],
   }
   return { status, changes }
+}
+
+/** An approval with another summary of the plan blocks like a revocation. */
+function endOf(write: HistoryView, check: Claim['check']): Objection {
+  const checked = check(write)
+  const isOtherPlan = checked.kind === 'malformed' && approvedBy(write) !== null
+  return { ...revocationIn(write), ...(isOtherPlan && { text: checked.why }) }
 }
 
 export function revisionOf(write: HistoryView | undefined): Revision {

@@ -15,17 +15,20 @@ import type { CountersignClient } from '../../client/index.js'
 import { revocationIn } from '../../client/review/index.js'
 import { asksFor, readStatus } from './deployment-status.js'
 import { titleFor } from './propose-deployment.js'
+import { planTitle } from './read-plan.js'
 import type { Claim, Subject } from './subject.js'
 
-export function digestClaim({ target, digest }: DeploymentKey): Claim {
-  const key = { target, digest }
-  return { ...key, path: deploymentPath(key), check: (entry) => checkDeployment(entry, key) }
+export function digestClaim(requested: DeploymentKey & Pick<Deployment, 'plan'>): Claim {
+  const { target, digest } = requested
+  const path = deploymentPath(requested)
+  return { target, digest, path, check: (entry) => checkDeployment(entry, requested) }
 }
 
 export function digestSubject(deployment: Deployment): Subject {
+  const { plan } = deployment
   return {
     ...digestClaim(deployment),
-    title: titleFor('Deploy', deployment),
+    title: plan === undefined ? titleFor('Deploy', deployment) : planTitle(deployment.target, plan),
     name: deployment.artifact,
     status: (identity, expired) => readStatus(identity, deployment, expired),
     asksFor: (change, clusterId) => asksFor(change, clusterId, deployment),

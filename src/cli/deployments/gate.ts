@@ -17,7 +17,6 @@ import type { OpenSession } from '../command-module.js'
 import { approvalJson, approvalLines, policyOption, provenLevelOption } from './approval.js'
 import {
   artifactArgument,
-  readArtifact,
   readTarget,
   targetOption,
   usualReceiptFile,
@@ -39,6 +38,7 @@ import {
   type Manifest,
   type ManifestOptions,
 } from './manifest.js'
+import { planOption, readArtifactOrPlan } from './read-plan.js'
 import { releaseSubject } from './release-subject.js'
 import type { Subject } from './subject.js'
 
@@ -50,6 +50,7 @@ interface Options extends TextOptions, ManifestOptions {
   readonly again?: string
   readonly maxAge?: string
   readonly out?: string
+  readonly plan?: string
   readonly name?: string
   readonly repository?: string
   readonly commit?: string
@@ -72,7 +73,7 @@ export function define(command: Command, open: OpenSession): void {
     '--out <file>',
     'with --manifest: once approved, write what to apply to this file',
   )
-  addTextOptions(command)
+  addTextOptions(command.addOption(planOption()))
     .option('--open <time>', 'time to collect approvals, if shorter than in the policy')
     .option(
       '--again <change>',
@@ -167,7 +168,9 @@ async function subjectOf(
 ): Promise<Subject> {
   const run = ciRunOf(session.environment.variables)
   if (typeof given === 'string') {
-    return digestSubject(deploymentOf(await readArtifact(session, given), options, run))
+    return digestSubject(
+      deploymentOf(await readArtifactOrPlan(session, given, options.plan), options, run),
+    )
   }
   if (options.name !== undefined)
     throw usage('A release has no name.', 'Use --title instead of --name.')
@@ -177,7 +180,7 @@ async function subjectOf(
 }
 
 function deploymentOf(
-  artifact: Artifact,
+  artifact: Artifact & Pick<Deployment, 'plan'>,
   { for: target, name, repository, commit }: Options,
   run: CiRun,
 ): Deployment {
@@ -185,6 +188,7 @@ function deploymentOf(
     deploymentValue({
       target,
       digest: artifact.digest,
+      ...definedFields({ plan: artifact.plan }),
       artifact: name ?? artifact.name ?? shortDigest(artifact.digest),
       source: {
         ...run.source,

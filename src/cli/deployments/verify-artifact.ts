@@ -14,13 +14,7 @@ import {
   provenLevelOption,
   whyTooOld,
 } from './approval.js'
-import {
-  artifactArgument,
-  readArtifact,
-  readTarget,
-  targetOption,
-  usualReceiptFile,
-} from './artifact.js'
+import { artifactArgument, readTarget, targetOption, usualReceiptFile } from './artifact.js'
 import { readBytes } from '../../formats/index.js'
 import { badInput, usage } from '../../base/failures.js'
 import type { Session } from '../session.js'
@@ -34,6 +28,7 @@ import {
   refuseWithoutManifest,
   type ManifestOptions,
 } from './manifest.js'
+import { planOption, readArtifactOrPlan } from './read-plan.js'
 import { releaseClaim } from './release-subject.js'
 import type { Claim } from './subject.js'
 
@@ -41,12 +36,14 @@ interface Options extends TrustFlags, ManifestOptions {
   readonly for: string
   readonly receipt: string
   readonly maxAge?: string
+  readonly plan?: string
   readonly level: ProvenLevel
 }
 
 export function define(command: Command, open: OpenSession): void {
   command.argument(...artifactArgument).requiredOption(...targetOption)
   addManifestOptions(command)
+    .addOption(planOption())
     .option('--receipt <file>', 'the receipt that `gate` or `receipt` wrote', usualReceiptFile)
     .option('--max-age <time>', 'refuse an approval that is older than this, e.g. 24h')
     .option('--genesis <file>', 'genesis.json to trust (default: the one in the cluster folder)')
@@ -79,7 +76,7 @@ export function define(command: Command, open: OpenSession): void {
 const remarks = `
 Works offline, so it cannot know whether the approval was revoked since. Exit codes:
    0  approved
-   1  the receipt is for another digest, release or target
+   1  the receipt is for another digest, plan, release or target
    3  the file is not a receipt
    9  the receipt is not valid
   10  cannot tell: something is missing
@@ -91,7 +88,7 @@ async function claimOf(session: Session, text: string, options: Options): Promis
   refuseWithoutManifest(options)
   return options.manifest === true
     ? releaseClaim((await loadManifest(session, text, options)).release)
-    : digestClaim({ target, digest: (await readArtifact(session, text)).digest })
+    : digestClaim({ target, ...(await readArtifactOrPlan(session, text, options.plan)) })
 }
 
 async function readReceipt({ resolve }: Session, name: string): Promise<Uint8Array> {

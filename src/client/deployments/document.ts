@@ -1,3 +1,4 @@
+import { isPlanSummary, type PlanSummary } from '../../approval/index.js'
 import { isObject } from '../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../signing/index.js'
 import { deploymentLimits } from './limits.js'
@@ -14,15 +15,24 @@ export interface Deployment extends DeploymentKey {
   /** The name of the image or file, for display. */
   readonly artifact: string
   readonly source?: DeploymentSource
+  /** Set for an infrastructure plan. The approval then holds only for a file with this summary. */
+  readonly plan?: PlanSummary
 }
 
-export function deploymentValue({ artifact, digest, target, source = {} }: Deployment): JsonObject {
+export function deploymentValue(deployment: Deployment): JsonObject {
+  const { artifact, digest, target, source = {}, plan } = deployment
   const { repository, commit } = source
   const from = {
     ...(repository !== undefined && { repository }),
     ...(commit !== undefined && { commit }),
   }
-  return { artifact, digest, target, ...(Object.keys(from).length > 0 && { source: from }) }
+  return {
+    artifact,
+    digest,
+    target,
+    ...(Object.keys(from).length > 0 && { source: from }),
+    ...(plan && { plan }),
+  }
 }
 
 type Read =
@@ -42,10 +52,11 @@ export function readDeploymentValue(value: Json): Read {
 
 function faultOf(value: Json): string | null {
   if (!isObject(value)) return 'it is not an object'
-  const { artifact, digest, target, source } = value
-  if (!hasOnly(value, ['artifact', 'digest', 'target', 'source'])) {
-    return 'it has a field other than artifact, digest, target and source'
+  const { artifact, digest, target, source, plan } = value
+  if (!hasOnly(value, ['artifact', 'digest', 'target', 'source', 'plan'])) {
+    return 'it has a field other than artifact, digest, target, source and plan'
   }
+  if (plan !== undefined && !isPlanSummary(plan)) return 'plan must be the summary of a plan'
   if (typeof digest !== 'string' || !isDigest(digest)) {
     return 'digest must be sha256: and 64 lower-case hex digits'
   }

@@ -12,4 +12,8 @@ export const deploymentLimits = {
   releaseImagesMax: 80,
   /** Earlier changes and values of a release's path in which the gate looks for the same release. */
   releasesSearchedMax: 50,
+  /** Lines in the summary of an infrastructure plan. */
+  planLinesMax: 5000,
+  planJsonBytesMax: 256 * 1024 * 1024,
+  planReadMsMax: 5 * 60 * 1000,
 } as const

@@ -2,10 +2,10 @@
 import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import type { Deployment } from './document.js'
-import { checkDeployment } from './verdict.js'
+import { readApproval } from './verdict.js'
 import { deploymentAt } from './names.js'
 
-export interface RecordedDeployment extends Required<Deployment> {
+export interface RecordedDeployment extends Required<Omit<Deployment, 'plan'>> {
   readonly path: Path
   readonly changeId: Hex16
   readonly revision: Revision
@@ -28,8 +28,10 @@ export function recordOf(
   const deployment = approvedBy(write)
   if (deployment === null) return null
   const { path, changeId, modRevision: revision, at, author, approvers } = write
+  // A summary can be long, and `show` has it.
+  const { plan: _plan, ...named } = deployment
   return {
-    ...deployment,
+    ...named,
     source: deployment.source ?? {},
     path,
     changeId,
@@ -45,7 +47,7 @@ export function recordOf(
 /** Returns the deployment that an entry approves, if its value matches its path. */
 export function approvedBy(entry: Pick<HistoryView, 'path' | 'content'>): Deployment | null {
   const key = deploymentAt(entry.path)
-  const checked = key && checkDeployment(entry, key)
+  const checked = key && readApproval(entry, key)
   return checked?.kind === 'approved' ? checked.deployment : null
 }
 

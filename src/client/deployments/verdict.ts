@@ -1,6 +1,7 @@
 /** Decides whether a value or a receipt approves a digest for a target. The caller has checked the signatures. */
 import type { Hex16, Id, Ms, Path } from '../../approval/index.js'
 import type { FileReport } from '../../audit/receipt/index.js'
+import { canonicalText } from '../../signing/index.js'
 import type { HistoryView } from '../../state-machine/index.js'
 import { readDeploymentValue, type Deployment } from './document.js'
 import { deploymentAt, deploymentPath, shortDigest, type DeploymentKey } from './names.js'
@@ -28,6 +29,31 @@ export interface Entry {
  * trustworthy as the entry: read it with `trust`, or from an edge's verified copy.
  */
 export function checkDeployment(
+  entry: Entry | null | undefined,
+  requested: DeploymentKey & Pick<Deployment, 'plan'>,
+): EntryVerdict {
+  const checked = readApproval(entry, requested)
+  if (checked.kind !== 'approved') return checked
+  const why = planMismatch(checked.deployment, requested)
+  return why === null ? checked : { kind: 'malformed', why }
+}
+
+/** The summary is the proposer's claim. So only somebody who derives it from the file again may rely on the approval. */
+function planMismatch(approved: Deployment, { plan }: Pick<Deployment, 'plan'>): string | null {
+  const what = `The approval of ${shortDigest(approved.digest)} for ${approved.target}`
+  if (approved.plan === undefined) {
+    return plan === undefined
+      ? null
+      : `${what} has no summary, so its approvers did not see the plan.`
+  }
+  if (plan === undefined) return `${what} is for a plan. Check it with --plan.`
+  return canonicalText(plan) === canonicalText(approved.plan)
+    ? null
+    : `${what} has another summary than the file, so its approvers saw other changes.`
+}
+
+/** As {@link checkDeployment}, with any summary of a plan. It serves to list and revoke approvals, not to deploy. */
+export function readApproval(
   entry: Entry | null | undefined,
   requested: DeploymentKey,
 ): EntryVerdict {

@@ -1,0 +1,61 @@
+/** Reports what an approved OpenTofu or Terraform plan would destroy or run. */
+import { isDeploymentPath, isPlanSummary, type PlanAction } from '../approval/index.js'
+import { membersOf } from '../base/unknown-json.js'
+import type { Finding, Severity, Subject } from './subject.js'
+
+type PlanRule = readonly [ruleId: string, severity: Severity, does: string, advice: string]
+
+const backUp =
+  'Check that nothing uses them, and that their data has a backup. No rollback brings them back.'
+
+const rules: ReadonlyMap<PlanAction, PlanRule> = new Map<PlanAction, PlanRule>([
+  ['destroy', ['infrastructure.destroyed', 'high', 'destroys', backUp]],
+  [
+    'destroyThenCreate',
+    [
+      'infrastructure.destroyed',
+      'high',
+      'destroys, and only then creates again,',
+      'Check that their data has a backup, and that users can do without them meanwhile.',
+    ],
+  ],
+  ['createThenDestroy', ['infrastructure.destroyed', 'medium', 'replaces', backUp]],
+  [
+    'forget',
+    [
+      'infrastructure.unseen',
+      'medium',
+      'stops managing',
+      'Check who looks after them from now on.',
+    ],
+  ],
+  [
+    'provision',
+    [
+      'infrastructure.unseen',
+      'medium',
+      'may run the provisioners of',
+      'Read their commands in the source. The text of a plan does not show them.',
+    ],
+  ],
+  [
+    'other',
+    ['infrastructure.unseen', 'medium', 'has an unknown action for', 'Read the plan itself.'],
+  ],
+])
+
+const namedMax = 3
+
+export function findPlanRisks({ edits }: Pick<Subject, 'edits'>): readonly Finding[] {
+  return edits.flatMap(({ path, after }) => {
+    const { plan } = membersOf(after)
+    if (!isDeploymentPath(path) || !isPlanSummary(plan)) return []
+    return [...rules].flatMap(([action, [ruleId, severity, does, advice]]) => {
+      const lines = plan[action]
+      if (lines === undefined) return []
+      const more = lines.length > namedMax ? ` and ${lines.length - namedMax} more` : ''
+      const message = `The plan ${does} ${lines.slice(0, namedMax).join(', ')}${more}`
+      return [{ ruleId, severity, path, message, advice }]
+    })
+  })
+}
