@@ -10,6 +10,7 @@ import type { Stage } from '../../../src/approval/index.js'
 import { composeDecision, composePropose, readCurrent, sign } from '../../../src/client/index.js'
 import { progress, type BenchFlags } from '../command-line.js'
 import { cores, cpuSeconds } from '../cost.js'
+import { entriesBetween } from './entries.js'
 import { prefix, report, statusOf } from './fleet.js'
 
 const full = { units: 10_000, edges: 4, seconds: 20 }
@@ -94,7 +95,9 @@ async function measure(harness: ProcessCluster, edges: readonly Edge[], size: ty
       const above = ({ shares }: Pick<typeof idle, 'shares'>): number => (shares[at] ?? 0) - own
       return { id, idle: own, steady: above(steady), rollout: above(rollout) }
     })
-    return { nodes, rolloutSeconds: rollout.seconds, ...rollout.value }
+    const logUrl = `http://${harness.cluster.file.nodes[0]?.status ?? ''}/tlog`
+    const entries = await entriesBetween(logUrl, rollout.value)
+    return { nodes, rolloutSeconds: rollout.seconds, entries }
   }
   try {
     return (await Promise.all([underLoad(), fleet]))[0]
@@ -113,7 +116,7 @@ async function sharesDuring<T>(pids: readonly number[], work: () => Promise<T>) 
   return { value, seconds, shares }
 }
 
-/** Resolves when every unit has the change. Returns the log entries of each stage that waited for reports. */
+/** Resolves when every unit has the change. Returns the log index at which each stage began. */
 async function rollOut(harness: ProcessCluster, { seconds, units }: typeof full) {
   const { client } = harness
   const early = [1, 10, 50].map((share) => ({ share, bake: `${seconds}s` }))
@@ -126,7 +129,7 @@ async function rollOut(harness: ProcessCluster, { seconds, units }: typeof full)
     if (moves.length <= early.length && !isLate) continue
     const [adoption] = (await client.adoption({ changeIds: [changeId] })).value
     if (adoption?.applied === units) {
-      return { entries: moves.slice(1).map(({ index }, at) => index - (moves[at]?.index ?? 0)) }
+      return moves.map(({ index }) => index)
     }
     if (isLate) throw new Error(`The rollout did not end: ${JSON.stringify(adoption)}`)
   }
@@ -159,6 +162,11 @@ function print({ units, edges }: typeof full, { nodes, entries, rolloutSeconds }
     ({ id, idle, steady, rollout }) =>
       id.padEnd(16) + [idle, steady, rollout].map(percent).join(''),
   )
+  const stages = entries.map((counts, at) => {
+    const all = Object.values(counts).reduce((sum, count) => sum + count, 0)
+    const kinds = Object.entries(counts).map(([kind, count]) => `${count} ${kind}`)
+    return `log entries of stage ${at + 1}: ${all} (${kinds.join(', ')})`
+  })
   const isMet = nodes.every(({ rollout }) => rollout < shareGoal)
   console.log(`${cores} cores, Node ${process.version}; ${units} units report through ${edges} edges to three nodes; \
 a rollout of ${rolloutSeconds.toFixed(0)} s
@@ -167,5 +175,5 @@ share of a core         idle   + reports   + rollout
 ${rows.join('\n')}
 
 goal: under a tenth of a core above idle: ${isMet ? 'met' : 'missed'}
-log entries of each stage, with Ticks and checkpoints: ${entries.join(', ')}`)
+${stages.join('\n')}`)
 }
