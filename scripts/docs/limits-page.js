@@ -47,6 +47,10 @@ const sections = [
       selectedUnitsMax: ['units that a rollout selects by name', 'no more are selected by name'],
       unitsAddedMax: ['names that one selection adds', 'the next selection adds the others'],
       selectionsPerStageMax: ['selections in a stage that one node completes', '`QUOTA_EXCEEDED`'],
+      selectsPerWindowMax: [
+        '`select` tallies of one node about a stage, in one `agreementWindow`',
+        '`QUOTA_EXCEEDED` until the window is over',
+      ],
       requestersMax: ['accounts in `requestedBy`', invalid],
       provenanceBytesMax: ['`model`, `promptDigest` and `tool` of `provenance`, each', invalid],
       notAfterAheadMs: ['how far `notAfter` can be ahead of log time', invalid],

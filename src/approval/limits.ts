@@ -31,6 +31,8 @@ export const limits = {
   unitsAddedMax: 16,
   /** Selections in one stage that the tallies of one node complete. */
   selectionsPerStageMax: 4,
+  /** The `select` tallies of one node about one stage, within `agreementWindow` of the first of them. */
+  selectsPerWindowMax: 8,
   /** Each of `model`, `promptDigest` and `tool`. */
   provenanceBytesMax: 200,
   /** Accounts in `requestedBy`. */

@@ -13,16 +13,32 @@ import { definedFields } from '../base/defined-fields.js'
 import type { ReadContext } from './apply-context.js'
 import { riskTimeoutOf } from './counted-approvals.js'
 import { reviewEndOf } from './emergency.js'
+import type { MachineEvent } from './events.js'
 import { bakedUntil, deadlineOf, earliestActivation, frozenUntil } from './guard.js'
 import { replacementsDue } from './healing/autopilot.js'
 import { blamedUntil } from './incidents/detect.js'
+import { votersOf } from './membership.js'
 import { promotedAt } from './promotion.js'
 import type { TimedPending } from './reads/views.js'
 import { nextStageAt } from './stages/next-stage.js'
 import { exemptUntil } from './stages/required.js'
 import { bakeOf } from './stages/rollout.js'
+import { selectsBarredUntil, selectsUnits } from './stages/tallies.js'
 import { isRollingOut } from './state/change-index.js'
-import type { ChangeRow } from './state/records.js'
+import type { ChangeRow, Staged } from './state/records.js'
+
+/**
+ * Reports whether a Tick may have an effect before any deadline, given whether it might before these events. What
+ * tallies make due is a deadline of {@link timedPendingOf}, so the steps of a rollout with reports need no other Tick.
+ */
+export function mayTickMatter(before: boolean, events: readonly MachineEvent[]): boolean {
+  const last = events.findLast((event) =>
+    event.kind === 'staged'
+      ? event.delivery.selections === undefined
+      : event.kind !== 'certified' && event.kind !== 'tallied' && event.kind !== 'selected',
+  )
+  return last === undefined ? before : last.kind !== 'timeAdvanced'
+}
 
 /** Reports whether anything waits for log time, and the earliest time that matters. */
 export function timedPendingOf(context: ReadContext): TimedPending {
@@ -30,17 +46,16 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   const startsWait = changeIndex.waiting.size > 0 || governance.waitingKeys.size > 0
   const reviews = [...changeIndex.underReview].flatMap((id) => reviewEndOf(changes.get(id)) ?? [])
   // A paused rollout waits only for people, and one that is due and lacks reports only for tallies.
-  const rollingOut = [...stageIndex.rollingOut]
-    .map((id) => changes.get(id))
-    .filter(isRollingOut)
-    .filter((change) => nextStageAt(context, change) !== undefined)
+  const running = [...stageIndex.rollingOut].map((id) => changes.get(id)).filter(isRollingOut)
+  const rollingOut = running.filter((change) => nextStageAt(context, change) !== undefined)
+  const selects = running.flatMap((change) => turningPointsOfSelects(context, change))
   const stages = rollingOut.flatMap((change) => {
     const at = nextStageAt(context, change)
     // The last pass may arrive after the stage's time is over. The Tick is then due at once.
     return at === logTime && change.rollout.selections !== undefined ? logTime + 1 : (at ?? [])
   })
   const replacements = replacementsDue(context.state)
-  const waits = [reviews, rollingOut, replacements].some(({ length }) => length > 0)
+  const waits = [reviews, rollingOut, selects, replacements].some(({ length }) => length > 0)
   const pending = startsWait || changeIndex.open.size > 0 || waits
   let next: Ms | undefined
   const consider = (at: Ms | undefined): void => {
@@ -63,7 +78,7 @@ export function timedPendingOf(context: ReadContext): TimedPending {
   if (changeIndex.open.size + rollingOut.length > 0) {
     for (const [, { from, until }] of governance.freezes) [from, until].forEach(consider)
   }
-  for (const until of [...reviews, ...stages, ...replacements]) consider(until)
+  for (const until of [...reviews, ...stages, ...selects, ...replacements]) consider(until)
   const raiseAt = raiseWaitsFor(context)
   return {
     pending,
@@ -94,6 +109,20 @@ function turningPointsOf(context: ReadContext, change: ChangeRow): readonly (Ms 
     baked === 'unknown' ? undefined : baked,
     exemptUntil(context, change),
   ]
+}
+
+/**
+ * Returns the coming times at which a `select` begins or ceases to be refused. Without a Tick there, a node that is at
+ * its limit would wait for ever, and a dishonest leader could select units in a freeze or a closed window.
+ */
+function turningPointsOfSelects(context: ReadContext, change: Staged): readonly Ms[] {
+  if (change.rollout.paused !== undefined || !selectsUnits(context, change)) return []
+  const { governance, logTime } = context.state
+  return [
+    windowEnd(context.reader.binding(change).rules, logTime),
+    ...[...governance.freezes].map(([, { from }]) => from),
+    ...votersOf(governance.nodes()).map((node) => selectsBarredUntil(context, change, node)),
+  ].flatMap((at) => (typeof at === 'number' && at > logTime ? at : []))
 }
 
 const lagMsMin = 5 * 60 * 1000

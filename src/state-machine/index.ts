@@ -42,3 +42,4 @@ export {
   stateProofFormat,
   type StateProof,
 } from './audit/state-proof.js'
+export { mayTickMatter } from './deadlines.js'

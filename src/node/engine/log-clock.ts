@@ -7,7 +7,12 @@
  */
 import { attemptBytesMax, paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
-import type { Command, MachineEvent, TimedPending } from '../../state-machine/index.js'
+import {
+  mayTickMatter,
+  type Command,
+  type MachineEvent,
+  type TimedPending,
+} from '../../state-machine/index.js'
 import type { Leadership, NodeId } from '../../raft/index.js'
 import { payloadType, signBody, type Envelope, type Signer } from '../../signing/index.js'
 import type { Clock } from '../ports/index.js'
@@ -126,9 +131,7 @@ export class LogClock {
   }
 
   entryApplied(events: readonly MachineEvent[]): void {
-    for (const { kind } of events) {
-      if (kind !== 'certified') this.#hasChanged = kind !== 'timeAdvanced'
-    }
+    this.#hasChanged = mayTickMatter(this.#hasChanged, events)
   }
 
   /** Called when a snapshot has replaced the state. The snapshot may include the Tick that was needed. */

@@ -169,6 +169,8 @@ interface StatementRelayOptions {
 export class StatementRelay {
   readonly #options: StatementRelayOptions
   #window = { sinceMs: Number.NEGATIVE_INFINITY, taken: new Map<NodeId, number>() }
+  /** Settles when all tallies so far are answered. */
+  #tallies: Promise<void> = Promise.resolve()
 
   constructor(options: StatementRelayOptions) {
     this.#options = options
@@ -205,9 +207,18 @@ export class StatementRelay {
     return taken > statementsInWindowMax ? 'the peer sends too many' : null
   }
 
-  #submit({ envelope, detached }: Statement): void {
+  /**
+   * The nodes send their tallies at the same moment, and the check before the log sees only applied entries. So each
+   * waits for the one before, and those that are late or over a limit take no entry.
+   */
+  #submit(statement: Statement): void {
+    if (payloadWord(statement.envelope.type) !== 'tally') void this.#submitNow(statement)
+    else this.#tallies = this.#tallies.then(() => this.#submitNow(statement))
+  }
+
+  #submitNow({ envelope, detached }: Statement): Promise<void> {
     const { submit, log } = this.#options
-    submit({ kind: 'submit', envelope, detached }).then(
+    return submit({ kind: 'submit', envelope, detached }).then(
       (result) => {
         const code = result.kind === 'refused' ? result.refusal.code : undefined
         log.debug({ type: envelope.type, ...(code && { code }) }, 'detector report submitted')

@@ -23,6 +23,11 @@ const manyUnits = 2000
 const resendAfterMs = 2000
 /** This stays below what the leader takes from one node, and leaves room for detections. */
 const talliesInRoundMax = 2
+/**
+ * After a `select`, a node waits this part of the agreement window before the next, and twice as long each time, up to
+ * the longest. So a view that keeps changing stays within `selectsPerWindowMax`.
+ */
+const selectGap = { first: 1 / 64, longest: 1 / 4 }
 const certainPpm = 1_000_000
 
 export interface UnitResponderOptions {
@@ -54,6 +59,8 @@ interface Said {
   sentMs: number
 }
 
+const isTally = ({ gist }: Said): boolean => gist !== 'rollback' && gist !== 'freeze'
+
 export class UnitResponder {
   readonly #options: UnitResponderOptions
   readonly #service: OwnService
@@ -62,6 +69,8 @@ export class UnitResponder {
   #said = new Map<Hex16, Said>()
   /** For each change, until when this node's detection counts. */
   readonly #quietUntil = new Map<Hex16, number>()
+  /** For each change, this node's latest `select` in the log, and how long it waits after it. */
+  readonly #selected = new Map<Hex16, { readonly atMs: number; readonly gapMs: number }>()
   /** Changes that cannot be rolled back, because their paths were written since. */
   readonly #closed = new Set<Hex16>()
   #heardIndex = 0
@@ -140,7 +149,7 @@ export class UnitResponder {
 
   #keep(changes: readonly RecentChange[]): void {
     this.#conclusions.keep(changes)
-    for (const memory of [this.#quietUntil, this.#closed]) {
+    for (const memory of [this.#quietUntil, this.#selected, this.#closed]) {
       for (const id of memory.keys()) {
         if (!changes.some(({ changeId }) => changeId === id)) memory.delete(id)
       }
@@ -153,7 +162,6 @@ export class UnitResponder {
     const due = [...this.#said.values()]
       .filter(({ sentMs }) => nowMs >= sentMs + resendAfterMs)
       .sort((a, b) => a.sentMs - b.sentMs)
-    const isTally = ({ gist }: Said): boolean => gist !== 'rollback' && gist !== 'freeze'
     const tallies = due.filter(isTally).slice(0, talliesInRoundMax)
     for (const said of [...due.filter((one) => !isTally(one)), ...tallies]) {
       said.sentMs = nowMs
@@ -178,6 +186,7 @@ export class UnitResponder {
       JSON.stringify([one.selection?.cutPpm, one.selection?.units])
     const own = tallies.find((one) => one.node === this.#options.nodeId && one.verdict === verdict)
     if (own !== undefined && (verdict !== 'select' || textOf(own) === textOf(tally))) return null
+    if (verdict === 'select' && this.#isBackingOff(changeId)) return null
     const gist = `${verdict} ${stage} ${verdict === 'select' ? textOf(tally) : times.since}`
     return this.#once(changeId, verdict === 'recovered' ? verdict : gist, () =>
       this.#service.sign('tally', person, {
@@ -185,6 +194,21 @@ export class UnitResponder {
         ...(selection && { selection: { ...selection } }),
       }),
     )
+  }
+
+  #isBackingOff(changeId: Hex16): boolean {
+    const last = this.#selected.get(changeId)
+    return last !== undefined && this.#options.clock.monotonicMs() < last.atMs + last.gapMs
+  }
+
+  #backOff(changeId: Hex16): void {
+    const { clock, agreementMs } = this.#options
+    const before = this.#selected.get(changeId)?.gapMs
+    const gapMs = Math.min(
+      before === undefined ? agreementMs * selectGap.first : 2 * before,
+      agreementMs * selectGap.longest,
+    )
+    this.#selected.set(changeId, { atMs: clock.monotonicMs(), gapMs })
   }
 
   #detection(person: string, change: RecentChange, failure: Failure): Said | null {
@@ -224,11 +248,20 @@ export class UnitResponder {
     if (event.kind === 'detected') {
       const isOwn = event.node === this.#options.nodeId && event.trigger === unitReportsTrigger
       if (isOwn) this.#keepQuiet(event.changeId)
+    } else if (event.kind === 'tallied') {
+      const isOwn = event.node === this.#options.nodeId
+      if (isOwn && event.verdict === 'select') this.#backOff(event.changeId)
+    } else if (event.kind === 'staged') {
+      this.#selected.delete(event.changeId)
     } else if (event.kind === 'refused' && event.changeId !== undefined) {
       const { changeId, refusal } = event
-      const envelope = this.#said.get(changeId)?.statement.envelope
-      if (!envelope || messageDigest(envelope.type, envelope.body) !== event.messageDigest) return
+      const said = this.#said.get(changeId)
+      if (said === undefined) return
+      const { type, body } = said.statement.envelope
+      if (messageDigest(type, body) !== event.messageDigest) return
       this.#options.log.info({ changeId, code: refusal.code }, 'the report on units was refused')
+      // A tally that came too late must not keep this node from reporting a failure.
+      if (isTally(said)) return
       if (refusal.code === 'ROLLBACK_CONFLICT' && !this.#closed.has(changeId)) {
         this.#closed.add(changeId)
       } else this.#keepQuiet(changeId)

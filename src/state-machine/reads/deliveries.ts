@@ -12,13 +12,12 @@ import {
   type Revision,
 } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
-import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
-import { holdsOn } from '../stages/next-stage.js'
-import { deliveryOf, isSelecting } from '../stages/rollout.js'
-import { tallyViews } from '../stages/tallies.js'
-import { isRollingOut, stageOf } from '../state/change-index.js'
+import { holdsOnDelivery } from '../stages/next-stage.js'
+import { deliveryOf } from '../stages/rollout.js'
+import { awaitedReports, selectsUnits, tallyViews } from '../stages/tallies.js'
+import { isRollingOut } from '../state/change-index.js'
 import type { ChangeRow, TallyRow } from '../state/records.js'
 import type { TallyView } from './views.js'
 
@@ -41,7 +40,7 @@ export interface DeliveredChange {
   readonly mayFreeze: boolean
   /** The signals that must be good for a stage to pass. Empty unless it is rolling out. */
   readonly watch: readonly Id[]
-  /** The verdicts that would have an effect now. `pass` is left out while something else holds the next stage. */
+  /** The verdicts that would have an effect now. A pause, blame, a freeze or a closed window leaves none. */
   readonly wants: readonly TallyRow['verdict'][]
   /** The tallies that count now. A node that has one here need not sign it again. */
   readonly tallies: readonly TallyView[]
@@ -113,7 +112,7 @@ const unaskedRecoveryMsMax = 60 * 60 * 1000
 function wantedVerdicts(
   context: ReadContext,
   change: ChangeRow,
-  { stages = [], reports }: Activation,
+  { reports }: Activation,
 ): DeliveredChange['wants'] {
   const { state } = context
   if (change.state === 'ROLLED_BACK') {
@@ -123,11 +122,9 @@ function wantedVerdicts(
     return isWatched && change.recovery === undefined ? ['recovered'] : []
   }
   if (!isRollingOut(change) || reports === undefined) return []
-  if (change.rollout.paused !== undefined || checkSameEpoch(state, change) !== null) return []
-  const holds = holdsOn(context, change)
-  const isOnlyHold = holds.length === 1 && holds[0]?.details?.['waitsFor'] === 'reports'
+  if (holdsOnDelivery(context, change).length > 0) return []
   return [
-    ...(isSelecting(stages, stageOf(change.rollout)) ? (['select'] as const) : []),
-    ...(isOnlyHold ? (['pass'] as const) : []),
+    ...(selectsUnits(context, change) ? (['select'] as const) : []),
+    ...(awaitedReports(context, change) === null ? [] : (['pass'] as const)),
   ]
 }

@@ -23,7 +23,7 @@ import {
   resume,
   writtenByStage,
 } from './rollout.js'
-import { agreedSelection, awaitedReports, countingTallies } from './tallies.js'
+import { agreedSelection, awaitedReports, countingTallies, selectsUnits } from './tallies.js'
 
 function isNextDue(context: ReadContext, change: Staged): boolean {
   const { until } = change.rollout
@@ -33,6 +33,21 @@ function isNextDue(context: ReadContext, change: Staged): boolean {
 
 /** Returns what would block the next stage. These refusals are only shown, never recorded. */
 export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[] {
+  const holds = holdsOnDelivery(context, change)
+  const awaited = awaitedReports(context, change)
+  if (awaited === null) return holds
+  const { moves, selections = [] } = change.rollout
+  const hasSelected = (selections.at(-1)?.index ?? 0) >= (moves.at(-1)?.index ?? 0)
+  if (holds.length === 0 || hasSelected || !selectsUnits(context, change)) {
+    return [...holds, awaited]
+  }
+  const why =
+    'This stage has reached no unit yet. Its units are selected when nothing else holds it.'
+  return [...holds, refusal('HELD', why, { waitsFor: 'selection' })]
+}
+
+/** Returns what keeps the change from reaching more units, by the next stage or by a selection in this one. */
+export function holdsOnDelivery(context: ReadContext, change: Staged): readonly Refusal[] {
   const { logTime } = context.state
   const { paused } = change.rollout
   const holds: Refusal[] = []
@@ -59,8 +74,7 @@ export function holdsOn(context: ReadContext, change: Staged): readonly Refusal[
     const when = opening === null ? undefined : { next: opening }
     holds.push(refusal('OUTSIDE_WINDOW', machineText.outsideWindow, when))
   }
-  const awaited = awaitedReports(context, change)
-  return awaited === null ? holds : [...holds, awaited]
+  return holds
 }
 
 /**

@@ -3,7 +3,14 @@
  * of a stage, lets the next stage begin, or confirms the recovery from a rollback. Tallies count even when
  * `/sys/cluster/automation` is off, because they only carry out the stages that people signed.
  */
-import { durationMs, later, limits, type Stage, type TallyBody } from '../../approval/index.js'
+import {
+  durationMs,
+  later,
+  limits,
+  type Id,
+  type Stage,
+  type TallyBody,
+} from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { canonicalText, compareCodeUnits } from '../../signing/index.js'
 import type { Admitted } from '../admit.js'
@@ -20,8 +27,18 @@ import {
   type Staged,
   type TallyRow,
 } from '../state/records.js'
+import { holdsOnDelivery } from './next-stage.js'
 import { deliveryOf, isSelecting, stagedActivationOf, writtenByStage } from './rollout.js'
-import { agreedSelection, countingTallies, nodeMajority } from './tallies.js'
+import {
+  addsTo,
+  agreedSelection,
+  countingTallies,
+  nodeMajority,
+  selectsBarredUntil,
+  selectsSent,
+} from './tallies.js'
+
+type NodeTally = TallyBody & Pick<TallyRow, 'node'>
 
 export function takeTally(
   context: ApplyContext,
@@ -30,7 +47,7 @@ export function takeTally(
 ): Accepted | Refused {
   const found = checkTally(context, admitted, body)
   if (found.kind === 'refused') return found
-  const row = record(context, admitted, body)
+  const row = record(context, admitted, found.change, body)
   const { changeId, stage, verdict, counts, person, node } = row
   context.events.push({ kind: 'tallied', changeId, stage, verdict, counts, person, node })
   const change = touch(context, found.change)
@@ -48,12 +65,12 @@ export function checkTally(
   const found = findChange(context, body.changeId)
   if (found.kind === 'refused') return found
   const { change } = found
-  const node = person.node ?? ''
+  const said = { ...body, node: person.node ?? '' }
   const fault =
     checkContent(change, body) ??
     checkDetector(context, person) ??
-    (body.verdict === 'recovered' ? checkRolledBack(change) : checkStage(context, change, body)) ??
-    checkNotRepeated(context, change, { ...body, node })
+    (body.verdict === 'recovered' ? checkRolledBack(change) : checkStage(context, change, said)) ??
+    checkNotRepeated(context, change, said)
   return fault === null ? found : refuse(fault)
 }
 
@@ -62,7 +79,8 @@ function checkRolledBack({ state }: ChangeRow): Refusal | null {
   return refusal('TRANSITION_NOT_ALLOWED', 'The change was not rolled back.', { state })
 }
 
-function checkStage({ state }: ReadContext, change: ChangeRow, body: TallyBody): Refusal | null {
+function checkStage(context: ReadContext, change: ChangeRow, body: NodeTally): Refusal | null {
+  const { state } = context
   if (!isRollingOut(change) || change.rollout.selections === undefined) {
     return refusal('TRANSITION_NOT_ALLOWED', 'No stage of the change waits for reports.')
   }
@@ -72,12 +90,48 @@ function checkStage({ state }: ReadContext, change: ChangeRow, body: TallyBody):
   }
   const { stages } = stagedActivationOf(state, change)
   if (body.verdict === 'pass') {
-    return checkSameEpoch(state, change) ?? checkCut(stages[stage + 1], body)
+    return (
+      checkSameEpoch(state, change) ??
+      checkCut(stages[stage + 1], body) ??
+      checkPassMatters(context, change, body)
+    )
   }
   if (!isSelecting(stages, stage) || change.rollout.paused !== undefined) {
     return refusal('TRANSITION_NOT_ALLOWED', 'A paused stage, or one with labels, selects nobody.')
   }
-  return checkSameEpoch(state, change) ?? checkCut(stages[stage], body)
+  return (
+    checkSameEpoch(state, change) ??
+    checkCut(stages[stage], body) ??
+    checkSelect(context, change, body)
+  )
+}
+
+/** Once a majority has passed, another pass matters only if it changes the units of the next stage. */
+function checkPassMatters(context: ReadContext, change: Staged, body: NodeTally): Refusal | null {
+  const { state } = context
+  const passes = countingTallies(context, change, 'pass')
+  if (passes.length < nodeMajority(state)) return null
+  const [before, after] = [passes, [...passes, body]].map((all) =>
+    canonicalText({ ...agreedSelection(state, change.rollout, all) }),
+  )
+  if (before !== after) return null
+  return refusal('TRANSITION_NOT_ALLOWED', 'A majority has already passed the stage.')
+}
+
+/** A selection delivers the change like a stage, so it waits for the same things. */
+function checkSelect(context: ReadContext, change: Staged, body: NodeTally): Refusal | null {
+  const [hold] = holdsOnDelivery(context, change)
+  if (hold !== undefined) {
+    return refusal(hold.code, 'No units are selected while the rollout is held.', hold.details)
+  }
+  if (!addsTo(change.rollout, body.selection)) {
+    return refusal('TRANSITION_NOT_ALLOWED', 'These units are already selected.')
+  }
+  const next = selectsBarredUntil(context, change, body.node)
+  if (next === undefined) return null
+  const most = limits.selectsPerWindowMax
+  const text = `${body.node} has sent ${most} selections in one agreement window, which is the limit.`
+  return refusal('QUOTA_EXCEEDED', text, { quota: 'selects', most, next })
 }
 
 function checkCut(stage: Stage | undefined, { selection }: TallyBody): Refusal | null {
@@ -92,7 +146,7 @@ function checkCut(stage: Stage | undefined, { selection }: TallyBody): Refusal |
 function checkNotRepeated(
   context: ReadContext,
   change: ChangeRow,
-  said: TallyBody & Pick<TallyRow, 'node'>,
+  said: NodeTally,
 ): Refusal | null {
   if (selectionsMadeBy(context, said) >= limits.selectionsPerStageMax) {
     const most = limits.selectionsPerStageMax
@@ -121,7 +175,12 @@ function selectionsMadeBy(
   return before?.stage === said.stage ? (before.selections ?? 0) : 0
 }
 
-function record(context: ApplyContext, admitted: Admitted, body: TallyBody): TallyRow {
+function record(
+  context: ApplyContext,
+  admitted: Admitted,
+  change: ChangeRow,
+  body: TallyBody,
+): TallyRow {
   const { state, index } = context
   const { v: _v, clusterId: _cluster, notAfter: _end, contentDigest: _content, ...said } = body
   const node = admitted.person.node ?? ''
@@ -130,6 +189,8 @@ function record(context: ApplyContext, admitted: Admitted, body: TallyBody): Tal
     ...said,
     node,
     ...(selections > 0 && { selections }),
+    ...(body.verdict === 'select' &&
+      isRollingOut(change) && { sent: oneMoreSelect(context, change, node) }),
     index,
     at: state.logTime,
     messageDigest: admitted.messageDigest,
@@ -137,6 +198,15 @@ function record(context: ApplyContext, admitted: Admitted, body: TallyBody): Tal
   }
   state.tallies.put(tallyRowId(row), row)
   return row
+}
+
+function oneMoreSelect(
+  context: ReadContext,
+  change: Staged,
+  node: Id,
+): NonNullable<TallyRow['sent']> {
+  const { from = context.state.logTime, count = 0 } = selectsSent(context, change, node) ?? {}
+  return { from, count: count + 1 }
 }
 
 function select(context: ApplyContext, change: Staged, row: TallyRow): void {

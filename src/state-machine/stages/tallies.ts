@@ -1,13 +1,27 @@
 /** Decides which tallies (the nodes' summaries of unit reports) count, and what a majority of the voters says. */
-import { durationMs, limits, type Id, type Selection } from '../../approval/index.js'
+import {
+  durationMs,
+  later,
+  limits,
+  type Id,
+  type Ms,
+  type Selection,
+} from '../../approval/index.js'
 import { refusal, type Refusal } from '../../base/errors.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { ReadContext } from '../apply-context.js'
 import { votersOf } from '../membership.js'
 import type { TallyView } from '../reads/views.js'
 import { isRollingOut, stageOf } from '../state/change-index.js'
-import type { ChangeRow, Rollout, Staged, TallyRow } from '../state/records.js'
+import {
+  tallyRowId,
+  type ChangeRow,
+  type Rollout,
+  type Staged,
+  type TallyRow,
+} from '../state/records.js'
 import type { State } from '../state/state.js'
+import { isSelecting, stagedActivationOf } from './rollout.js'
 
 export function nodeMajority({ governance }: State): number {
   return Math.floor(votersOf(governance.nodes()).length / 2) + 1
@@ -49,6 +63,25 @@ export function tallyViews(context: ReadContext, change: ChangeRow): readonly Ta
     }))
 }
 
+/** Returns the node's `select` tallies about the current stage, unless the window of the first of them is over. */
+export function selectsSent(
+  { state, constants }: ReadContext,
+  { changeId, rollout }: Staged,
+  node: Id,
+): (NonNullable<TallyRow['sent']> & { readonly until: Ms }) | undefined {
+  const { stage, sent } = state.tallies.get(tallyRowId({ changeId, node, verdict: 'select' })) ?? {}
+  if (sent === undefined || stage !== stageOf(rollout)) return undefined
+  const until = later(sent.from, durationMs(constants.genesis.agreementWindow))
+  // The window lies ahead if log time was set back.
+  return sent.from <= state.logTime && state.logTime < until ? { ...sent, until } : undefined
+}
+
+/** Returns when a node that has sent too many `select` tallies may send the next, or undefined if it may now. */
+export function selectsBarredUntil(context: ReadContext, change: Staged, node: Id): Ms | undefined {
+  const sent = selectsSent(context, change, node)
+  return sent !== undefined && sent.count >= limits.selectsPerWindowMax ? sent.until : undefined
+}
+
 const nobody: Selection = { cutPpm: 0, units: [] }
 
 /**
@@ -58,7 +91,7 @@ const nobody: Selection = { cutPpm: 0, units: [] }
 export function agreedSelection(
   state: State,
   { selections }: Rollout,
-  tallies: readonly TallyRow[],
+  tallies: readonly Pick<TallyRow, 'selection'>[],
 ): Selection | null {
   const before = selections?.at(-1) ?? nobody
   const majority = nodeMajority(state)
@@ -72,6 +105,19 @@ export function agreedSelection(
     .slice(0, Math.min(limits.unitsAddedMax, limits.selectedUnitsMax - before.units.length))
   if (cutPpm === before.cutPpm && added.length === 0) return null
   return { cutPpm, units: [...before.units, ...added].sort(compareCodeUnits) }
+}
+
+/** Reports whether the selection has a unit or a position that the rollout has not selected. */
+export function addsTo({ selections }: Rollout, { cutPpm, units }: Selection = nobody): boolean {
+  const before = selections?.at(-1) ?? nobody
+  return cutPpm > before.cutPpm || units.some((unit) => !before.units.includes(unit))
+}
+
+/** Reports whether the nodes select the units of the current stage. */
+export function selectsUnits({ state }: ReadContext, change: Staged): boolean {
+  const { rollout } = change
+  if (rollout.selections === undefined) return false
+  return isSelecting(stagedActivationOf(state, change).stages, stageOf(rollout))
 }
 
 /** Returns the hold on a rollout whose current stage lacks the passes of a majority, or null. */

@@ -294,6 +294,8 @@ export interface TallyRow extends Omit<
   readonly node: Id
   /** How many selections of this stage the node's tallies have completed. */
   readonly selections?: number
+  /** For `select`: how many the node has sent about this stage in the agreement window that began at `from`. */
+  readonly sent?: { readonly from: Ms; readonly count: number }
   readonly index: Revision
   readonly at: Ms
   readonly messageDigest: Hex32

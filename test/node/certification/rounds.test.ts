@@ -135,6 +135,7 @@ await t.test('how long each kind of event waits for its checkpoint', async (t) =
     [{ kind: 'proposed' }, 60_000],
     [{ kind: 'riskReported' }, 60_000],
     [{ kind: 'decided' }, 60_000],
+    [{ kind: 'tallied' }, 60_000],
   ]
   for (const [event, ms] of cases) {
     const fixture = new Fixture()

@@ -19,7 +19,7 @@ const statement = (word: PayloadWord, bytes = 10): Statement => ({
   detached: [new Uint8Array(bytes)],
 })
 
-function setupOf(leader: string | null) {
+function setupOf(leader: string | null, answered: () => Promise<void> = () => Promise.resolve()) {
   const clock = new ManualClock()
   const submitted: Command[] = []
   const sent: string[] = []
@@ -30,7 +30,7 @@ function setupOf(leader: string | null) {
     leadership: () => ({ leads: leader === 'node-1', leader }),
     submit: (command) => {
       submitted.push(command)
-      return Promise.resolve({ kind: 'accepted', index: 1, repeated: false })
+      return answered().then(() => ({ kind: 'accepted', index: 1, repeated: false }))
     },
   })
   return { clock, relay, submitted, sent }
@@ -70,3 +70,28 @@ await t.test('of a peer only the word of a detector is taken, and little of it',
   t.ok(taken('detect'))
   t.end()
 })
+
+await t.test(
+  'a tally waits for the answer to the one before, and a detection does not',
+  async (t) => {
+    const waiting: (() => void)[] = []
+    const { relay, submitted } = setupOf(
+      'node-1',
+      () =>
+        new Promise((_resolve, reject) =>
+          waiting.push(() => {
+            reject(new Error('The leader has changed.'))
+          }),
+        ),
+    )
+    relay.pass(statement('tally'))
+    relay.received('node-2', statement('tally'))
+    await new Promise(setImmediate)
+    t.equal(submitted.length, 1)
+    relay.received('node-3', statement('detect'))
+    t.equal(submitted.length, 2)
+    waiting[0]?.()
+    await new Promise(setImmediate)
+    t.equal(submitted.length, 3, 'also after a failure')
+  },
+)

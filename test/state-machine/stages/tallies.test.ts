@@ -1,16 +1,29 @@
 /** Stages that wait for reports of units: what a majority of the nodes decides, and what one cannot. */
 import t from 'tap'
-import { limits, positionOf, unitReportsTrigger, type Reader } from '../../../src/approval/index.js'
+import {
+  limits,
+  positionOf,
+  unitReportsTrigger,
+  type Reader,
+  type Rule,
+} from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
 import { ProvenCursor } from '../../../src/client/watch.js'
 import { encodeCanonical, verifyStrict, type JsonObject } from '../../../src/signing/index.js'
-import { batchesOf, isFor, LogReplay, restoreMachine } from '../../../src/state-machine/index.js'
+import {
+  batchesOf,
+  isFor,
+  LogReplay,
+  mayTickMatter,
+  restoreMachine,
+} from '../../../src/state-machine/index.js'
 import { setBack, year } from '../../support/state-machine/clock-jumps.js'
-import { json, minute, outcome, second } from '../../support/state-machine/harness.js'
+import { day, hour, json, minute, outcome, second } from '../../support/state-machine/harness.js'
 import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
 import { approved } from '../../support/state-machine/required-rollouts.js'
 import { revoking } from '../../support/state-machine/safeguards.js'
 import {
+  reported,
   selecting,
   stages,
   tally,
@@ -20,8 +33,8 @@ import {
 
 const units = Array.from({ length: 20 }, (_, n) => `shop-${n}`)
 
-function started() {
-  const harness = new ReceiptHarness(withDetectors(), 13)
+function started(rule: Partial<Rule> = {}) {
+  const harness = new ReceiptHarness(withDetectors({ ...reported, ...rule }), 13)
   harness.tick(minute)
   const changeId = approved(harness, { set: { '/prod/a': 2 }, stages })
   harness.tick(second)
@@ -65,6 +78,100 @@ await t.test('one node cannot use up the selections, and names are bounded', asy
   t.equal(latest()?.units.length, limits.unitsAddedMax)
 })
 
+await t.test(
+  'what one node can put in the log is bounded, and it gets its turn again',
+  async (t) => {
+    const { harness, changeId, say, having } = started()
+    const { machine } = harness
+    /** Returns how many of 20 tallies the leader lets into the log. */
+    const flood = (node: number, fieldsOf: (n: number) => JsonObject): number =>
+      units.filter((_unit, n) => {
+        const command = tallyCommand(harness, node, changeId, { ...fieldsOf(n), since: n })
+        if (machine.check(command, verifyStrict).kind !== 'append') return false
+        harness.apply(command)
+        return true
+      }).length
+    const alternating = (node: number) => (n: number) => selecting([`other-${node}-${n % 2}`])
+    harness.tick(10 * minute)
+    for (const node of [1, 2, 3])
+      t.equal(flood(node, alternating(node)), limits.selectsPerWindowMax)
+    const next = harness.now + minute
+    t.match(say(1, selecting(['shop-1'])).result, {
+      refusal: { code: 'QUOTA_EXCEEDED', details: { next } },
+    })
+    t.match(machine.timedPending(), { pending: true, next }, 'a refused tally brings no Tick')
+    harness.tickTo(next)
+    t.equal(flood(3, alternating(3)), limits.selectsPerWindowMax)
+    for (const node of [1, 2]) say(node, selecting(['shop-1']))
+    t.same(having(), ['shop-1'])
+    t.equal(
+      flood(1, (n) => selecting(n % 2 === 0 ? [] : ['shop-1'])),
+      0,
+      'they add nobody',
+    )
+    t.equal(
+      flood(3, (n) => ({ selection: { cutPpm: n, units: [] } })),
+      1,
+      'passes',
+    )
+    for (const by of ['detector-1', 'detector-2']) {
+      harness.detect(by, changeId, { trigger: unitReportsTrigger })
+    }
+    t.equal(
+      flood(3, () => ({ verdict: 'recovered' })),
+      1,
+    )
+    harness.tick(10 * minute)
+    t.equal(
+      flood(3, () => ({ verdict: 'recovered' })),
+      0,
+    )
+  },
+)
+
+await t.test('a selection waits like a next stage, and says why', async (t) => {
+  /** The stage's time is over, so nothing but the hold asks for the Ticks. */
+  function check(run: ReturnType<typeof started>, code: string, until: number): void {
+    const { harness, changeId, say, having } = run
+    const { machine } = harness
+    const command = tallyCommand(harness, 1, changeId, selecting(['shop-1']))
+    t.match(machine.check(command, verifyStrict), { kind: 'noise', refusal: { code } })
+    for (const node of [1, 2]) t.equal(outcome(say(node, selecting(['shop-1']))), code)
+    t.same(having(), [])
+    t.same(machine.reads.delivered(changeId)?.wants, [])
+    t.match(harness.change(changeId).explanation.blocked, [
+      { code, details: { next: until } },
+      { message: /has reached no unit yet/ },
+    ])
+    while (harness.now < until) harness.tickTo(machine.timedPending().next ?? Infinity)
+    t.equal(harness.now, until)
+    t.same(machine.reads.delivered(changeId)?.wants, ['select', 'pass'])
+    for (const node of [1, 2]) say(node, selecting(['shop-1']))
+    t.same(having(), ['shop-1'])
+  }
+
+  const blamed = started()
+  blamed.harness.tick(10 * minute)
+  blamed.harness.detect('detector-3', blamed.changeId, { trigger: unitReportsTrigger })
+  check(blamed, 'HELD', blamed.harness.now + minute + 1)
+
+  const frozen = started()
+  const [from, until] = [frozen.harness.now + hour, frozen.harness.now + 2 * hour]
+  const freeze = { paths: ['/prod/**'], from, until, reason: 'Sale' }
+  approved(frozen.harness, { set: { '/sys/freezes/sale': freeze } })
+  frozen.harness.tick(10 * minute)
+  t.match(frozen.harness.machine.timedPending(), { pending: true, next: from })
+  frozen.harness.tickTo(from)
+  check(frozen, 'FROZEN', until)
+
+  const closed = started({ windows: [{ days: ['mon', 'tue'], from: '0h', to: '20h' }] })
+  const midnight = closed.harness.now - (closed.harness.now % day)
+  closed.harness.tick(10 * minute)
+  t.match(closed.harness.machine.timedPending(), { pending: true, next: midnight + 20 * hour })
+  closed.harness.tickTo(midnight + 20 * hour)
+  check(closed, 'OUTSIDE_WINDOW', midnight + day)
+})
+
 await t.test('a stage ends with its time and the fresh passes of a majority', async (t) => {
   const { harness, changeId, say, stage } = started()
   const { machine } = harness
@@ -97,6 +204,31 @@ await t.test('a stage ends with its time and the fresh passes of a majority', as
   harness.tick(1)
   t.equal(stage(), 1)
   t.equal(outcome(say(3, { stage: 0 })), 'TRANSITION_NOT_ALLOWED')
+})
+
+await t.test('the steps of a stage ask for no Tick that would move nothing', async (t) => {
+  const { harness, say, stage } = started()
+  const steps = [1, 2].map((node) => say(node, selecting(['shop-1'])))
+  steps.push(harness.tick(5 * minute), say(1), say(2), harness.tick(1))
+  t.equal(stage(), 1)
+  t.same(
+    steps.filter(({ events }) => mayTickMatter(false, events)),
+    [],
+  )
+  t.equal(mayTickMatter(true, steps[0]?.events ?? []), true, 'nor do they cancel one')
+})
+
+await t.test('after a majority, only a pass that selects more is taken', async (t) => {
+  const { harness, changeId, say } = started()
+  const upTo = (cutPpm: number): JsonObject => ({ selection: { cutPpm, units: [] } })
+  for (const node of [1, 2]) say(node, selecting(['shop-1']))
+  harness.tick(5 * minute)
+  say(1, upTo(500_000))
+  say(3, upTo(1))
+  t.equal(outcome(say(2, upTo(1))), 'TRANSITION_NOT_ALLOWED')
+  say(2, upTo(500_000))
+  harness.tick(second)
+  t.equal(harness.change(changeId).rollout?.selections?.at(-1)?.cutPpm, 500_000)
 })
 
 await t.test('tallies count while automation is off, and not during a pause', async (t) => {

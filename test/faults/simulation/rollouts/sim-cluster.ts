@@ -9,7 +9,7 @@ import type { AppliedListener, Statement } from '../../../../src/node/ports/inde
 import { UnitResponder } from '../../../../src/node/units/unit-responder.js'
 import { standsInBy } from '../../../../src/server/reports/stands-in.js'
 import { verifyStrict } from '../../../../src/signing/index.js'
-import type { Applied, Command } from '../../../../src/state-machine/index.js'
+import { mayTickMatter, type Applied, type Command } from '../../../../src/state-machine/index.js'
 import { ManualClock, startMs } from '../../../support/manual-clock.js'
 import type { SeededRandom } from '../../../support/random.js'
 import {
@@ -77,7 +77,7 @@ export class SimCluster {
     this.#random = random
     this.clock.skewMs = this.harness.now - startMs
     this.harness.listeners.add(({ events }) => {
-      for (const { kind } of events) this.#hasChanged = kind !== 'timeAdvanced'
+      this.#hasChanged = mayTickMatter(this.#hasChanged, events)
     })
     for (const id of nodeIds) this.#start(id)
   }

@@ -1,0 +1,110 @@
+/** One node's signer of tallies, on a real state machine. The simulator of rollouts runs three of them together. */
+import t from 'tap'
+import { limits, unitReportsTrigger } from '../../../src/approval/index.js'
+import { atOnce } from '../../../src/base/steps.js'
+import type { KnownUnit } from '../../../src/incidents/index.js'
+import type { AppliedListener, Statement } from '../../../src/node/ports/index.js'
+import { UnitResponder } from '../../../src/node/units/unit-responder.js'
+import { payloadWord } from '../../../src/signing/index.js'
+import type { Applied, Command } from '../../../src/state-machine/index.js'
+import { ManualClock, startMs } from '../../support/manual-clock.js'
+import {
+  minute,
+  outcome,
+  second,
+  signerOf,
+  StateMachineHarness,
+} from '../../support/state-machine/harness.js'
+import { approved } from '../../support/state-machine/required-rollouts.js'
+import { selecting, stages, tally, withDetectors } from '../../support/state-machine/tallies.js'
+
+const roundMs = 500
+
+class Node extends StateMachineHarness {
+  readonly clock = new ManualClock()
+  readonly changeId: string
+  #listener: AppliedListener | undefined
+  #units: readonly KnownUnit[] = []
+  #sent: Statement[] = []
+
+  constructor() {
+    super({ ...withDetectors(), genesis: { featureLevel: 13 } })
+    this.tick(minute)
+    this.changeId = approved(this, { set: { '/prod/a': 2 }, stages })
+    this.tick(second)
+    this.clock.skewMs = this.now - startMs
+    new UnitResponder({
+      ...{ nodeId: 'node-1', clusterId: this.clusterId, key: signerOf('detector-1'), mode: 'act' },
+      ...{ machine: this.machine, clock: this.clock, agreementMs: minute },
+      isSignalGood: () => true,
+      isInTouch: () => true,
+      units: { units: () => this.#units, isComplete: () => true },
+      node: {
+        onApplied: (listener) => {
+          this.#listener = listener
+          return { close: () => undefined }
+        },
+        pass: (statement) => this.#sent.push(statement),
+      },
+      turns: { run: (steps) => Promise.resolve(atOnce(steps)) },
+      log: { info: () => undefined, warn: () => undefined },
+    }).start()
+  }
+
+  override apply(command: Command): Applied {
+    const applied = super.apply(command)
+    this.#listener?.({ index: this.index, events: applied.events })
+    return applied
+  }
+
+  /** Lets the node hear this unit alone for one round. Returns what it has sent. */
+  async hear(unit: string, fields: Partial<KnownUnit> = {}): Promise<readonly Command[]> {
+    const heardAt = this.clock.wallMs()
+    const reporter = { signer: 'bob', person: 'bob', presence: 'reporting' } as const
+    const running = { reads: ['/prod/'], revision: 1, revisionSince: heardAt, heardAt }
+    this.#units = [{ unit, ...reporter, ...running, ...fields }]
+    this.clock.pass(roundMs)
+    // The next round begins only after the promise of this one has settled.
+    await new Promise(setImmediate)
+    return this.#sent.splice(0).map((statement) => ({ kind: 'submit', ...statement }))
+  }
+
+  has(unit: string): boolean {
+    return this.machine.reads.get('/prod/a', { unit }) !== undefined
+  }
+}
+
+await t.test('a view that keeps changing stays within the limit, and then counts', async (t) => {
+  const node = new Node()
+  const results: (string | undefined)[] = []
+  const round = async (unit: string): Promise<void> => {
+    for (const command of await node.hear(unit)) {
+      node.tickTo(node.clock.wallMs())
+      results.push(node.apply(command).result?.kind)
+    }
+  }
+  while (node.clock.nowMs < 2 * minute) await round(`shop-${node.clock.nowMs}`)
+  t.ok(results.length > 2 && results.length <= 2 * limits.selectsPerWindowMax, `${results.length}`)
+  tally(node, 2, node.changeId, selecting(['shop-1'], 100_000))
+  while (node.clock.nowMs < 2 * minute + minute / 4 + second) await round('shop-1')
+  t.equal(node.has('shop-1'), true, 'after a quarter of the agreement window at most')
+  t.same(new Set(results), new Set(['accepted']))
+})
+
+await t.test('a refused tally does not keep the node from reporting a failure', async (t) => {
+  const node = new Node()
+  const late = await node.hear('shop-1')
+  for (const other of [2, 3]) tally(node, other, node.changeId, selecting(['shop-1'], 100_000))
+  const revision = node.index
+  node.detect('detector-3', node.changeId, { trigger: unitReportsTrigger })
+  t.same(
+    late.map((command) => outcome(node.apply(command))),
+    ['HELD'],
+  )
+  const problem = { kind: 'failing', revision, since: node.clock.wallMs() } as const
+  const sent = await node.hear('shop-1', { revision, problem })
+  t.same(
+    sent.map((command) => command.kind === 'submit' && payloadWord(command.envelope.type)),
+    ['detect'],
+  )
+})
