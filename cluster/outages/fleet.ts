@@ -81,7 +81,11 @@ export class Fleet {
 
   /** True if each unit has answered well for two seconds. */
   get isWell(): boolean {
-    return [...this.#good.values()].filter((count) => count >= 8).length === fleetSize
+    return this.#good.size === fleetSize && this.failing.length === 0
+  }
+
+  get failing(): readonly string[] {
+    return [...this.#good].flatMap(([name, count]) => (count >= 8 ? [] : name))
   }
 
   /** The harm since `forgetHarm`. */

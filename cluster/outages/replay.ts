@@ -79,11 +79,18 @@ export class Replay {
     )
     const noticed = (await this.isRolledBack(changeId)) ? await this.#noticed(changeId) : null
     if (noticed === null) await this.#rollBackByHand(changeId)
-    await this.#until('the fleet to recover', async () => {
-      // The fleet comes last: it must be well after the units have the old values again.
-      return (await this.#isLive(changeId)) && this.#fleet.isWell
-    })
+    await this.#recovery(changeId)
     return { ...this.#fleet.harm, noticed }
+  }
+
+  async #recovery(changeId: string): Promise<void> {
+    // The fleet comes last: it must be healthy after the units have the old values again.
+    const hasRecovered = async () => (await this.#isLive(changeId)) && this.#fleet.isWell
+    await this.#until('the fleet to recover', hasRecovered).catch(async (cause: unknown) => {
+      const { value } = await this.#harness.client.adoption({ changeIds: [changeId] })
+      const failing = this.#fleet.failing.join(', ') || 'no unit'
+      throw new Error(`Requests fail at ${failing}. Reported: ${JSON.stringify(value)}`, { cause })
+    })
   }
 
   async isRolledBack(changeId: string): Promise<boolean> {
