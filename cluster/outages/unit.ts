@@ -1,4 +1,5 @@
 /** One process of the shop. It uses the library as any service would, and its argument is a {@link UnitPlan} as JSON. */
+import { once } from 'node:events'
 import http from 'node:http'
 import { splitAddress } from '../../src/base/address.js'
 import { openConfig, type Config } from '../../src/client/config/index.js'
@@ -53,10 +54,9 @@ const config = await openConfig({
 config.on('change', () => {
   shop.load(settingsIn(config))
 })
+const server = http.createServer((request, response) => {
+  void shop.answer(request.url ?? '/').then((status) => response.writeHead(status).end())
+})
+// The port opens first, so that the supervisor also finds a unit that hangs on its first values.
+await once(server.listen(plan.port, plan.host), 'listening')
 shop.load(settingsIn(config))
-
-http
-  .createServer((request, response) => {
-    void shop.answer(request.url ?? '/').then((status) => response.writeHead(status).end())
-  })
-  .listen(plan.port, plan.host)
