@@ -50,7 +50,11 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
   })
   const freshSince = began - freshIntervals * signal.intervalMs - freshMs
   const fresh = suspects.filter(({ at }) => at >= freshSince)
-  const [only, another] = fresh.length > 0 ? fresh : suspects
+  // Values that were replaced well before the symptom did not cause it, unless their replacement is ruled out.
+  const inEffect = suspects.filter(
+    ({ replacedBy }) => !suspects.some(({ changeId }) => changeId === replacedBy),
+  )
+  const [only, another] = fresh.length > 0 ? fresh : inEffect
   if (only === undefined) return noCulprit('no change that can be rolled back explains it')
   if (another !== undefined) {
     const latest = suspects.findLast(({ triggers }) => triggers.includes(signal.name))
@@ -76,7 +80,9 @@ export function findCulprit(alert: SignalAlert, context: BlameContext): Culprit 
     score,
     lead: Math.max(0, score - Math.max(0, ...others)),
     why:
-      others.length > 0 ? 'no other change took effect just before' : 'no other change explains it',
+      others.length > 0 && fresh.length > 0
+        ? 'no other change took effect just before'
+        : 'no other change explains it',
   }
 }
 
@@ -112,6 +118,8 @@ export interface CandidateChange {
   readonly services: readonly string[]
   /** The signals that can currently trigger its rollback. */
   readonly triggers: readonly string[]
+  /** The later change that has written all its paths. */
+  readonly replacedBy?: string
 }
 
 interface SignalContext {

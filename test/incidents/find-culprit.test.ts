@@ -59,6 +59,9 @@ await t.test('the only one, or the only one that took effect just before', (t) =
     [[change('a', 39), change('b', 20)], 'a', /just before/],
     [[change('a', 38), change('b', 39)], null, /any of 2 changes/],
     [[change('a', 20), change('b', 10)], null, /any of 2 changes/],
+    [[change('a', 10, { replacedBy: 'b' }), change('b', 20)], 'b', /no other change explains it/],
+    [[change('a', 38, { replacedBy: 'b' }), change('b', 39)], null, /any of 2 changes/],
+    [[change('a', 10, { replacedBy: 'b' }), change('b', 45)], 'a', /no other change explains it/],
     [[], null, /no change that can be rolled back/],
   ] as const
   for (const [changes, changeId, why] of table) {

@@ -134,9 +134,15 @@ export class BlameContexts {
     this.#serviceOf = new Map(
       all.flatMap(({ name, signals = [] }) => signals.map((signal) => [signal, name] as const)),
     )
-    this.#changes = changes.map(({ changeId, at, paths, triggers }) => {
+    this.#changes = changes.map(({ changeId, at, paths, triggers, replacedBy }) => {
       const readers = paths.flatMap((path) => services.readersOf(path).map(({ name }) => name))
-      return { changeId, at, triggers, services: [...new Set(readers)] }
+      return {
+        changeId,
+        at,
+        triggers,
+        services: [...new Set(readers)],
+        ...(replacedBy && { replacedBy }),
+      }
     })
     this.#signals = [...problems].map(([name, problem]) => ({
       name,

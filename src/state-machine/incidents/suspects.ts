@@ -1,6 +1,7 @@
 /** Recently activated changes that are still active: the suspects when a signal goes bad. */
 import {
   clockPath,
+  hasFeature,
   type Hex16,
   type Hex32,
   type Id,
@@ -14,7 +15,14 @@ import type { ReadContext } from '../apply-context.js'
 import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { SelectionView, StageMove } from '../reads/views.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
-import { indexOfActivationRowId, writeRowId, type WriteRow } from '../state/records.js'
+import { isRollingOut } from '../state/change-index.js'
+import { lastWriter } from '../state/config-tree.js'
+import {
+  indexOfActivationRowId,
+  writeRowId,
+  type ChangeRow,
+  type WriteRow,
+} from '../state/records.js'
 import type { State } from '../state/state.js'
 import type { BlameRecord } from '../../incidents/index.js'
 
@@ -34,6 +42,8 @@ export interface LiveChange {
   readonly until?: Ms
   /** True if its rules let detectors freeze their paths when it cannot be rolled back. */
   readonly mayFreeze: boolean
+  /** From feature level 13: the change that has since written all its paths, and has reached all units. */
+  readonly replacedBy?: Hex16
   /** For a staged change: its stages, and when each began. */
   readonly rollout?: {
     readonly stages: readonly Stage[]
@@ -76,6 +86,7 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
         }),
       }
     const at = recordedTime(state, activation)
+    const replacedBy = triggers.length > 0 ? replacementOf(state, change) : undefined
     return [
       {
         changeId,
@@ -86,10 +97,20 @@ export function liveChanges(context: ReadContext): readonly LiveChange[] {
         triggers,
         mayFreeze,
         ...(until !== undefined && { until }),
+        ...(replacedBy !== undefined && { replacedBy }),
         ...(rollout && { rollout }),
       },
     ]
   })
+}
+
+function replacementOf(state: State, { changeId, paths }: ChangeRow): Hex16 | undefined {
+  if (!hasFeature(state.governance, 'unitReports')) return undefined
+  const writer = lastWriter(state, paths[0] ?? '')
+  if (writer === undefined || writer === changeId) return undefined
+  const later = state.changes.get(writer)
+  if (later?.state !== 'ACTIVE' || isRollingOut(later)) return undefined
+  return paths.every((path) => lastWriter(state, path) === writer) ? writer : undefined
 }
 
 /** Caps a record's time at the time to which log time was later set back, since records keep their times. */

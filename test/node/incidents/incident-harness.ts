@@ -23,7 +23,7 @@ export const quorum = ['bob', 'carol']
 export const nodes = ['node-1', 'node-2', 'node-3']
 const detectorOf = (node: string): string => node.replace('node', 'detector')
 
-const prod = {
+export const prod = {
   bake: { for: '15m', watch: ['errors'] },
   rollback: {
     plan: 'inverse',

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { decodeDetached } from '../../../src/signing/index.js'
 import { hour } from '../../support/state-machine/harness.js'
-import { errors, nodes, quorum, IncidentHarness } from './incident-harness.js'
+import { errors, nodes, prod, quorum, IncidentHarness } from './incident-harness.js'
 
 await t.test('a bad change goes back as soon as two nodes have seen enough', (t) => {
   const setup = new IncidentHarness()
@@ -19,6 +19,24 @@ await t.test('a bad change goes back as soon as two nodes have seen enough', (t)
     sources: [{ id: 'prom', picture: /█.*0 to 9\n *▲$/ }],
     ranking: [{ changeId, votes: [/^it went live/] }],
   })
+  t.end()
+})
+
+await t.test('of two changes that bake together, the bad one goes back', (t) => {
+  const overlapping = { ...prod, bake: { ...prod.bake, overlap: 'allow' } } as const
+  function statesAfter(path: string, harmAfterSeconds: number): readonly string[] {
+    const setup = new IncidentHarness({ prod: overlapping, genesis: { featureLevel: 13 } })
+    const harmless = setup.change(1)
+    setup.pass(30, 0)
+    const bad = setup.change(2, path)
+    setup.pass(harmAfterSeconds, 0)
+    setup.pass(3, 9)
+    return [harmless, bad].map((changeId) => setup.harness.state(changeId))
+  }
+  t.same(statesAfter('/prod/b', 2), ['ACTIVE', 'ROLLED_BACK'])
+  t.same(statesAfter('/prod/a', 2), ['ACTIVE', 'ROLLED_BACK'])
+  t.same(statesAfter('/prod/a', 30), ['ACTIVE', 'ROLLED_BACK'], 'the earlier value is gone')
+  t.same(statesAfter('/prod/b', 30), ['ACTIVE', 'ACTIVE'], 'either may be the cause of late harm')
   t.end()
 })
 
