@@ -19,8 +19,12 @@ export function measuredText(ms: number | undefined): string | undefined {
 }
 
 /** Returns a phrase such as `after 2.7s`, or undefined until a majority of the nodes has recorded the recovery. */
-export function recoveredText({ timeToRecoverMs }: IncidentSummary): string | undefined {
-  return timeToRecoverMs === undefined
-    ? undefined
-    : `after ${measuredText(timeToRecoverMs) ?? 'no measurable time'}`
+export function recoveredText(incident: IncidentSummary): string | undefined {
+  const { activatedAt, recoveredAt = 0, timeToRecoverMs } = incident
+  if (timeToRecoverMs === undefined) return undefined
+  const text = `after ${measuredText(timeToRecoverMs) ?? 'no measurable time'}`
+  // Without a first harm, this is how long the change was out, and not the length of an outage.
+  return recoveredAt - timeToRecoverMs === activatedAt
+    ? `${text}, counted from the activation`
+    : text
 }

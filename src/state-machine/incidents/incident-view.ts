@@ -36,9 +36,12 @@ export interface IncidentSummary {
   readonly endedAt?: Ms
   /** Measured from the earliest bad sample. Absent without one. */
   readonly timeToDetectMs?: Ms
-  /** Measured from the earliest bad sample, or else from `detectedAt`. Absent while the change is active. */
+  /**
+   * Measured from the earliest bad sample, or else from `detectedAt`, to the rollback in the log. It says nothing of the
+   * units. Absent while the change is active, and from feature level 13 if no time was measured.
+   */
   readonly timeToRestoreMs?: Ms
-  /** When a majority of the nodes saw the units well again with the old values, by their clocks. */
+  /** When a majority of the nodes saw the units well again with the old values, by their clocks. Absent if they knew none. */
   readonly recoveredAt?: Ms
   /** Measured from the first harm, or else from the activation, to `recoveredAt`. */
   readonly timeToRecoverMs?: Ms

@@ -1,5 +1,12 @@
 /** Derives an incident from the change's records. Nothing is stored twice, and every node gives the same answer. */
-import type { Hex16, Id, Ms, Path, Revision } from '../../approval/index.js'
+import {
+  hasFeature,
+  type Hex16,
+  type Id,
+  type Ms,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
 import { compareCodeUnits } from '../../signing/index.js'
 import type { Activation } from '../events.js'
 import { activationRowId, writeRowId, type ChangeRow, type DetectionRow } from '../state/records.js'
@@ -102,9 +109,8 @@ function summaryOf(
     }),
     ...(endedAt !== undefined && { endedAt }),
     ...(incidentState === 'rolled-back' &&
-      endedAt !== undefined && {
-        timeToRestoreMs: Math.max(0, endedAt - (firstBadAt ?? detectedAt)),
-      }),
+      endedAt !== undefined &&
+      restorationOf(state, endedAt - (firstBadAt ?? detectedAt))),
     ...(incidentState === 'rolled-back' && recoveryOf(change, activation, { firstBadAt, endedAt })),
   }
 }
@@ -121,6 +127,15 @@ function timeOf(
   return Math.min(Math.max(at, ...sampled), at + lagMsMax)
 }
 
+/**
+ * Zero is no measurement: a rollback by one person is also the first sign of its incident, and log time stands still
+ * between Ticks. Earlier feature levels give it all the same.
+ */
+function restorationOf({ governance }: State, ms: Ms): Pick<IncidentSummary, 'timeToRestoreMs'> {
+  if (ms <= 0 && hasFeature(governance, 'unitReports')) return {}
+  return { timeToRestoreMs: Math.max(0, ms) }
+}
+
 function recoveryOf(
   { recovery }: ChangeRow,
   { at, reports }: Activation,
@@ -130,6 +145,8 @@ function recoveryOf(
   }: { readonly firstBadAt: Ms | undefined; readonly endedAt: Ms | undefined },
 ): Pick<IncidentSummary, 'recoveredAt' | 'timeToRecoverMs' | 'awaitsRecovery'> {
   if (recovery === undefined) return reports === undefined ? {} : { awaitsRecovery: true }
+  // The nodes knew no unit that had the change, so they saw none recover.
+  if (recovery.counts.reached === 0) return {}
   const recoveredAt = Math.max(endedAt, Math.min(recovery.since, recovery.at + lagMsMax))
   const harms = [firstBadAt, recovery.harmedAt].flatMap((harm) => harm ?? [])
   const from = harms.length === 0 ? at : Math.max(at, Math.min(...harms))

@@ -50,7 +50,10 @@ const sentences: Readonly<Record<LeafType, (body: Body, actor: string, subj: str
         ? `${text(person)} passes stage ${Number(stage) + 1}: applied by ${text(applied)} of ${text(reached)} units`
         : `${text(person)} sees the old values again on ${text(applied)} of ${text(reached)} units`,
   selected: ({ stage }) => `a majority of nodes selects units for stage ${Number(stage) + 1}`,
-  recovered: ({ by }) => `the units have recovered, as seen by ${names(by)}`,
+  recovered: ({ by, reached }) =>
+    reached === 0
+      ? `no reporting unit had it, as seen by ${names(by)}`
+      : `the units have recovered, as seen by ${names(by)}`,
   staged: ({ stage, stages }) => `stage ${Number(stage) + 1} of ${text(stages)} begins`,
   paused: ({ by }) =>
     names(by) === ''

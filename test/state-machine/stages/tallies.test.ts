@@ -8,6 +8,7 @@ import {
   type Rule,
 } from '../../../src/approval/index.js'
 import { Proofs } from '../../../src/client/proofs.js'
+import { recoveredText } from '../../../src/client/review/index.js'
 import { ProvenCursor } from '../../../src/client/watch.js'
 import { encodeCanonical, verifyStrict, type JsonObject } from '../../../src/signing/index.js'
 import {
@@ -231,6 +232,20 @@ await t.test('after a majority, only a pass that selects more is taken', async (
   t.equal(harness.change(changeId).rollout?.selections?.at(-1)?.cutPpm, 500_000)
 })
 
+await t.test('a change that depends on it takes effect when its last stage begins', async (t) => {
+  const { harness, changeId, say, stage } = started()
+  const next = approved(harness, { set: { '/prod/b': 2 }, dependsOn: [changeId] })
+  for (const passed of [0, 1]) {
+    harness.tick(5 * minute)
+    t.same([stage(), harness.state(next)], [passed, 'APPROVED'])
+    for (const node of [1, 2]) say(node)
+    harness.tick(second)
+  }
+  t.same([stage(), harness.state(next)], [2, 'ACTIVE'])
+  harness.askRollback('alice', changeId)
+  t.same([harness.state(changeId), harness.state(next)], ['ROLLED_BACK', 'ACTIVE'])
+})
+
 await t.test('tallies count while automation is off, and not during a pause', async (t) => {
   const { harness, changeId, say, having } = started()
   approved(harness, { set: { '/sys/cluster/automation': 'off' } })
@@ -337,4 +352,23 @@ await t.test('failed units roll it back, and the incident lasts until they recov
   const index = harness.machine.reads.delivered(changeId)?.rollback?.index
   t.type(index, 'number')
   t.equal(proofs.open(await harness.receiptBytes(changeId)).takenBack?.index, index)
+})
+
+await t.test('a rollback by one person claims only the times that were measured', async (t) => {
+  function incidentAfter(fields: JsonObject) {
+    const { harness, changeId, say } = started()
+    for (const node of [1, 2]) say(node, selecting(['shop-1']))
+    harness.tick(2 * minute)
+    harness.askRollback('alice', changeId)
+    for (const node of [1, 2])
+      say(node, { verdict: 'recovered', since: harness.now + 700, ...fields })
+    const incident = harness.machine.reads.incident(changeId)
+    const { state, timeToRestoreMs, awaitsRecovery } = incident ?? {}
+    t.same([state, timeToRestoreMs, awaitsRecovery], ['rolled-back', undefined, undefined])
+    return { rolledBackAt: harness.now, text: incident && recoveredText(incident) }
+  }
+  const { rolledBackAt, text } = incidentAfter({})
+  t.match(text, /^after 2m.*, counted from the activation$/)
+  t.equal(incidentAfter({ harmedAt: rolledBackAt - 2000 }).text, 'after 2.7s')
+  t.equal(incidentAfter({ counts: { reached: 0, applied: 0, failed: 0 } }).text, undefined)
 })
