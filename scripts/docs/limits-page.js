@@ -527,6 +527,10 @@ const sections = [
     rows: {
       nodeUnitsPerSecond: ['reported units per second and signer, at a node', '`RATE_LIMITED`'],
       edgeUnitsPerSecond: ['the same at an edge', '`RATE_LIMITED`'],
+      revisionsAheadMax: [
+        "how far a reported revision can be ahead of the server's",
+        '`BODY_INVALID`',
+      ],
       reportCostUnits: ['what a report itself counts as in these rates', 'it is always added'],
       relayedPerPersonMax: ['units of one person that a relay reports', '`TOO_MANY_UNITS`'],
       relayedMax: ['units that a relay reports', '`TOO_MANY_UNITS`'],

@@ -117,7 +117,7 @@ export interface FakeChange {
 export class FakeNode implements NodePort {
   refuseClients = (): void => undefined
   readonly present = {
-    ...{ get: () => undefined, list: () => [], pathsOf: () => [] },
+    ...{ get: () => undefined, list: () => [], pathsOf: () => [], revision: () => 0 },
     clusterId: () => this.clusterId,
   }
   raft: RaftStatus = leaderRaft

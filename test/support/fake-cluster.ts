@@ -164,6 +164,7 @@ export class FakeNode implements NodePort {
     const { reads } = machine
     return {
       clusterId: () => clusterId,
+      revision: () => machine.status().appliedIndex,
       get: (path, viewer) => reads.get(path, viewer),
       list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
       pathsOf: (id) => reads.change(id)?.paths ?? [],

@@ -63,6 +63,7 @@ export class EdgePort implements ConfigPort {
 
   readonly present: ConfigPort['present'] = {
     clusterId: () => this.#clusterId,
+    revision: () => this.#replica.view.revision,
     get: (path, viewer) => this.#replica.view.get(path, viewer),
     list: (prefix, page, viewer) => this.#replica.view.list(prefix, page, viewer),
     pathsOf: (changeId) => this.#replica.view.pathsOf(changeId),

@@ -6,7 +6,7 @@ import { Reach, type DeliveredChange } from './reach.js'
 import type { Reporter } from './reporters.js'
 import { standingsOf, stragglerOf, type History, type Standing } from './standing.js'
 import type { Adoption, KnownUnit, Straggler } from './types.js'
-import { countsOf, lackOf, reportersOf } from './verdicts.js'
+import { countsOf, lackOf, lacksUnit, reportersOf } from './verdicts.js'
 
 export interface AdoptionOptions {
   /** False while the node does not know all units yet, as after its start. */
@@ -16,8 +16,6 @@ export interface AdoptionOptions {
     readonly applied: number
     readonly counts: (reporter: Reporter) => boolean
   }
-  /** Without it, a unit that died of the change before it could report is taken for one that was gone before. */
-  readonly revisionAt?: History['revisionAt']
 }
 
 /** Pass a `Reach` that you keep, if you ask about the same change often. */
@@ -39,7 +37,7 @@ export function* adoptionOf(
   const reporting = shown.length - (byState.get('unreporting')?.length ?? 0)
   const isRollingOut =
     rolledBackAt === undefined && delivery.moves.length < (delivery.stages?.length ?? 1)
-  const waitsFor = isRollingOut ? waitOf(reach.change, readers, options) : null
+  const waitsFor = isRollingOut ? waitOf(reach, readers, options) : null
   const isEverywhere = reporting > 0 && counts.applied === counts.reached
   return {
     changeId: delivery.changeId,
@@ -66,19 +64,28 @@ function withoutRepeats(readers: readonly Standing[]): readonly Standing[] {
 }
 
 function waitOf(
-  { delivery }: DeliveredChange,
+  reach: Reach,
   readers: readonly Standing[],
-  { reports, revisionAt = () => 0 }: AdoptionOptions,
+  { reports }: AdoptionOptions,
 ): string | null {
   if (reports === undefined) return null
+  const { delivery } = reach.change
+  const revisionAt: History['revisionAt'] = (time) => reach.loggedAt(time)
   const criteria = { delivery, applied: reports.applied, history: { changes: [], revisionAt } }
   const reporters = reportersOf(readers, reports.counts, criteria)
   const lack = lackOf(reporters, criteria)
   if (lack === null)
     return 'its units have applied it, and must stay healthy for the time of the stage'
-  const heard = readers.find(({ state }) => state !== 'unreporting')?.unit
-  if (reporters.length > 0 || heard === undefined || reports.counts(heard)) return lack
-  return `${lack}: ${whyUncounted(heard, reports.counts)}`
+  if (!lacksUnit(reporters, delivery)) return lack
+  // The test reads documents, so it runs once for each reporter.
+  const heard = groupedBy(
+    readers.filter(({ unit }) => unit.presence === 'reporting'),
+    ({ unit }) => `${unit.signer} ${unit.person}`,
+  )
+  const uncounted = [...heard.values()]
+    .flatMap(([first]) => first?.unit ?? [])
+    .find((unit) => !reports.counts(unit))
+  return uncounted === undefined ? lack : `${lack}; ${whyUncounted(uncounted, reports.counts)}`
 }
 
 function whyUncounted({ signer, person }: Reporter, counts: (one: Reporter) => boolean): string {

@@ -4,6 +4,7 @@ import {
   positionOf,
   type Delivery,
   type Label,
+  type Ms,
   type Path,
   type Reader,
   type Revision,
@@ -14,6 +15,8 @@ import type { KnownUnit } from './types.js'
 export interface DeliveredChange {
   readonly delivery: Delivery
   readonly paths: readonly Path[]
+  /** The revision at which each of these paths was written again. Later stages do not deliver it. */
+  readonly overwritten?: Readonly<Record<Path, Revision>> | undefined
   /** The log index of its rollback. */
   readonly rolledBackAt?: Revision
 }
@@ -77,6 +80,23 @@ export class Reach {
     this.#delivered.set(unit, { labels, at })
     this.#hashed += 1
     return at
+  }
+
+  /** Returns the revision that a unit reached at `at` must report. It hears nothing of a stage whose paths are overwritten. */
+  dueAt({ reads }: Pick<KnownUnit, 'reads'>, at: Revision): Revision {
+    const { paths, overwritten, rolledBackAt } = this.change
+    if (rolledBackAt !== undefined || overwritten === undefined) return rolledBackAt ?? at
+    const isRead = (path: Path): boolean =>
+      reads.some((read) => (read.endsWith('/') ? path.startsWith(read) : path === read))
+    return Math.min(at, Math.max(...paths.filter(isRead).map((path) => overwritten[path] ?? at)))
+  }
+
+  /** Returns the latest step of the delivery that the log dates at or before this time, below that index. 0 if none. */
+  loggedAt(time: Ms, below: Revision = Infinity): Revision {
+    const { moves, selections = [] } = this.change.delivery
+    const latestOf = (steps: Delivery['moves']): Revision =>
+      steps.findLast(({ index, at = Infinity }) => index < below && at <= time)?.index ?? 0
+    return Math.max(latestOf(moves), latestOf(selections))
   }
 
   positionOf(unit: string): number {

@@ -24,7 +24,7 @@ export function standingsOf(reach: Reach, units: readonly KnownUnit[]): Steps<St
     if (at === undefined) return { unit, at, state: 'unreached' }
     const { rolledBackAt } = reach.change
     if (hasRestartedAfter(unit, rolledBackAt)) return { unit, at, state: 'applied' }
-    return { unit, at, state: stateOf(unit, rolledBackAt ?? at) }
+    return { unit, at, state: stateOf(unit, reach.dueAt(unit, at)) }
   })
 }
 
@@ -80,6 +80,19 @@ export function latestCauseOf(problem: Problem, { revisionAt }: History): Revisi
   if (problem.kind === 'died') return Math.max(problem.revision, revisionAt(problem.since))
   if (problem.kind !== 'silent') return problem.revision
   return Math.max(problem.revision, revisionAt(problem.since + lateReportMs))
+}
+
+/** A relay is heard every two seconds, and may be late. */
+const lateRelayMs = 3000
+
+/** True for a unit that fell silent, or whose relay did, before this revision. */
+export function isGoneBefore(
+  { presence, problem, heardAt }: KnownUnit,
+  revision: Revision,
+  history: History,
+): boolean {
+  if (problem?.kind === 'silent') return latestCauseOf(problem, history) < revision
+  return presence === 'unknown' && history.revisionAt(heardAt + lateRelayMs) < revision
 }
 
 /** True if the unit has been reached, and its problem began before that. */

@@ -7,9 +7,9 @@ import { groupedBy } from '../../base/grouped-by.js'
 import type { Reporter } from './reporters.js'
 import {
   countsAgainst,
+  isGoneBefore,
   isProblemOlder,
   isReached,
-  latestCauseOf,
   type History,
   type Standing,
 } from './standing.js'
@@ -26,8 +26,8 @@ export interface Criteria {
 }
 
 /**
- * Groups the units of the reporters that count. Units that fell silent before the change was activated are left out:
- * they are gone, and say nothing about it.
+ * Groups the units of the reporters that count. Units that were no longer heard before the change was activated are left
+ * out: they are gone, and say nothing about it.
  */
 export function reportersOf(
   standings: readonly Standing[],
@@ -35,10 +35,9 @@ export function reportersOf(
   { delivery, history }: Criteria,
 ): Reporters {
   const activatedAt = delivery.moves[0]?.index ?? 0
-  const present = standings.filter(({ unit: { presence, problem } }) => {
-    if (presence === 'unreporting') return false
-    return problem?.kind !== 'silent' || latestCauseOf(problem, history) >= activatedAt
-  })
+  const present = standings.filter(
+    ({ unit }) => unit.presence !== 'unreporting' && !isGoneBefore(unit, activatedAt, history),
+  )
   // A unit that has fallen silent since then is waited for, so that a stage cannot pass because reports have stopped.
   const marked = present.map((one): Standing =>
     one.state !== 'silent' && isProblemOlder(one, history)
@@ -195,11 +194,17 @@ export function lackOf(
     const person = units[0]?.unit.person ?? ''
     return `${good.length} of ${units.length} units of ${person} have applied it, and ${applied} % must`
   }
-  const [other] = isShare(delivery) ? independentOf(reporters) : []
-  if (other === undefined) return null
-  const { signer, person } = other.unit
-  const whose = signer === person ? person : `${person} behind ${signer}`
-  return `one key reports all its units, so it also needs another, such as a unit of ${whose}`
+  const others = isShare(delivery) ? independentOf(reporters) : []
+  if (others.length === 0) return null
+  return `all its units depend on one key, so it needs one that does not: ${awaitedText(others)}`
+}
+
+function awaitedText(awaited: readonly Standing[]): string {
+  const isHeard = ({ unit }: Standing): boolean =>
+    unit.presence === 'reporting' && unit.problem === undefined
+  if (awaited.some(isHeard)) return 'the nodes have not selected the units of this stage yet'
+  const names = awaited.slice(0, 3).map(({ unit }) => unit.unit)
+  return `the units that it could select are silent or out of contact, such as ${names.join(', ')}`
 }
 
 /** A share stage that adds nobody has its evidence only if the earlier stages have reached every healthy unit. */
@@ -212,7 +217,8 @@ function emptinessOf(reporters: Reporters, { stages, moves }: Delivery): string 
     const kind = readers.some(({ hasOlderProblem }) => hasOlderProblem) ? 'healthy' : 'reporting'
     return `no ${kind} unit has ${labels.join(' and ')}`
   }
-  if (readers.some(isAwaited)) return 'the nodes have not selected the units of this stage yet'
+  const awaited = readers.filter(isAwaited)
+  if (awaited.length > 0) return awaitedText(awaited)
   return readers.some(isEvidence) ? null : 'all its units had a problem before they got it'
 }
 

@@ -53,6 +53,7 @@ export class Reads {
     const { reads } = machine
     this.present = {
       clusterId: () => identity.clusterId,
+      revision: () => machine.status().appliedIndex,
       get: (path, viewer) => reads.get(path, viewer),
       list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
       pathsOf: (changeId) => reads.pathsOf(changeId),

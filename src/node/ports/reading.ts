@@ -115,6 +115,7 @@ export type ReceiptLevel = 'promised' | 'certified' | 'witnessed'
 /** Synchronous reads of the local state, which may be stale. Used for access control. */
 export interface PresentState extends Pick<ConfigReads, 'get' | 'list'> {
   clusterId(): string
+  revision(): number
   /** Returns the paths of a change; empty for an unknown change. */
   pathsOf(changeId: string): readonly string[]
 }

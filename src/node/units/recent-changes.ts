@@ -1,5 +1,5 @@
 /** The changes that reports of units are compared with, and when this node applied them. */
-import type { Delivery, Hex16 } from '../../approval/index.js'
+import type { Hex16 } from '../../approval/index.js'
 import { paced } from '../../base/pacing.js'
 import type { Steps } from '../../base/steps.js'
 import { Reach, type History } from '../../incidents/index.js'
@@ -34,18 +34,8 @@ export class RecentChanges {
 
   /** Log time stands in for what was applied before this node started, so that a restart excuses no silence. */
   #loggedRevisionAt(time: number): number {
-    const firstHeard = this.#times[0]?.index ?? Infinity
-    const isBefore = ({ index, at = Infinity }: Delivery['moves'][number]): boolean =>
-      index < firstHeard && at <= time
-    return this.#changes.reduce(
-      (latest, { delivery: { moves, selections } }) =>
-        Math.max(
-          latest,
-          moves.findLast(isBefore)?.index ?? 0,
-          selections?.findLast(isBefore)?.index ?? 0,
-        ),
-      0,
-    )
+    const firstHeard = this.#times[0]?.index
+    return Math.max(0, ...this.#changes.map(({ reach }) => reach.loggedAt(time, firstHeard)))
   }
 
   *read(): Steps<readonly RecentChange[]> {
@@ -53,8 +43,13 @@ export class RecentChanges {
     const delivered = yield* paced(() => this.#reads.deliveries())
     const known = new Map<Hex16, Reach>(this.#changes.map((one) => [one.changeId, one.reach]))
     this.#changes = delivered.map((change) => {
-      const { changeId, delivery, paths, rollback } = change
-      const now = { delivery, paths, ...(rollback && { rolledBackAt: rollback.index }) }
+      const { changeId, delivery, paths, overwritten, rollback } = change
+      const now = {
+        delivery,
+        paths,
+        overwritten,
+        ...(rollback && { rolledBackAt: rollback.index }),
+      }
       const before = known.get(changeId)
       return { ...change, reach: before?.isCurrent(now) === true ? before : new Reach(now) }
     })

@@ -27,11 +27,14 @@ export const noUnits: UnitsPort = { units: () => [], isComplete: () => true }
 const reaches = new WeakMap<UnitsPort, Map<Hex16, Reach>>()
 const reachesMax = 16
 
-function reachOf(port: UnitsPort, { changeId, delivery, paths, rollback }: DeliveredChange): Reach {
+function reachOf(
+  port: UnitsPort,
+  { changeId, delivery, paths, overwritten, rollback }: DeliveredChange,
+): Reach {
   const kept = reaches.get(port) ?? new Map<Hex16, Reach>()
   const change =
     rollback === undefined
-      ? { delivery, paths }
+      ? { delivery, paths, overwritten }
       : { delivery, paths: rollback.paths, rolledBackAt: rollback.index }
   const known = kept.get(changeId)
   if (known?.isCurrent(change) === true) return known
@@ -102,7 +105,7 @@ export function* countStragglers(
     )
     yield* reach.map(behind, (unit) => {
       const at = reach.deliveredAt(unit)
-      if (at !== undefined && unit.revision < (change.rollback?.index ?? at)) stragglers.add(unit)
+      if (at !== undefined && unit.revision < reach.dueAt(unit, at)) stragglers.add(unit)
     })
     yield 0
   }

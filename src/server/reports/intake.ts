@@ -22,7 +22,12 @@ import {
   refusedBecause,
   type ReaderIdentity,
 } from '../access/index.js'
-import { edgeUnitsPerSecond, nodeUnitsPerSecond, reportCostUnits } from './limits.js'
+import {
+  edgeUnitsPerSecond,
+  nodeUnitsPerSecond,
+  reportCostUnits,
+  revisionsAheadMax,
+} from './limits.js'
 import type { ReportRelay } from './relay.js'
 
 /** Where verified reports go. */
@@ -51,6 +56,8 @@ export class ReportIntake {
   readonly #options: IntakeOptions
   readonly #sink: ReportSink
   readonly #rate: RateLimit
+  /** Read again only when a report exceeds it, because reports are frequent. */
+  #revisionMax = revisionsAheadMax
 
   constructor(options: IntakeOptions) {
     const perSecond = options.node === undefined ? edgeUnitsPerSecond : nodeUnitsPerSecond
@@ -85,6 +92,7 @@ export class ReportIntake {
       if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
       this.#charge(person ?? '', decoded.report)
       this.#requireReadable(decoded.report.units, person)
+      this.#requireRevisions(decoded.report.units)
       return relay.plain(decoded.report, person)
     })
   }
@@ -139,6 +147,7 @@ export class ReportIntake {
   #readable({ units, relays }: ReportBody, key: PersonKey): readonly UnitReport[] {
     if (relays === undefined) {
       this.#requireReadable(units, key.person)
+      this.#requireRevisions(units)
       return units
     }
     const { present } = this.#options
@@ -161,6 +170,18 @@ export class ReportIntake {
     if (person === null) throw tokenNeeded()
     const message = `${person} is not allowed to read ${path}, and so cannot report on it.`
     throw new CountersignError('NOT_A_READER', message, { details: { path } })
+  }
+
+  #requireRevisions(units: readonly UnitReport[]): void {
+    const isAhead = ({ revision }: UnitReport): boolean => revision > this.#revisionMax
+    if (units.some(isAhead))
+      this.#revisionMax = this.#options.present.revision() + revisionsAheadMax
+    const ahead = units.find(isAhead)
+    if (ahead === undefined) return
+    const next = 'Report the revision that came with the values.'
+    throw new CountersignError('BODY_INVALID', `There is no revision ${ahead.revision} yet.`, {
+      details: { field: 'revision', next },
+    })
   }
 
   #refusalOf(taken: Exclude<Taken, 'taken' | 'repeated'>): CountersignError {

@@ -4,6 +4,8 @@
 export const nodeUnitsPerSecond = 25_000
 export const edgeUnitsPerSecond = 200_000
 export const reportCostUnits = 20
+/** How far a unit's revision may be ahead of the server's. A timestamp in its place would apply every future change. */
+export const revisionsAheadMax = 1_000_000
 /** Units that one node or edge reports for. With its unreporting readers they fit the room of one signer. */
 export const relayedPerPersonMax = 20_000
 export const relayedMax = 40_000

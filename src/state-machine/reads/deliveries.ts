@@ -44,6 +44,8 @@ export interface DeliveredChange {
   readonly wants: readonly TallyRow['verdict'][]
   /** The tallies that count now. A node that has one here need not sign it again. */
   readonly tallies: readonly TallyView[]
+  /** The paths that an emergency has overwritten during the rollout, with its revision. Later stages leave them out. */
+  readonly overwritten?: Readonly<Record<Path, Revision>>
   /** The write that restored the old values of `paths`. It reaches all readers at once. */
   readonly rollback?: { readonly index: Revision; readonly at: Ms; readonly paths: readonly Path[] }
 }
@@ -68,6 +70,7 @@ export function deliveredChange(
     ...{ changeId, contentDigest, title, paths, at },
     delivery: deliveryOf(activation, change),
     ...(reports && { reports }),
+    ...overwrittenOf(context, change, activation),
     triggers: grant?.triggers ?? [],
     ...(until !== undefined && { until }),
     mayFreeze: grant !== undefined && reader.terms(change).freezeMs !== null,
@@ -78,6 +81,20 @@ export function deliveredChange(
       rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
     }),
   }
+}
+
+function overwrittenOf(
+  { state }: ReadContext,
+  { rollout }: ChangeRow,
+  { index, written }: Activation,
+): Pick<DeliveredChange, 'overwritten'> {
+  // An emergency pauses the rollout, so the history of the others need not be read.
+  if (rollout === undefined || rollout.wordsFrom === index) return {}
+  const later = written.flatMap(({ path, modRevision }) => {
+    const next = state.writeIndex.revisionAfter(path, modRevision)
+    return next === undefined ? [] : [[path, next] as const]
+  })
+  return later.length === 0 ? {} : { overwritten: Object.fromEntries(later) }
 }
 
 const latestMax = 100

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.js'
-import { adoptionOf, type KnownUnit, type Reach } from '../../../src/incidents/index.js'
+import { adoptionOf, Reach, type KnownUnit } from '../../../src/incidents/index.js'
 import { fleet, naming, plainChange, problem, rollout, unit } from './fleet.js'
 
 const applied = { revision: 11 }
@@ -55,8 +55,8 @@ await t.test('a stage says why the units that it hears do not count', (t) => {
     signer === 'shop' && person === 'shop'
   const options = { isViewComplete: true, reports: { applied: 90, counts } }
   const waitFor = (one: KnownUnit) => atOnce(adoptionOf(rollout(), [one], options)).waitsFor
-  t.match(waitFor(unit('a', { person: 'cart' })), /: cart is not in bake.reports.from$/)
-  t.match(waitFor(unit('a', { signer: 'edge' })), /: edge reports for shop, and is not in bake/)
+  t.match(waitFor(unit('a', { person: 'cart' })), /; cart is not in bake.reports.from$/)
+  t.match(waitFor(unit('a', { signer: 'edge' })), /; edge reports for shop, and is not in bake/)
   t.end()
 })
 
@@ -83,3 +83,15 @@ await t.test(
     t.end()
   },
 )
+
+await t.test('a unit need not hear of a stage whose paths an emergency has overwritten', (t) => {
+  const { delivery } = rollout({ moves: [{ index: 10 }, { index: 30 }] }).change
+  const paths = ['/prod/a/x', '/prod/b/x']
+  const reach = new Reach({ delivery, paths, overwritten: { '/prod/a/x': 20 } })
+  const stateOf = (read: string, revision: number) =>
+    adoption(reach, [unit('u', { reads: [read], revision })]).states
+  t.same(stateOf('/prod/a/', 20), {})
+  t.same(stateOf('/prod/a/', 19), { pending: 1 })
+  t.same(stateOf('/prod/', 20), { pending: 1 }, 'it still gets the other path')
+  t.end()
+})

@@ -76,6 +76,8 @@ await t.test(
 
 await t.test('what a share stage lacks', (t) => {
   const older = problem('failing', 5)
+  const lost = { signer: 'edge', person: 'cart', presence: 'unknown' } as const
+  const gone = { ...lost, heardAt: 5000 }
   const cases: readonly (readonly [string, readonly KnownUnit[], RegExp | null])[] = [
     ['no unit', [], /no unit that reads/],
     ['only a stranger', [unit('a', { ...applied, person: 'stranger' })], /no unit that reads/],
@@ -83,6 +85,9 @@ await t.test('what a share stage lacks', (t) => {
     ['one pending', [unit('a', applied), unit('b')], /1 of 2 units of shop/],
     ['both applied', [unit('a', applied), unit('b', applied), ...fleet(3)], null],
     ['behind a silent edge', [unit('a', { ...applied, presence: 'unknown' })], /0 of 1/],
+    ['one behind an edge that was gone before', [unit('a', applied), unit('c', gone)], null],
+    ['one behind an edge that has gone since', [unit('a', applied), unit('c', lost)], /such as c$/],
+    ['only one that has gone since', [unit('c', lost)], /out of contact, such as c$/],
     ['silent', [unit('a', silent)], /0 of 1/],
     ['pending among invented units', [unit('a'), ...fleet(30, liar)], /0 of 1 units of shop/],
     ['one gone before the change', [unit('a', applied), unit('b', problem('silent', 5))], null],

@@ -24,6 +24,7 @@ const node = {
     clusterId: () => harness.clusterId,
     get: (path, viewer) => reads.get(path, viewer),
     list: (prefix, page, viewer) => reads.list(prefix, page, viewer),
+    revision: () => harness.index,
     pathsOf: () => [],
   } satisfies PresentState,
   status: () => first.status(),

@@ -7,6 +7,7 @@ import type { NodePort, PassedReports } from '../../../src/node/ports/index.js'
 import { createStatusServer } from '../../../src/server/admin/server.js'
 import { startApi } from '../../../src/server/grpc/index.js'
 import { NodeReports, ReportIntake, ReportRelay } from '../../../src/server/reports/index.js'
+import { revisionsAheadMax } from '../../../src/server/reports/limits.js'
 import { standsInBy } from '../../../src/server/reports/stands-in.js'
 import { envelopeToJson } from '../../../src/signing/index.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
@@ -197,6 +198,7 @@ await t.test('a report may reach each limit, and not exceed it', async (t) => {
   const failing = (why: string) => [unit('u', { problem: { kind: 'failing', revision, why } })]
   const sized: readonly (readonly [number, (size: number) => readonly UnitReport[]])[] = [
     [limits.reportUnitsMax, (length) => Array.from({ length }, () => unit('u'))],
+    [present.revision() + revisionsAheadMax, (ahead) => [unit('u', { revision: ahead })]],
     [limits.readerTextMax, (size) => [unit('u'.repeat(size))]],
     [limits.reportReadsMax, (length) => [unit('u', { reads: Array.from({ length }, () => '/') })]],
     [limits.reportWhyBytesMax, (size) => failing('x'.repeat(size))],

@@ -167,6 +167,8 @@ await t.test('an emergency is for everybody, and stops what it writes over', (t)
     rollout: { state: 'paused', paused: { by: [], emergency: urgent } },
     wayBack: { state: 'open', stays: ['/prod/a'], steps: [{ path: '/prod/b' }] },
   })
+  const { reads } = harness.machine
+  t.same(reads.delivered(changeId)?.overwritten, { '/prod/a': reads.get('/prod/a')?.modRevision })
   t.equal(outcome(harness.askRollback('dave', urgent)), 'NO_GRANT')
   t.equal(outcome(harness.askRollback('dave', changeId)), 'ROLLED_BACK')
   for (const reader of [first, last]) {
