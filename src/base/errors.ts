@@ -508,7 +508,7 @@ export const errorTable = {
     exit: 4,
     retryable: false,
     sentence:
-      'The rules require a more careful rollout. Propose or revise the change with the stages that the message names.',
+      'The rules require a more careful rollout. Propose or revise the change as the message says.',
   },
   NOT_PROMOTED: {
     grpc: 'FAILED_PRECONDITION',

@@ -158,6 +158,7 @@ function refusalText({ code, message, details }: CountersignError): OwnText | un
     case 'SELF_APPROVAL':
     case 'NOT_APPROVED':
     case 'NOT_PROMOTED':
+    case 'STAGES_REQUIRED':
       return {}
     default:
       return undefined

@@ -30,8 +30,7 @@ export const recoveryWaitOption = waitOption('all reporting units run the old va
 
 export interface Awaited {
   readonly changeId: string
-  /** `either`: the values that count now, which are the old ones if the change was rolled back. */
-  readonly of: Adoption['of'] | 'either'
+  readonly of: Adoption['of']
 }
 
 /**
@@ -144,8 +143,10 @@ class Wait {
     if (change.state === 'ROLLED_BACK' && of === 'change') throw await this.#rolledBack(change)
     const [adoption] = (await client.adoption({ changeIds: [changeId] }, { signal })).value
     if (adoption === undefined) return { change }
-    // A rollback may come between the two reads.
-    return of === 'either' || adoption.of === of ? { change, adoption } : { change }
+    if (adoption.of === of) return { change, adoption }
+    // A rollback has come between the two reads.
+    if (of === 'change') throw await this.#rolledBack({ ...change, state: 'ROLLED_BACK' })
+    return { change }
   }
 
   #text({ change, adoption }: Standing): string {
@@ -159,7 +160,8 @@ class Wait {
     if (rollout === undefined || ['everywhere', 'ended'].includes(rollout.state)) return sentence
     const holds = explanation.blocked.map(({ message }) => escapeLine(plainWords(message)))
     const stage = `stage ${rollout.stage + 1} of ${rollout.stages}`
-    const why = rollout.state === 'paused' ? holds[0] : (waitsForText(adoption) ?? holds[0])
+    const lack = rollout.state === 'paused' ? undefined : waitsForText(adoption)
+    const why = lack === undefined ? holds[0] : `Waiting: ${lack}`
     return [`${stage}: ${sentence}`, why ?? []].flat().join('. ')
   }
 
@@ -200,11 +202,17 @@ class Wait {
     const head = isRollback
       ? `The rollback of change ${this.#id} is not finished`
       : `Change ${this.#id} is not known to be live`
-    const next =
-      standing.adoption?.units === 0
-        ? 'Have the units that read its paths report: see docs/rollouts.md#reports-of-units.'
-        : `Wait longer: countersign ${isRollback ? 'incident ' : ''}show ${this.#id} --wait 10m`
-    return this.#failure('NOT_LIVE', `${head}: ${this.#text(standing)}`, next, standing)
+    const message = `${head}: ${this.#text(standing)}`
+    return this.#failure('NOT_LIVE', message, this.#nextStep(standing), standing)
+  }
+
+  #nextStep({ change, adoption }: Standing): string {
+    const isRollback = this.#awaited.of === 'rollback'
+    if (!isRollback && change.rollout?.state === 'paused')
+      return `To let it go on: countersign stage resume ${this.#id}`
+    return adoption?.units === 0
+      ? 'Have the units that read its paths report: see docs/rollouts.md#reports-of-units.'
+      : `Wait longer: countersign ${isRollback ? 'incident ' : ''}show ${this.#id} --wait 10m`
   }
 
   async #rolledBack(change: ChangeView): Promise<CountersignError> {

@@ -1,4 +1,5 @@
 import type { ProposeBody } from '../../approval/index.js'
+import type { Refusal } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   plainWords,
@@ -54,9 +55,12 @@ export function rolloutLines(
   const isOver = state === 'everywhere' || state === 'ended'
   // While paused, the first obstacle is the pause itself, which gets its own line.
   const holds = isOver ? [] : explanation.blocked.slice(paused === undefined ? 0 : 1)
+  // Every stage with reports waits for them, so that is no hold until its time is over.
+  const usual = state === 'running' ? holds.find(isAboutReports) : undefined
+  const isUncertain = usual !== undefined && (rollout.until ?? 0) > options.nowMs
   const selected = selectionText(rollout)
   return [
-    `Staged rollout: ${nextText(rollout, options)}`,
+    `Staged rollout: ${nextText(rollout, options)}${isUncertain ? ', at the earliest' : ''}`,
     ...plan.map((each, at) => {
       const begun = moves.find((move) => move.stage === at)
       const isNow = begun !== undefined && at === stage && !isOver
@@ -67,17 +71,24 @@ export function rolloutLines(
     }),
     ...(selected === undefined ? [] : [`  selected units: ${selected}`]),
     ...(paused === undefined || isOver ? [] : [`  ${style.yellow(pauseText(paused, options))}`]),
-    ...holds.map(
-      ({ code, message }) =>
-        `  ${style.yellow('on hold')}: ${escapeLine(plainWords(message))} ${style.dim(`(${escapeLine(code)})`)}`,
-    ),
+    ...holds.map((hold) => {
+      const text = escapeLine(plainWords(hold.message))
+      return hold === usual
+        ? `  ${text}`
+        : `  ${style.yellow('on hold')}: ${text} ${style.dim(`(${escapeLine(hold.code)})`)}`
+    }),
     ...(asked.length === 0
       ? []
       : [`  ${paused === undefined ? 'pause' : 'resume'} requested by ${names(asked)}`]),
   ]
 }
 
-function stageNumberText({ stage, stages }: Pick<RolloutSummary, 'stage' | 'stages'>): string {
+const isAboutReports = ({ details }: Refusal): boolean => details?.['waitsFor'] === 'reports'
+
+export function stageNumberText({
+  stage,
+  stages,
+}: Pick<RolloutSummary, 'stage' | 'stages'>): string {
   return `stage ${stage + 1} of ${stages}`
 }
 

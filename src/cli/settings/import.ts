@@ -131,10 +131,8 @@ export function define(command: Command, open: OpenSession): void {
       await thenWait(session, options, async (signing) => {
         for (let round = 1; ; round += 1) {
           try {
-            return awaitedOf(
-              await importOnce(signing, client, { request, options: named, done }),
-              done,
-            )
+            const plan = await importOnce(signing, client, { request, options: named, done })
+            return options.wait === undefined ? [] : await awaitedOf(client, plan, done)
           } catch (thrown) {
             const error = explainUnsatisfiable(thrown, asked)
             if (!conflictCodes.has(error.code) || round === roundsMax) throw error
@@ -254,14 +252,22 @@ async function importOnce(
 }
 
 /** A second run proposes nothing, so it waits for the open changes of the first, or else for the latest write. */
-function awaitedOf({ waitingIn, entries }: ImportPlan, done: ImportProgress): readonly Awaited[] {
+async function awaitedOf(
+  client: CountersignClient,
+  { waitingIn, entries }: ImportPlan,
+  done: ImportProgress,
+): Promise<readonly Awaited[]> {
   const open = new Set([...waitingIn, ...done.changes.map(({ changeId }) => changeId)])
   if (open.size > 0) return [...open].map((changeId) => ({ changeId, of: 'change' }))
-  return entries
+  const [latest] = entries
     .filter(({ changeId }) => changeId !== '' && changeId !== restoreId)
     .sort((a, b) => b.modRevision - a.modRevision)
-    .slice(0, 1)
-    .map(({ changeId }) => ({ changeId, of: 'either' }))
+  if (latest === undefined) return []
+  const { changeId, modRevision } = latest
+  const { state, activation } = (await client.getChange(changeId)).value
+  // Only a rollback that wrote the compared values is awaited. A later one takes them away.
+  const isRestored = state === 'ROLLED_BACK' && modRevision !== activation?.index
+  return [{ changeId, of: isRestored ? 'rollback' : 'change' }]
 }
 
 const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })

@@ -12,7 +12,7 @@ import { badInput } from '../../base/failures.js'
 import { contentLine, contentLines, writerText } from '../present/content.js'
 import type { OpenSession } from '../command-module.js'
 import { plainJson } from '../present/plain-json.js'
-import { pendingRolloutText } from '../present/rollout.js'
+import { pendingRolloutText, stageNumberText } from '../present/rollout.js'
 import { addReaderOptions, readerOf, provenOption, type ReaderOptions } from '../shared-options.js'
 import { shellWord } from '../terminal-text.js'
 
@@ -32,11 +32,10 @@ export function define(command: Command, open: OpenSession): void {
       const { output, client, environment } = open()
       if (!path.startsWith('/'))
         throw badInput(`"${path}" is not a path.`, `Did you mean /${path}?`)
-      const { value: entry, revision } = await (
-        await client({ proven: options.proven === true })
-      )
+      const reading = await client({ proven: options.proven === true })
+      const { value: entry, revision } = await reading
         .get(path, { local: options.local === true, ...readerOf(options) })
-        .catch((thrown: unknown) => throwWithNeighbours(path, thrown))
+        .catch((thrown: unknown) => throwWithNextStep(thrown, reading, path, options))
       const { content } = entry
       const raw =
         content.kind === 'value' || content.kind === 'detached' ? content.value : undefined
@@ -86,12 +85,28 @@ async function adoptionOf(
   return adoption?.units === 0 ? undefined : adoption
 }
 
-/** Rethrows, suggesting to list the parent of an unknown path. That shows whether it is a typo or a folder. */
-function throwWithNeighbours(path: string, thrown: unknown): never {
+/**
+ * Rethrows. For an unknown path it names the rollout that is bringing its first value. Otherwise it suggests to list the
+ * parent, which shows whether the path is a typo or a folder.
+ */
+async function throwWithNextStep(
+  thrown: unknown,
+  client: CountersignClient,
+  path: string,
+  { local, proven }: Options,
+): Promise<never> {
   const error = CountersignError.from(thrown)
   if (error.code !== 'UNKNOWN_PATH') throw error
   const parent = path.slice(0, path.lastIndexOf('/')) || '/'
-  const next = `See what is there: countersign list ${shellWord(parent)}`
+  const latest =
+    proven === true
+      ? undefined
+      : await client.get(path, { local: local === true, reader: 'tree' }).catch(() => undefined)
+  const rollout = latest?.value.rollout
+  const next =
+    rollout === undefined
+      ? `See what is there: countersign list ${shellWord(parent)}`
+      : `Its first value is being rolled out (${stageNumberText(rollout)}): countersign show ${shortId(rollout.changeId)}`
   throw new CountersignError(error.code, error.message, {
     cause: error,
     details: { ...error.details, next },

@@ -20,6 +20,7 @@ rules:
     rollback: {plan: inverse, by: [{count: 1, group: operators}]}
 `,
   'shop.env': 'POOL=3\n',
+  'more.env': 'POOL=4\n',
 })
 await run(['init', '--example', '--dir', 'c'], { workingDirectory })
 const lone = await loneMachine(path.join(workingDirectory, 'c'))
@@ -113,6 +114,15 @@ await t.test('an import that is run again waits for the change of its first run'
   t.equal((await cs(line, adoption(3))).exit, 0)
 })
 
+await t.test('an import fails if its active change is rolled back while it waits', async (t) => {
+  const changeId = await activate('--set /prod/cart/POOL=4')
+  const rolledBack = adoption(3, [], { of: 'rollback' })
+  const line = 'import more.env --below /prod/cart/ --as alice --wait 0 --json'
+  const { exit, json } = await cs(line, rolledBack)
+  t.equal(exit, 17)
+  t.match(json.error.details, { changeId, state: 'ROLLED_BACK' })
+})
+
 await t.test('a rollback is finished when the units have the old values', async (t) => {
   const [some, all] = [{ ...partly, of: 'rollback' } as const, adoption(3, [], { of: 'rollback' })]
   const back = await cs(`rollback ${id} --as bob`, some)
@@ -126,4 +136,15 @@ await t.test('a rollback is finished when the units have the old values', async 
   const page = await readFile(path.join(workingDirectory, 'out.html'), 'utf8')
   t.match(page, '<td>&lt;b&gt;no\\u{1b} pool')
   t.notMatch(page, '<b>')
+})
+
+await t.test('an import of the values that a rollback restored waits for that', async (t) => {
+  await activate('--set /prod/till/POOL=3')
+  lone.machine.elapse(lone.machine.status().appliedIndex + 1, lone.machine.logTime + 1)
+  lone.machine.elapse(lone.machine.status().appliedIndex + 1, lone.machine.logTime + 16 * 60_000)
+  await cs(`rollback ${await activate('--set /prod/till/POOL=4')} --as bob`)
+  const line = 'import shop.env --below /prod/till/ --as alice --wait 0'
+  const { exit, stderr } = await cs(line, adoption(3, [], { of: 'rollback' }))
+  t.equal(exit, 0)
+  t.match(stderr, /The rollback of change \w+ is finished/)
 })

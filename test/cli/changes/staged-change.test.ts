@@ -102,6 +102,8 @@ await t.test('whoever may take it back holds it, and lets it go on', async (t) =
   t.match(refused.error, { code: 'NOT_IN_GROUP' })
   const paused = await cs(`stage pause ${id} --as bob --comment errors`)
   t.match(paused.stderr, /paused .* by bob/)
+  const waited = await json(`show ${id} --wait 0`)
+  t.match(waited.error.details, { next: `To let it go on: countersign stage resume ${short}` })
   pass(5 * minute)
   t.match((await cs(`show ${id}`)).stdout, /bob asks to pause it\n {4}"errors"\n/)
   t.match((await json(`show ${id}`)).result, { change: { rollout: { state: 'paused', stage: 0 } } })
@@ -114,4 +116,15 @@ await t.test('whoever may take it back holds it, and lets it go on', async (t) =
   t.match((await cs(`show ${id}`)).stdout, 'Staged rollout: complete')
   const late = await json(`stage pause ${id} --as bob`)
   t.match(late.error, { code: 'TRANSITION_NOT_ALLOWED' })
+})
+
+await t.test('a path whose first value is in a rollout names that change', async (t) => {
+  const added = (await activate(`--set /prod/added=1 ${plan}`)).slice(0, 8)
+  t.match((await json('get /prod/added')).error, {
+    code: 'UNKNOWN_PATH',
+    details: {
+      next: `Its first value is being rolled out (stage 1 of 3): countersign show ${added}`,
+    },
+  })
+  t.match((await json('get /prod/typo')).error.details, { next: /countersign list \/prod$/ })
 })

@@ -95,6 +95,16 @@ await t.test('a rollout says whom it has reached, and when it moves on', async (
   for (const [view, text] of cases) t.equal(rolloutText(view, options), text)
 })
 
+await t.test('a stage that waits for reports is on hold only after its time', async (t) => {
+  const reports = refusal('HELD', 'It waits for reports of units.', { waitsFor: 'reports' })
+  const lines = linesOf(running, reports)
+  t.equal(lines[0], 'Staged rollout: next stage in 9m (2026-12-17 12:09:00Z), at the earliest')
+  t.same(lines.slice(4), ['  It waits for reports of units.'])
+  t.same(linesOf({ ...running, state: 'held' }, reports).slice(4), [
+    '  on hold: It waits for reports of units. (HELD)',
+  ])
+})
+
 await t.test('a paused one says who has paused it, and who wants it to go on', async (t) => {
   const paused: RolloutView = {
     ...{ ...running, state: 'paused', asked: ['erin'] },
