@@ -58,7 +58,7 @@ export class Installer {
       kept: this.#isUnit() ? memory.accepted : null,
       service: this.#service(),
       reporter: this.#reporter,
-      wayBack: afterMs === undefined ? undefined : { afterMs, reach: reachOf(client) },
+      revert: afterMs === undefined ? undefined : { afterMs, reach: reachOf(client) },
     })
   }
 

@@ -180,7 +180,7 @@ class ConfigSource implements Source {
       kept,
       service: this.#service(),
       reporter: this.#reporter,
-      wayBack:
+      revert:
         revertAfterMs === undefined
           ? undefined
           : { afterMs: revertAfterMs, reach: reachOf(parts.aside) },

@@ -11,4 +11,4 @@ export {
   type ValuesView,
   type VersionedValue,
 } from './values.js'
-export { reachOf } from './way-back.js'
+export { reachOf } from './reverter.js'

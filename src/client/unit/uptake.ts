@@ -13,10 +13,10 @@ import {
   type ValuesView,
   type VersionedValue,
 } from './values.js'
-import { WayBack, type KeptWayBack, type WayBackOptions } from './way-back.js'
+import { Reverter, type KeptTrials, type RevertOptions } from './reverter.js'
 
 /** What a unit keeps on its disk for the next start. */
-export interface KeptValues extends KeptWayBack {
+export interface KeptValues extends KeptTrials {
   readonly revision: number
   readonly values: readonly (readonly [string, VersionedValue])[]
 }
@@ -37,7 +37,7 @@ export interface UptakeOptions {
   readonly kept: KeptValues | null
   readonly service: Service
   readonly reporter: Pick<Reporter, 'set' | 'watchHealth' | 'isWell'> | undefined
-  readonly wayBack: WayBackOptions | undefined
+  readonly revert: RevertOptions | undefined
 }
 
 interface Problem {
@@ -57,7 +57,7 @@ const revertedWhy = 'it lost the cluster after applying this, and went back to i
 export class Uptake {
   readonly #options: UptakeOptions
   readonly #running: Values
-  readonly #wayBack: WayBack | undefined
+  readonly #reverter: Reverter | undefined
   /** The paths at which the cluster's values differ from the running ones. */
   readonly #pending = new Map<string, Pending>()
   #received: number
@@ -72,15 +72,15 @@ export class Uptake {
   #queue: Promise<unknown> = Promise.resolve()
 
   constructor(options: UptakeOptions) {
-    const { kept, wayBack, service } = options
+    const { kept, revert, service } = options
     this.#options = options
     this.#running = new Values(kept?.revision, kept?.values)
     this.#hasValues = kept !== null
     this.#received = this.#running.revision
     this.#used = { revision: this.#received }
-    this.#wayBack =
-      wayBack &&
-      new WayBack(wayBack, kept, {
+    this.#reverter =
+      revert &&
+      new Reverter(revert, kept, {
         lost: () => this.#inTurn(() => this.#goBack()),
         changed: () => {
           this.#report()
@@ -96,14 +96,14 @@ export class Uptake {
 
   /** Why the unit does not run with the cluster's values. */
   get problem(): Problem | undefined {
-    const revision = this.#wayBack?.suspect
+    const revision = this.#reverter?.suspect
     return revision === undefined ? this.#refusal : { kind: 'reverted', revision, why: revertedWhy }
   }
 
   /** Returns null if the service has never accepted any values. */
   kept(): KeptValues | null {
     if (!this.#hasValues) return null
-    return { revision: this.#running.revision, values: [...this.#running], ...this.#wayBack?.kept }
+    return { revision: this.#running.revision, values: [...this.#running], ...this.#reverter?.kept }
   }
 
   /** Notes what the cluster has sent. A listing does not say when a value was delivered, only when it was written. */
@@ -132,7 +132,7 @@ export class Uptake {
         if (refusal === null) this.#use([])
       }
       if (this.#state === 'new') this.#state = 'started'
-      this.#wayBack?.start()
+      this.#reverter?.start()
       this.#options.reporter?.watchHealth()
       return refusal
     })
@@ -148,7 +148,7 @@ export class Uptake {
 
   async stop(): Promise<void> {
     this.#state = 'stopped'
-    this.#wayBack?.stop()
+    this.#reverter?.stop()
     await this.#queue
   }
 
@@ -164,7 +164,7 @@ export class Uptake {
   }
 
   #isHeld(): boolean {
-    return this.#wayBack?.holds(this.#running.with(this.#received, this.#edits())) === true
+    return this.#reverter?.holds(this.#running.with(this.#received, this.#edits())) === true
   }
 
   async #takePending(): Promise<CountersignError | null> {
@@ -184,7 +184,7 @@ export class Uptake {
     const undo = [...this.#running.edit(this.#received, edits)]
     // Values with which the service is unwell are nothing to go back to.
     if (edits.size > 0 && this.#hasValues && reporter?.isWell !== false) {
-      this.#wayBack?.applied({ revision: this.#deliveries().at(-1) ?? before, before, undo })
+      this.#reverter?.applied({ revision: this.#deliveries().at(-1) ?? before, before, undo })
     }
     this.#pending.clear()
     this.#refusal = undefined
@@ -223,7 +223,7 @@ export class Uptake {
 
   async #goBack(): Promise<void> {
     const { service } = this.#options
-    const trial = this.#state === 'stopped' ? null : this.#wayBack?.takeTrials()
+    const trial = this.#state === 'stopped' ? null : this.#reverter?.takeTrials()
     if (!trial) return
     const { revision, before } = trial
     const undo = new Map(
@@ -243,7 +243,7 @@ export class Uptake {
     }
     this.#isDue = true
     this.#use(paths)
-    this.#wayBack?.wentBack(revision, this.#running.with(this.#received, this.#edits()), paths)
+    this.#reverter?.wentBack(revision, this.#running.with(this.#received, this.#edits()), paths)
     this.#used = { revision: before }
     this.#report()
     const message = `The cluster was lost after revision ${revision} was applied. Went back to revision ${before}.`

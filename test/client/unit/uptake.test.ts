@@ -79,7 +79,7 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
   const uptake: Uptake = new Uptake({
     kept,
     reporter,
-    wayBack: {
+    revert: {
       ...{ afterMs, clock },
       async reach(withinMs, signal) {
         if (isCut()) await clock.pause(withinMs, signal)

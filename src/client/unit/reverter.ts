@@ -27,7 +27,7 @@ export function reachOf(client: Pick<CountersignClient, 'status'>): Reach {
     )
 }
 
-export interface WayBackOptions {
+export interface RevertOptions {
   readonly afterMs: number
   readonly reach: Reach
   readonly clock?: Clock
@@ -50,7 +50,7 @@ interface Reverted {
   readonly retryAt: number | null
 }
 
-export interface KeptWayBack {
+export interface KeptTrials {
   readonly trials?: readonly Trial[]
   readonly reverted?: Reverted
 }
@@ -62,8 +62,8 @@ interface Events {
   changed(): void
 }
 
-export class WayBack {
-  readonly #options: WayBackOptions
+export class Reverter {
+  readonly #options: RevertOptions
   readonly #events: Events
   readonly #clock: Clock
   readonly #stop = new AbortController()
@@ -72,7 +72,7 @@ export class WayBack {
   #reverted: Reverted | undefined
   #isWatching = false
 
-  constructor(options: WayBackOptions, kept: KeptWayBack | null, events: Events) {
+  constructor(options: RevertOptions, kept: KeptTrials | null, events: Events) {
     this.#options = options
     this.#events = events
     this.#clock = options.clock ?? realClock
@@ -80,7 +80,7 @@ export class WayBack {
     this.#reverted = kept?.reverted
   }
 
-  get kept(): KeptWayBack {
+  get kept(): KeptTrials {
     const trials = this.#trials.map(({ revision, before, undo }) => ({ revision, before, undo }))
     return { trials, ...(this.#reverted && { reverted: this.#reverted }) }
   }
