@@ -2,6 +2,7 @@
 import {
   decodePlainReport,
   decodeReport,
+  limits,
   type Id,
   type PersonKey,
   type PlainReport,
@@ -39,6 +40,8 @@ export interface ReportSink {
 export interface IntakeOptions {
   readonly present: PresentState
   readonly clock: { wallMs(): number }
+  /** The time by which the rate limit refills. Default: the monotonic clock. */
+  readonly steadyMs?: () => number
   readonly relay: ReportRelay
   /** Set on a node. An edge gives signed reports to its relay too, and takes plain ones from its machine without a token. */
   readonly node?: ReportSink
@@ -63,7 +66,7 @@ export class ReportIntake {
     const perSecond = options.node === undefined ? edgeUnitsPerSecond : nodeUnitsPerSecond
     this.#options = options
     this.#sink = options.node ?? options.relay
-    this.#rate = new RateLimit({ burst: 3 * perSecond, perSecond })
+    this.#rate = new RateLimit({ burst: 3 * perSecond, perSecond }, options.steadyMs)
   }
 
   /** `through` is the node that passed the report on. */
@@ -114,7 +117,8 @@ export class ReportIntake {
   }
 
   #admit(person: Id, sink: Pick<ReportSink, 'missed'>): void {
-    const retryAfterMs = this.#rate.waitMs(person, reportCostUnits)
+    // The size is not known yet, and an allowance cannot be overdrawn, so there must be room for the largest report.
+    const retryAfterMs = this.#rate.waitMs(person, reportCostUnits + limits.reportUnitsMax)
     if (retryAfterMs === 0) return
     sink.missed(person)
     const next = 'Report less often, or through edges.'
