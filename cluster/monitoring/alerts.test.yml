@@ -424,6 +424,40 @@ tests:
         eval_time: 30m
         exp_samples: []
 
+  - name: the reports of one edge are not taken, another refuses some, and a third has no key and no units
+    interval: 15s
+    input_series:
+      - series: up{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_raft_leader_known{job="countersign", instance="a"}
+        values: 1x160
+      - series: countersign_edge_reporting{job="countersign-edge", instance="b"}
+        values: 0x80 1x79
+      - series: countersign_edge_units{job="countersign-edge", instance="b"}
+        values: 20x160
+      - series: countersign_edge_reports_refused{job="countersign-edge", instance="c"}
+        values: 0+1x80 80x79
+      - series: countersign_edge_reporting{job="countersign-edge", instance="d"}
+        values: 0x160
+      - series: countersign_edge_units{job="countersign-edge", instance="d"}
+        values: 0x160
+      - series: countersign_edge_reports_refused{job="countersign-edge", instance="d"}
+        values: 0x4 3x155
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples:
+          - labels: '{alertname="CountersignEdgeCannotReport", instance="b"}'
+            value: 1
+          - labels: '{alertname="CountersignEdgeRefusesReports", instance="c"}'
+            value: 1
+      - expr: ALERTS
+        eval_time: 30m
+        exp_samples: []
+
   - name: a rollout is held for long, and a paused one is no fault
     interval: 15s
     input_series:

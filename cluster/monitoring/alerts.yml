@@ -255,6 +255,23 @@ groups:
           summary: 'The edge {{ $labels.instance }} refuses data from upstream'
           description: 'An upstream node or edge sent configuration without a valid receipt. above.problem in its /status has the address.'
           runbook_url: 'docs/runbook.md#an-edge-refuses-upstream-data'
+      # An edge without a key also shows 0, but signs for no units.
+      - alert: CountersignEdgeCannotReport
+        expr: countersign_edge_reporting{job="countersign-edge"} == 0 and countersign_edge_units{job="countersign-edge"} > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The reports of the edge {{ $labels.instance }} are not taken'
+          description: 'The nodes do not know what its units run, and stages that wait for them are held. reports.problem in its /status says why.'
+          runbook_url: 'docs/runbook.md#an-edge-does-not-pass-reports-on'
+      - alert: CountersignEdgeRefusesReports
+        expr: increase(countersign_edge_reports_refused{job="countersign-edge"}[5m]) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The edge {{ $labels.instance }} refuses reports of units'
+          description: 'The nodes do not know what these units run. Each unit is told why. If the edge itself cannot sign, reports.problem in its /status says so.'
+          runbook_url: 'docs/runbook.md#an-edge-does-not-pass-reports-on'
       - alert: CountersignEdgeAlarm
         expr: countersign_edge_alarms{job="countersign-edge"} > 0
         labels: { severity: critical }
