@@ -251,6 +251,12 @@ async function planInit(
   if (example && genesisFile !== undefined) {
     throw usage('Use --example or --genesis-file, not both.')
   }
+  if (example && options.draft !== undefined) {
+    throw usage(
+      'Use --example or --draft, not both.',
+      'A draft holds no private keys. For a file to edit, name its people with --person.',
+    )
+  }
   if (!example && genesisFile === undefined) {
     const chosen = await choose(session, options, given)
     if (chosen === null) return null
@@ -259,6 +265,8 @@ async function planInit(
   }
   const places = given ?? loopbackNodes()
   if (genesisFile !== undefined) {
+    if (options.draft !== undefined)
+      session.output.warn('--draft has no effect with --genesis-file.')
     const founding = await readGenesisPlan(session.resolve(genesisFile))
     return { founding, peopleKeys: new Map(), places }
   }

@@ -100,12 +100,16 @@ await t.test('a draft with stages gets its reporter, and unfit options are refus
   const { init, directory } = await setup(t)
   for (const [line, message] of [
     ['--example --stages --feature-level 12', /needs feature level 13/],
+    ['--example --draft founding.yaml', /Use --example or --draft, not both/],
     ['--genesis-file x.yaml --stages', /does not apply to a genesis file/],
     [`${people} --stages --path /**`, /cannot go out in stages/],
   ] as const) {
     t.match(await init(line), { exit: 2, stderr: message }, line)
   }
   await init(`${people} --stages --draft founding.yaml`)
-  t.equal((await init('--genesis-file founding.yaml')).exit, 0)
+  t.match(await init('--genesis-file founding.yaml --draft other.yaml'), {
+    exit: 0,
+    stderr: /--draft has no effect/,
+  })
   t.ok((await readdir(directory)).includes('reporter.key.pem'))
 })
