@@ -98,6 +98,10 @@ export interface Subject extends OpenChange {
   readonly signals?: readonly string[]
   /** The checks that must pass before the change takes effect. */
   readonly checks?: readonly string[]
+  /** The number of stages in which it goes out. */
+  readonly stages?: number
+  /** Set if the reports of units can get the change rolled back. */
+  readonly unitReports?: true
   readonly limits?: readonly InputLimit[]
   /** In order of activation. */
   readonly history: readonly PastChange[]

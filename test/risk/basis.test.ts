@@ -12,6 +12,7 @@ import {
   type RiskReport,
   type Subject,
 } from '../../src/risk/index.js'
+import { readBasis } from '../../src/risk/basis/basis.js'
 import { gatherBasis } from '../../src/risk/rules.js'
 import type { Json } from '../../src/signing/index.js'
 import { viewOf } from './view.js'
@@ -160,6 +161,17 @@ await t.test('the basis in words', (t) => {
     ['safeguards', 'watched by errors; check nginx must pass'],
     ['not read', 'older changes; the content of large related values'],
   ])
+  t.end()
+})
+
+await t.test('stages and reports of units are safeguards, also in a stored report', (t) => {
+  const guarded = reportOn([edit('pool', 1, 2)], { stages: 3, unitReports: true })
+  t.same(basisFacts(readBasis(JSON.parse(JSON.stringify(guarded.basis))))[1], [
+    'safeguards',
+    'goes out in 3 stages; reports of units can roll it back; no signal watches it; no check is required',
+  ])
+  const { basis } = reportOn([edit('pool', 1, 2)])
+  t.notMatch(JSON.stringify([basis, readBasis(basis)]), /stages|unitReports/)
   t.end()
 })
 

@@ -87,7 +87,7 @@ export function basisFacts(
   basis: Basis | null,
 ): readonly (readonly [name: string, text: string])[] {
   if (basis === null) return []
-  const { paths, documents, signals, checks, learned } = basis
+  const { paths, documents, signals, checks, stages, unitReports, learned } = basis
   const sources = [
     ...(documents > 0 ? ['a comparison with the rules in force'] : []),
     ...(documents < paths ? sourcesOfValues(basis) : []),
@@ -96,6 +96,8 @@ export function basisFacts(
       : `no learned model (${learned.outcomes} of ${learned.needed} outcomes)`,
   ]
   const guards = [
+    ...(stages === undefined ? [] : [`goes out in ${stages} stages`]),
+    ...(unitReports ? ['reports of units can roll it back'] : []),
     signals.count === 0 ? 'no signal watches it' : `watched by ${namesText(signals)}`,
     checks.count === 0 ? 'no check is required' : `${named('check', checks)} must pass`,
   ]

@@ -53,6 +53,10 @@ export interface Basis {
   readonly services: Coverage
   readonly signals: Coverage
   readonly checks: Coverage
+  /** The number of stages in which the change goes out. Absent without stages, and below feature level 13. */
+  readonly stages?: number
+  /** Set if the reports of units can get the change rolled back. */
+  readonly unitReports?: true
   /** The model counts once it has learned from `needed` outcomes. */
   readonly learned: { readonly outcomes: number; readonly needed: number }
   /** Each is an `InputLimit`. A later build may name others. */
@@ -88,6 +92,8 @@ export function readBasis(json: unknown): Basis | null {
     services: coverageOf(rest['services']),
     signals: coverageOf(rest['signals']),
     checks: coverageOf(rest['checks']),
+    ...(countOf(rest['stages']) > 0 && { stages: countOf(rest['stages']) }),
+    ...(rest['unitReports'] === true && { unitReports: true }),
     learned: { outcomes: countOf(outcomes), needed: countOf(needed) },
     limits: listOf(rest['limits']).map(textOf),
   }

@@ -1,5 +1,6 @@
 /** Sums up what the analyses of a change had to go by. The result has a bounded size, however many paths there are. */
 import { isSystemPath } from '../../approval/index.js'
+import { definedFields } from '../../base/defined-fields.js'
 import { groupedBy } from '../../base/grouped-by.js'
 import { compareCodeUnits, type Json } from '../../signing/index.js'
 import { readServices } from '../impact/services.js'
@@ -37,6 +38,7 @@ export function gatherBasis(subject: Subject, plan?: Subject): Omit<Basis, 'lear
     services: coverageOf(paths.map((path) => services.readersOf(path).map(({ name }) => name))),
     signals: coverageOf(paths.map(() => signals)),
     checks: coverageOf(paths.map(() => checks)),
+    ...definedFields(subject, ['stages', 'unitReports']),
     limits,
   }
 }

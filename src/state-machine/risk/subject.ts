@@ -8,9 +8,11 @@ import {
   describeNarrowedRollbacks,
   findApprovalGaps,
   grantTermsOf,
+  hasFeature,
   kindOfPath,
   overlay,
   requiredChecks,
+  unitReportsTrigger,
   type Hex16,
   type Id,
   type Op,
@@ -40,7 +42,7 @@ export interface Proposal {
   readonly safeguards: Safeguards
 }
 
-type Safeguards = Pick<Subject, 'signals' | 'checks'>
+type Safeguards = Pick<Subject, 'signals' | 'checks' | 'stages' | 'unitReports'>
 
 /** Detectors act only on the triggers of a rollback grant, and only on signals that are defined. */
 export function safeguardsOf(
@@ -50,9 +52,14 @@ export function safeguardsOf(
 ): Safeguards {
   const grant = grantTermsOf(rules, body, terms)
   const triggers = grant.kind === 'granted' ? grant.terms.triggers : []
+  // Reports at lower levels keep the fields that they have always had.
+  const stages = hasFeature(state.governance, 'unitReports') ? (body.stages?.length ?? 0) : 0
   return {
     signals: triggers.filter((name) => state.governance.signals.has(name)),
     checks: requiredChecks(rules, body).map(({ name }) => name),
+    ...(stages > 1 && { stages }),
+    // An author may name this trigger too, but only a rule makes the detectors act on it.
+    ...(terms.reports && triggers.includes(unitReportsTrigger) && { unitReports: true }),
   }
 }
 
