@@ -6,13 +6,16 @@ import { encodeDetached } from '../../../src/signing/index.js'
 import { webhookEvents } from '../../../src/node/config/types.js'
 import { CountersignError } from '../../../src/base/errors.js'
 import { Notifier, type NotifierOptions } from '../../../src/node/notifications/notifier.js'
-import type { NoticeType } from '../../../src/node/notifications/notices.js'
+import { reportsPatienceMs } from '../../../src/node/notifications/limits.js'
+import { noticesIn, type NoticeType } from '../../../src/node/notifications/notices.js'
 import { webhookAt, type Webhook } from '../../../src/node/notifications/webhook.js'
 import type { AppliedListener, ConfigReads } from '../../../src/node/ports/index.js'
 import { AuditHarness } from '../../support/state-machine/audit-harness.js'
 import { readRepositoryFile } from '../../support/repository.js'
 import { approved, check, checkedHarness } from '../../support/state-machine/checks.js'
 import { HealingHarness } from '../../support/state-machine/healing-harness.js'
+import { ReceiptHarness } from '../../support/state-machine/receipt-harness.js'
+import { selecting, stages, tally, withDetectors } from '../../support/state-machine/tallies.js'
 import { startRollout, stagedHarness } from '../../support/state-machine/staged-changes.js'
 import { badChange, watchedHarness } from '../../support/state-machine/watched-changes.js'
 import { straggler } from '../../support/adoptions.js'
@@ -251,6 +254,45 @@ await t.test(
     hook.close()
   },
 )
+
+await t.test('people hear once of each stage that waits too long for reports', async (t) => {
+  const hook = await receiver((_, response) => ok(response))
+  const harness = new ReceiptHarness(withDetectors(), 13)
+  harness.tick(minute)
+  const { changeId } = harness.carry({ by: 'alice', set: { '/prod/a': 2 }, stages }, [
+    'bob',
+    'carol',
+  ])
+  harness.tick(second)
+  const dueAt = (): number => (harness.change(changeId).rollout?.until ?? 0) + reportsPatienceMs
+  const overdueAt = (nowMs: number) =>
+    noticesIn(harness.machine.reads, {
+      ...{ nowMs, touched: new Set<string>() },
+      isNew: (_id, type) => type === 'rollout.overdue',
+    })
+  harness.tick(5 * minute)
+  t.same([overdueAt(dueAt() - 1).length, overdueAt(dueAt()).length], [0, 1])
+  harness.steer('pause', 'bob', changeId)
+  t.same(overdueAt(dueAt()), [], 'a paused stage waits for people')
+  harness.steer('resume', 'bob', changeId)
+  harness.tick(second)
+
+  const told = new Told(harness, hook, ['rollout.overdue'])
+  await told.until(() => told.facts?.taken === 1, 10 * second)
+  for (const node of [1, 2]) tally(harness, node, changeId, selecting(['shop-1']))
+  harness.tick(6 * minute)
+  for (const node of [1, 2]) tally(harness, node, changeId)
+  harness.tick(second)
+  t.equal(harness.change(changeId).rollout?.stage, 1)
+  harness.tick(6 * minute)
+  await told.until(() => told.facts?.taken === 2, 10 * second)
+  t.match(hook.received, [
+    { body: { text: /still waits for reports of units in stage 1 of 3/, data: { changeId } } },
+    { body: { type: 'rollout.overdue', data: { stage: 1, stages: 3 } } },
+  ])
+  await told.notifier.stop()
+  hook.close()
+})
 
 await t.test('a rollback for failed units names them, without their reasons', async (t) => {
   const hook = await receiver((_, response) => ok(response))
