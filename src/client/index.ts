@@ -48,16 +48,10 @@ export {
 } from './messages.js'
 export { createWriteCheck, type WriteCheck } from './check-writes.js'
 export { verifyOldValues, type ClaimedWrite, type OldValueSource } from './old-values.js'
-export {
-  composeProposal,
-  type Proposal,
-  type ProposalAuthor,
-  type ProposalSource,
-} from './proposals/compose.js'
+export { composeProposal, type Proposal, type ProposalSource } from './proposals/compose.js'
 export { earlierObjections, type ObjectionSource } from './proposals/earlier-objections.js'
 export { requestOfInverse } from './proposals/inverse.js'
-export { readPolicies } from './proposals/policies.js'
-export { earlierTierOf, requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
+export { requestOf, titleOf, type ProposalRequest } from './proposals/request.js'
 export { composeReadToken, composeReadTokenAsync, type ReadAs } from './read-token.js'
 export {
   generateIdentity,
@@ -102,4 +96,3 @@ export type {
   UnitsComparisonView,
 } from '../wire/index.js'
 export { readFailure } from '../base/failures.js'
-export { adoptionIfKnown } from './read-adoption.js'

@@ -5,12 +5,12 @@ import * as client from '../../src/client/index.js'
 import * as openfeature from '../../src/client/openfeature/index.js'
 
 const clientNames =
-  `adoptionIfKnown composeAck composeAction composeCheck composeDecision composeProposal composePropose
+  `composeAck composeAction composeCheck composeDecision composeProposal composePropose
   composeReadToken composeReadTokenAsync composeReport composeSamples composeStage connect
   createWriteCheck currentCa
-  diffOps diffWayBack earlierObjections earlierTierOf featureLevelMax generateIdentity kindOfPaths messageLifeMs
+  diffOps diffWayBack earlierObjections featureLevelMax generateIdentity kindOfPaths messageLifeMs
   nextRevisionOf openCheckResult openComment openEvidence openReport openRevision openRisk openSealed
-  outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel readPolicies recipientsOf requestOf
+  outcomeOfRejection readClusterDirectory readCurrent readFailure readLevel recipientsOf requestOf
   requestOfInverse sealValue sign signAsync signForPreview titleOf valueOf verifyOldValues`.split(
     /\s+/,
   )

@@ -1,9 +1,8 @@
 /** `diff` with prefixes: how the values of two environments differ. */
 import { isPath } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
-import { compareEnvironments, environmentsOf } from '../../client/changes/index.js'
+import { compareEnvironments, environmentsOf, readPolicies } from '../../client/changes/index.js'
 import { maskSecrets } from '../../client/import/index.js'
-import { readPolicies } from '../../client/index.js'
 import { diffLines, namesOf } from '../present/diff.js'
 import { plainJson } from '../present/plain-json.js'
 import type { Session } from '../session.js'

@@ -5,10 +5,11 @@ import { lengthText } from '../../base/time-text.js'
 import {
   compareEnvironments,
   environmentsOf,
+  readPolicies,
   requiredStanding,
   standingSince,
 } from '../../client/changes/index.js'
-import { readPolicies, type CountersignClient, type ProposedOp } from '../../client/index.js'
+import type { CountersignClient, ProposedOp } from '../../client/index.js'
 import type { EntryView } from '../../state-machine/index.js'
 import { table } from '../columns.js'
 import { namesOf } from '../present/diff.js'

@@ -1,9 +1,10 @@
 import type { Command } from 'commander'
 import { isOpen } from '../../approval/index.js'
-import { earlierTierOf, nextRevisionOf, requestOf } from '../../client/index.js'
+import { nextRevisionOf, requestOf } from '../../client/index.js'
 import { addChangeOptions, readRequest, type ChangeOptions } from './change-options.js'
 import {
   composeChange,
+  earlierTierOf,
   findChangeId,
   mergeRequests,
   readChange,

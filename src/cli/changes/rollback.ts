@@ -1,13 +1,18 @@
 import type { Command } from 'commander'
 import { definedFields } from '../../base/defined-fields.js'
 import { checkCodes, codeOption } from './short-codes.js'
-import { composeChange, findChangeId, readChange } from '../../client/changes/index.js'
+import {
+  adoptionIfKnown,
+  composeChange,
+  findChangeId,
+  readChange,
+} from '../../client/changes/index.js'
 import type { OpenSession } from '../command-module.js'
 import { decide, type DecideOptions } from './decide.js'
 import { proposeChange } from './propose-change.js'
 import { recoveryWaitOption, thenWait, type Awaited } from './wait.js'
 import { shortId } from '../../base/short-id.js'
-import { adoptionIfKnown, requestOfInverse } from '../../client/index.js'
+import { requestOfInverse } from '../../client/index.js'
 import { adoptionLine } from '../present/adoption.js'
 import type { Session } from '../session.js'
 

@@ -1,5 +1,6 @@
 /** A change as the user requests it in options and files, before the cluster is contacted. */
-import type { ProposalAuthor, ProposalRequest } from '../index.js'
+import type { ProposalRequest } from '../index.js'
+import type { ProposalAuthor } from '../proposals/compose.js'
 import type { ProposeBody } from '../../approval/index.js'
 import type { DeploymentAssessment } from '../../risk/models/index.js'
 

@@ -9,7 +9,8 @@ import {
 } from '../../approval/index.js'
 import { badInput } from '../../base/failures.js'
 import type { DiffView, EntryView } from '../../state-machine/index.js'
-import type { CountersignClient, readPolicies } from '../index.js'
+import type { CountersignClient } from '../index.js'
+import type { readPolicies } from '../proposals/policies.js'
 import { isSameWritten } from '../review/index.js'
 
 /** Two prefixes that end with a slash, or two paths. */

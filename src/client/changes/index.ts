@@ -5,6 +5,9 @@ export {
   type ChangeRequest,
   type Deployment,
 } from './change-request.js'
+export { readPolicies } from '../proposals/policies.js'
+export { earlierTierOf } from '../proposals/request.js'
+export { adoptionIfKnown } from './adoption-if-known.js'
 export type { ClusterAccess } from './cluster-access.js'
 export { composeChange, type ComposedChange } from './compose-change.js'
 export { isDrillFolder, refuseProductionChange } from './drill.js'

@@ -1,8 +1,9 @@
 import { definedFields } from '../../base/defined-fields.js'
 import type { Adoption } from '../../incidents/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
-import { adoptionIfKnown, type CountersignClient } from '../index.js'
+import type { CountersignClient } from '../index.js'
 import { isWorthShowing, recoveredText } from '../review/index.js'
+import { adoptionIfKnown } from './adoption-if-known.js'
 
 export interface UnitsOfChange {
   /** Absent if the change never took effect, the node cannot say, or the cluster does not use reports. */

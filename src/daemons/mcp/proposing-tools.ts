@@ -7,7 +7,6 @@ import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
 import {
   composeAction,
-  earlierTierOf,
   nextRevisionOf,
   signAsync,
   type Composed,
@@ -17,6 +16,7 @@ import {
 import { sha256OfText, type Json, type JsonObject, type AsyncSigner } from '../../signing/index.js'
 import {
   composeChange,
+  earlierTierOf,
   isDrillFolder,
   needPreview,
   previewMessage,

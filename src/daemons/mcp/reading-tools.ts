@@ -1,11 +1,12 @@
 import { isSystemPath, openStates, type ChangeState } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
-import { adoptionIfKnown, openEvidence, type CountersignClient } from '../../client/index.js'
+import { openEvidence, type CountersignClient } from '../../client/index.js'
 import { changeStates, plainWords, recoveredText } from '../../client/review/index.js'
 import { readEvidence } from '../../incidents/index.js'
 import { describeTimeline } from '../../state-machine/index.js'
 import {
+  adoptionIfKnown,
   findChangeId,
   readChange,
   readUnits,

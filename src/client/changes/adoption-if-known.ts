@@ -1,5 +1,5 @@
-import type { Adoption } from '../incidents/index.js'
-import type { CountersignClient } from './types.js'
+import type { Adoption } from '../../incidents/index.js'
+import type { CountersignClient } from '../index.js'
 
 /** An election must not hold up a command for what is only a remark. */
 const deadlineMs = 2_000
