@@ -259,6 +259,7 @@ const sections = [
       watchQueuesBytesMax: ['unread data of all watches', 'watches pause'],
       watchQueueBatchesMax: ['unread batches of one watch', 'the watch pauses'],
       watchStallMs: ['time without a read while the queue is full', '`SLOW_WATCHER`'],
+      watchFinalStatusMs: ['time to read that error', 'the connection is closed'],
       watchProgressMs: ['heartbeat interval of an idle watch', '-'],
       watchReceiptsBytesMax: ['receipts cached for watches', 'the oldest are dropped'],
       watchReceiptRetryMs: ['longest retry delay for a receipt that is not ready', '-'],

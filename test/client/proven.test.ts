@@ -313,6 +313,31 @@ await t.test(
   },
 )
 
+await t.test('a watch that waits briefly for a receipt does not seem caught up', async (t) => {
+  const watchProgressMs = 3_600_001
+  const timers = t.capture(globalThis, 'setInterval', setInterval)
+  const on = await setup(t, { limits: { watchProgressMs }, size: 1 })
+  const node = on.cluster.first
+  const receipt = node.receipt.bind(node)
+  on.write('/prod/a', 1)
+  const asked = new Promise<() => void>((resolve) => {
+    node.receipt = async (...given) => {
+      await new Promise<void>(resolve)
+      return receipt(...given)
+    }
+  })
+  const watch = on.trusting().watch({ prefix: '/prod/', afterRevision: 0 })
+  t.match(await watch.next(), { value: { kind: 'started' } })
+  const answer = await asked
+  const ticks = timers().filter(({ args }) => args[1] === watchProgressMs)
+  t.equal(ticks.length, 1)
+  ticks[0]?.args[0]()
+  answer()
+  t.match(await watch.next(), { value: { kind: 'batch' } })
+  t.match(await watch.next(), { value: { kind: 'progress' } })
+  await watch.return?.()
+})
+
 await t.test('what a service trusts is judged when it connects', async (t) => {
   const on = await setup(t)
   on.write('/prod/a', 1)

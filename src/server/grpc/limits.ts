@@ -24,6 +24,8 @@ export interface ApiLimits {
   readonly watchQueueBatchesMax: number
   /** A watcher that has not read a pending message for this long is disconnected. */
   readonly watchStallMs: number
+  /** The time that such a watcher gets to read its final status before its connection is closed. */
+  readonly watchFinalStatusMs: number
   /** The interval at which an idle watch reports its revision. */
   readonly watchProgressMs: number
   /** The size of the receipt cache for watches. */
@@ -62,6 +64,7 @@ export const defaultLimits: ApiLimits = {
   watchQueuesBytesMax: 64 * 1024 * 1024,
   watchQueueBatchesMax: 256,
   watchStallMs: 10_000,
+  watchFinalStatusMs: 5_000,
   watchProgressMs: 3_000,
   watchReceiptsBytesMax: 16 * 1024 * 1024,
   watchReceiptRetryMs: 250,

@@ -122,8 +122,6 @@ function notReady(): CountersignError {
   )
 }
 
-/** The time that a stalled watcher gets to read its final status before its connection is closed. */
-const finalStatusMs = 5_000
 /** Progress intervals that a watch may skip while it catches up. Clients give up after five silent ones. */
 const silentTicksMax = 2
 
@@ -234,13 +232,9 @@ class WatchStream {
       if (this.#outbox.unreadMs >= this.#limits.watchStallMs) this.#disconnect()
       return
     }
-    if (!this.#outbox.isIdle) {
-      this.#outbox.sendKeepAlive()
-      return
-    }
     // To a client, the first progress message means it has caught up. Send it earlier only to avoid a timeout.
     if (!this.#isCaughtUp && ++this.#catchingUpTicks <= silentTicksMax) return
-    if (this.#held !== null) this.#outbox.sendKeepAlive()
+    if (!this.#outbox.isIdle || this.#held !== null) this.#outbox.sendKeepAlive()
     else this.#reportProgress()
   }
 
@@ -347,7 +341,7 @@ class WatchStream {
     // The status is queued behind unread data, so the connection may have to be closed. That ends its other calls too.
     const timer = setTimeout(() => {
       if (this.#outbox.isWriting) this.#cut(this.#peer)
-    }, finalStatusMs)
+    }, this.#limits.watchFinalStatusMs)
     timer.unref()
     this.#call.once('close', () => {
       clearTimeout(timer)

@@ -21,8 +21,8 @@ interface Setup extends Upstream {
   open(options?: Partial<ConfigOptions>): Promise<Config>
 }
 
-async function setup(t: Test): Promise<Setup> {
-  const on = await upstream(t)
+async function setup(t: Test, limits: Parameters<typeof upstream>[2] = {}): Promise<Setup> {
+  const on = await upstream(t, newHarness(), limits)
   const cacheDir = mkdtempSync(path.join(os.tmpdir(), 'countersign-config-'))
   t.teardown(() => {
     rmSync(cacheDir, { recursive: true, force: true })
@@ -224,7 +224,8 @@ await t.test('refused values reach neither the service nor its cache', async (t)
 })
 
 await t.test('a restart gets the newest values, and none in between', async (t) => {
-  const on = await setup(t)
+  // A node that takes several heartbeats to catch a reader up sends one early, and the tests' heartbeats are short.
+  const on = await setup(t, { watchProgressMs: 10_000 })
   on.write('/prod/limit', 10)
   await (await on.open()).close()
   for (const limit of [-1, -2, 12]) on.write('/prod/limit', limit)

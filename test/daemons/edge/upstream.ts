@@ -3,6 +3,7 @@ import type { Test } from 'tap'
 import { proveConsistency } from '../../../src/audit/index.js'
 import { startEdge, type Edge, type EdgeOptions } from '../../../src/daemons/edge/index.js'
 import type { NodeStatus } from '../../../src/node/ports/index.js'
+import type { ApiLimits } from '../../../src/server/grpc/index.js'
 import { encodeCanonical, type Json } from '../../../src/signing/index.js'
 import type { FakeNode } from '../../support/fake-cluster.js'
 import { grpcHarness, type GrpcHarness } from '../../support/grpc-harness.js'
@@ -27,8 +28,12 @@ export function newHarness(): ReceiptHarness {
   return harness
 }
 
-export async function upstream(t: Test, harness = newHarness()): Promise<Upstream> {
-  const on = await grpcHarness(t, { harness, size: 1 })
+export async function upstream(
+  t: Test,
+  harness = newHarness(),
+  limits: Partial<ApiLimits> = {},
+): Promise<Upstream> {
+  const on = await grpcHarness(t, { harness, limits, size: 1 })
   const [node] = on.cluster.nodes
   const [address] = on.addresses
   if (node === undefined || address === undefined) throw new Error('no node')

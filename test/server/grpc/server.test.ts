@@ -3,7 +3,7 @@ import type http2 from 'node:http2'
 import net from 'node:net'
 import { Client, credentials, status } from '@grpc/grpc-js'
 import type { Metadata, ServiceError } from '@grpc/grpc-js'
-import t from 'tap'
+import t, { type Test } from 'tap'
 import { startApi } from '../../../src/server/grpc/index.js'
 import { largeAnswersMax } from '../../../src/server/reading/limits.js'
 import {
@@ -26,7 +26,7 @@ import {
 import { google } from '../../../src/wire/protobuf.js'
 import { FakeCluster } from '../../support/fake-cluster.js'
 import { call, framed, refusalIn, session } from './raw-session.js'
-import { grpcHarness } from '../../support/grpc-harness.js'
+import { grpcHarness, type GrpcHarness } from '../../support/grpc-harness.js'
 
 const put = (at: string, value: unknown) =>
   ({ action: 'put', path: at, value: value as never }) as const
@@ -270,38 +270,49 @@ await t.test('too many calls at once are BUSY, and room comes back', async (t) =
   t.equal(on.apis[0]?.counters().callsInFlight, 0)
 })
 
-await t.test('a watcher that never reads is cut; memory stays bounded, others go on', async (t) => {
-  const bytesMax = 256 * 1024
-  const on = await grpcHarness(t, {
-    size: 1,
-    limits: {
-      watchQueueBytesMax: bytesMax,
-      watchQueueBatchesMax: 8,
-      watchStallMs: 200,
-      watchProgressMs: 20,
-    },
+const neverMs = 3_600_000
+const smallQueue = { watchQueueBytesMax: 256 * 1024, watchQueueBatchesMax: 8, watchProgressMs: 20 }
+
+/** Activates a change of 30 kB, and returns its revision. */
+function writeBig({ cluster }: GrpcHarness, n: number): number {
+  const { harness } = cluster
+  const set = { '/prod/big': `${n}${'x'.repeat(30_000)}` }
+  const { changeId } = harness.propose({ by: 'alice', set })
+  harness.approve('bob', changeId)
+  harness.approve('carol', changeId)
+  cluster.deliver()
+  return harness.index
+}
+
+/** Starts a watch on an HTTP/2 client that grants no room, so that nothing of the stream can be delivered. */
+async function deafWatch(t: Test, on: GrpcHarness) {
+  const node = on.cluster.first
+  const watch = node.watch.bind(node)
+  const subscribed = new Promise<void>((resolve) => {
+    node.watch = (...given) => {
+      resolve()
+      return watch(...given)
+    }
   })
-  const { harness } = on.cluster
-  const quick = on.client.watch({ prefix: '/prod/', afterRevision: 0 })
-  t.match(await quick.next(), { value: { kind: 'started', revision: 0 } })
-  // An HTTP/2 client that grants no room: nothing of the stream can be delivered.
   const deaf = session(t, on, { initialWindowSize: 0 })
   const stream = call(deaf, configMethods.watch.path)
   stream.end(framed(configMethods.watch.request.encode({ prefix: '/prod/', afterRevision: 0 })))
-  while (on.apis[0]?.counters().watches !== 2) await new Promise(setImmediate)
+  await subscribed
+  return { deaf, stream }
+}
+
+// No watcher is cut here: if this process stands still, one that reads looks stalled too.
+await t.test('a watcher that never reads takes bounded memory, and others go on', async (t) => {
+  const on = await grpcHarness(t, { size: 1, limits: { ...smallQueue, watchStallMs: neverMs } })
+  await deafWatch(t, on)
+  const quick = on.client.watch({ prefix: '/prod/', afterRevision: 0 })
+  t.match(await quick.next(), { value: { kind: 'started', revision: 0 } })
 
   const revisions: number[] = []
   let mostQueued = 0
-  for (let i = 0; i < 40; i += 1) {
-    const { changeId } = harness.propose({
-      by: 'alice',
-      set: { '/prod/big': `${i}${'x'.repeat(30_000)}` },
-    })
-    harness.approve('bob', changeId)
-    harness.approve('carol', changeId)
-    revisions.push(harness.index)
-    on.cluster.deliver()
-    mostQueued = Math.max(mostQueued, on.apis[0].counters().watchQueueBytes)
+  for (let n = 0; n < 40; n += 1) {
+    revisions.push(writeBig(on, n))
+    mostQueued = Math.max(mostQueued, on.apis[0]?.counters().watchQueueBytes ?? 0)
   }
   const got: number[] = []
   for await (const event of quick) {
@@ -309,9 +320,17 @@ await t.test('a watcher that never reads is cut; memory stays bounded, others go
     if (got.length === revisions.length) break
   }
   t.same(got, revisions, 'the reader gets everything')
-  t.ok(mostQueued > 0 && mostQueued <= 2 * (bytesMax + 40_000), String(mostQueued))
-  while (on.apis[0].counters().watches > 0) await new Promise(setImmediate)
-  t.equal(on.apis[0].counters().watchQueueBytes, 0, 'nothing is kept for the one that was cut')
+  const bytesMax = 2 * (smallQueue.watchQueueBytesMax + 40_000)
+  t.ok(mostQueued > 0 && mostQueued <= bytesMax, String(mostQueued))
+})
+
+await t.test('a watcher that never reads is cut, and learns why when it reads', async (t) => {
+  const limits = { ...smallQueue, watchStallMs: 200, watchFinalStatusMs: neverMs }
+  const on = await grpcHarness(t, { size: 1, limits })
+  for (let n = 0; n < 10; n += 1) writeBig(on, n)
+  const { deaf, stream } = await deafWatch(t, on)
+  while (on.apis[0]?.counters().watches !== 0) await new Promise(setImmediate)
+  t.equal(on.apis[0].counters().watchQueueBytes, 0, 'nothing is kept for it')
   t.equal(on.cluster.watching, 0)
 
   const trailers = once(stream.resume(), 'trailers') as Promise<[http2.IncomingHttpHeaders]>
@@ -319,6 +338,14 @@ await t.test('a watcher that never reads is cut; memory stays bounded, others go
   const [trailer] = await trailers
   t.match(refusalIn(trailer), { code: 'SLOW_WATCHER', details: { stallMs: 200 } })
   t.equal(trailer['grpc-status'], String(status.RESOURCE_EXHAUSTED))
+})
+
+await t.test('a watcher that does not read that either loses its connection', async (t) => {
+  const limits = { ...smallQueue, watchStallMs: 50, watchFinalStatusMs: 50 }
+  const on = await grpcHarness(t, { size: 1, limits })
+  const { deaf } = await deafWatch(t, on)
+  while (!deaf.destroyed) await new Promise(setImmediate)
+  t.equal(on.apis[0]?.counters().watches, 0)
 })
 
 await t.test('a node that is not ready serves no watch, and ends those it has', async (t) => {
