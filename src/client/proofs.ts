@@ -40,6 +40,8 @@ export interface ProvenWrites {
   readonly laterStages: readonly { readonly index: number; readonly at: number }[]
   /** True if the change may overwrite a rollout that has not reached every reader. */
   readonly mayOverwriteRollout: boolean
+  /** True for the writes of a rollback, whether it was approved with its target or on its own. */
+  readonly isRollback: boolean
   /** The writes of the change's rollback, if there was one. */
   readonly takenBack?: ProvenWrites
 }
@@ -50,7 +52,7 @@ interface ProvenWrite extends Pick<WrittenPath, 'content' | 'previousModRevision
 }
 
 /** Further facts that the receipt of a watch batch proves. */
-export interface ProvenBatch extends Pick<ProvenWrites, 'mayOverwriteRollout'> {
+export interface ProvenBatch extends Pick<ProvenWrites, 'mayOverwriteRollout' | 'isRollback'> {
   /** Paths of the change that the batch omitted. That is valid only if an emergency change has overwritten them. */
   readonly left: readonly Path[]
 }
@@ -123,6 +125,7 @@ export class Proofs {
       changeId,
       laterStages: [],
       mayOverwriteRollout: change.laterStages !== undefined,
+      isRollback: true,
     }
     return {
       changeId,
@@ -154,6 +157,7 @@ export class Proofs {
       at: null,
       laterStages: [],
       mayOverwriteRollout: false,
+      isRollback: false,
       written: new Map(written),
     }
   }
@@ -216,7 +220,7 @@ export class Proofs {
     if (!isThis)
       throw unproven(`the receipt of change ${changeId} does not match what the node sent`)
     const left = all.filter((one) => !due.includes(one)).map(({ path }) => path)
-    return { left, mayOverwriteRollout: proven.mayOverwriteRollout }
+    return { left, mayOverwriteRollout: proven.mayOverwriteRollout, isRollback: proven.isRollback }
   }
 }
 
@@ -234,12 +238,13 @@ export function isBelow(path: Path, prefix: string): boolean {
 function writesIn({
   revision,
   parts,
-}: Receipt): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout'> {
+}: Receipt): Pick<ProvenWrites, 'written' | 'mayOverwriteRollout' | 'isRollback'> {
   const { body, values } = openContent(revision, parts)
   const before = new Map(body.base.map(({ path, modRevision }) => [path, modRevision]))
   const after = diffOps({ ops: body.ops, values }, { entries: new Map() })
   return {
     mayOverwriteRollout: body.kind === 'emergency' || body.kind === 'rollback',
+    isRollback: body.kind === 'rollback',
     written: new Map(
       after.map(({ path, after: content = { kind: 'deleted' } }) => [
         path,

@@ -225,6 +225,8 @@ export type WatchEvent =
       readonly more: boolean
       /** The verified receipt. Absent without `trust`. */
       readonly receipt?: Uint8Array
+      /** Set if the receipt shows that these writes are a rollback. Without `trust` it is never set. */
+      readonly isRollback?: true
     }
   /** Nothing under the prefix changed up to this revision. This is the node's claim, not verified even with `trust`. */
   | { readonly kind: 'progress'; readonly revision: Revision }

@@ -66,7 +66,7 @@ export async function* watch(plan: WatchPlan): AsyncIterableIterator<WatchEvent>
         break
       }
       if (message.kind === 'batch') unverified.clear()
-      if (isNew) yield eventOf(message, address)
+      if (isNew) yield eventOf(message, address, cursor)
     }
     if (plan.closed.aborted) throw cancelled()
     if (signal.aborted) return
@@ -135,7 +135,8 @@ function mayResume(error: CountersignError): boolean {
   )
 }
 
-function eventOf(message: WatchResponse, address: string): WatchEvent {
+function eventOf(message: WatchResponse, address: string, cursor: Cursor): WatchEvent {
+  if (message.kind === 'batch' && cursor.isRollback) return { ...message, isRollback: true }
   return message.kind === 'started' ? { ...message, address } : message
 }
 
@@ -212,6 +213,8 @@ async function* withSilence(
 interface Cursor {
   /** The revision to resume after. Undefined means from now on. */
   readonly complete: number | undefined
+  /** True if the latest batch is proven to be a rollback. */
+  readonly isRollback: boolean
   /** Returns true for a new message, false for a duplicate, and an error if it fails verification. */
   takes(message: WatchResponse): boolean | CountersignError
   /** Records that a snapshot has covered everything up to this revision. */
@@ -220,6 +223,7 @@ interface Cursor {
 
 class PlainCursor implements Cursor {
   complete: number | undefined
+  readonly isRollback = false
   /** Changes already delivered from a revision that is not complete yet. */
   readonly #ofNext = new Set<string>()
 
@@ -256,6 +260,7 @@ type Batch = Extract<WatchResponse, { kind: 'batch' }>
  */
 export class ProvenCursor implements Cursor {
   complete: number | undefined
+  isRollback = false
   readonly #prefix: string
   readonly #proofs: Pick<Proofs, 'checkBatch'>
   /** The revision after which the watch began, or 0 until that is known. */
@@ -287,6 +292,7 @@ export class ProvenCursor implements Cursor {
     } catch (thrown) {
       return CountersignError.from(thrown)
     }
+    this.isRollback = proven.isRollback
     const before = this.complete ?? 0
     if (!more) this.complete = revision
     if (written.every((one) => this.#knows(one, revision))) return false

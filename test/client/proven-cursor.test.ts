@@ -16,7 +16,7 @@ function batch(revision: number, written: Readonly<Record<string, number>>): Bat
   } as unknown as Batch
 }
 
-const whole: ProvenBatch = { left: [], mayOverwriteRollout: false }
+const whole: ProvenBatch = { left: [], mayOverwriteRollout: false, isRollback: false }
 
 /** A cursor that finds every batch proven, and this in it. */
 function cursorAfter(revision: number): {

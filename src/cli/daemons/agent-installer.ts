@@ -40,8 +40,11 @@ export class Installer {
   readonly #uptake: Uptake
   /** The paths that the watch has written since the last configuration. Null if any may differ. */
   #written: Set<string> | null = null
+  /** Those of them that a rollback has written. */
+  #rolledBack = new Set<string>()
   #last: Configuration | null = null
   #isCatchingUp = false
+  #isReached = true
   #isDue = false
   #failure: CountersignError | null = null
   #secrets: readonly string[] = []
@@ -73,8 +76,12 @@ export class Installer {
 
   /** Call it for each event of the watch, before `use`. */
   heard(event: WatchEvent): void {
-    if (event.kind === 'batch') for (const { path } of event.written) this.#written?.add(path)
-    else if (event.kind === 'snapshot') this.#written = null
+    if (event.kind === 'snapshot') this.#written = null
+    for (const { path } of event.kind === 'batch' ? event.written : []) {
+      this.#written?.add(path)
+      if ('isRollback' in event) this.#rolledBack.add(path)
+    }
+    this.#isReached = event.kind !== 'resuming'
     // What was missed is installed in one step, because it may include a bad change and its rollback.
     if (event.kind === 'started') this.#isCatchingUp = true
     else if (event.kind === 'progress' || event.kind === 'snapshot') this.#isCatchingUp = false
@@ -86,7 +93,7 @@ export class Installer {
     const again = this.#options.session.environment.wallMs() >= this.#retryAtMs
     const isAttempt = again || this.#isDue
     this.#isDue = false
-    await this.#uptake.take({ again })
+    await this.#uptake.take({ again, isReached: this.#isReached })
     if (isAttempt || this.#failure !== null) this.#settle()
   }
 
@@ -114,8 +121,12 @@ export class Installer {
       const value = values.get(path)
       return [path, value === undefined ? null : { value, revision }] as const
     })
-    this.#uptake.receive(revision, new Map(edits))
+    this.#uptake.receive(revision, new Map(edits), {
+      isListed: this.#written === null,
+      rolledBack: this.#rolledBack,
+    })
     this.#written = new Set()
+    this.#rolledBack = new Set()
     this.#last = configuration
     this.#isDue = true
     this.#pauseMs = 0

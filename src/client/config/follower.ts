@@ -88,6 +88,7 @@ export class Follower {
     const { client, prefix, service: consumer, reader, values, uptake } = this.#options
     /** Several activations may share a revision, and are applied together. */
     let written: Extract<WatchEvent, { readonly kind: 'batch' }>['written'] = []
+    let rolledBack = new Set<string>()
     /** What was missed is taken in one step, because it may include a bad change and its rollback. */
     let isCatchingUp = true
     const events = client.watch({
@@ -105,10 +106,14 @@ export class Follower {
           break
         case 'batch':
           written = [...written, ...event.written]
+          if (event.isRollback) for (const { path } of event.written) rolledBack.add(path)
           if (event.more) break
           values.take(event.revision, written)
-          uptake.receive(values.revision, values.editsOf(written.map(({ path }) => path)))
+          uptake.receive(values.revision, values.editsOf(written.map(({ path }) => path)), {
+            rolledBack,
+          })
           written = []
+          rolledBack = new Set()
           this.#confirmedAt = Date.now()
           if (!isCatchingUp) await uptake.take()
           break

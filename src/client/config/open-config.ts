@@ -76,7 +76,7 @@ export interface ConfigOptions {
   readonly health?: () => unknown
   /**
    * If the cluster is lost within this time after a change, and stays so for as long again, the service goes back to
-   * the values before that change. Default: never.
+   * the values before that change. It needs `trust`, or a folder as `cluster`. Default: never.
    */
   readonly revertAfterMs?: number
 }
@@ -98,6 +98,11 @@ export async function openConfig(options: ConfigOptions): Promise<Config> {
   const reader = options.reader ?? (service === undefined ? undefined : { unit: service })
   checkUnitOptions({ ...options, ...(reader && { reader }) })
   const { trust, ...place } = await placeOf(options)
+  if (options.revertAfterMs !== undefined && trust === undefined) {
+    const message =
+      '`revertAfterMs` needs `trust`, because only a receipt shows that a change is a rollback.'
+    throw new CountersignError('INPUT_INVALID', message)
+  }
   const key = await reportKeyOf(options, trust)
   const belongsTo = [hashOf(trust?.genesis), hashOf(trust?.policy), JSON.stringify(reader ?? '')]
   // A cache written during a restore drill must not be used in production.
@@ -275,7 +280,8 @@ class ConfigSource implements Source {
         const done = isStart || change.paths.length === 0 ? [] : this.config.change(change)
         // The code that awaits `openConfig` runs in this turn. Values that crash it must not get into the cache.
         await nextTurn()
-        void this.#keep()
+        // `close` writes the cache itself, and nothing may be written once it has resolved.
+        if (this.#closed === undefined) void this.#keep()
         const failures = await done
         if (failures.length > 0) throw new Error(`a listener failed: ${messageOf(failures[0])}`)
       },

@@ -4,6 +4,8 @@
  * A change is on trial until the cluster has answered `afterMs` after it was applied. If the cluster then does not
  * answer for `afterMs`, the unit goes back. If that restores the connection, the change is suspected. If not, the
  * cluster was probably down, and the change is taken again as soon as possible. No change is tried more than twice.
+ *
+ * Going back must never undo a rollback, so a path leaves all trials when the cluster rolls it back.
  */
 import { CountersignError } from '../../base/errors.js'
 import { canonicalText, sha256Hex } from '../../signing/index.js'
@@ -106,6 +108,21 @@ export class Reverter {
     void this.#watch()
   }
 
+  /** Takes the paths out of all trials, because the cluster may have rolled back their earlier values. */
+  exclude(paths: ReadonlySet<string>): void {
+    if (!this.#trials.some(({ undo }) => undo.some(([path]) => paths.has(path)))) return
+    this.#trials = this.#trials
+      .map((trial) => ({ ...trial, undo: trial.undo.filter(([path]) => !paths.has(path)) }))
+      .filter(({ undo }) => undo.length > 0)
+    this.#events.changed()
+  }
+
+  /** Returns the paths that the unit has gone back from, if these values are still the same there. */
+  revertedIn(values: ValuesView): readonly string[] {
+    const { paths = [], digest } = this.#reverted ?? {}
+    return digestOf(values, paths) === digest ? paths : []
+  }
+
   /** Reports whether the unit must not take these values yet. A rollback or a fix of the change is taken at once. */
   holds(newest: ValuesView): boolean {
     const reverted = this.#reverted
@@ -140,8 +157,7 @@ export class Reverter {
   /** Records that the unit has gone back from `paths` of these values. */
   wentBack(revision: number, from: ValuesView, paths: readonly string[]): void {
     const digest = digestOf(from, paths)
-    const isSecond =
-      this.#reverted !== undefined && digestOf(from, this.#reverted.paths) === this.#reverted.digest
+    const isSecond = this.revertedIn(from).length > 0
     const retryAt = isSecond ? null : this.#clock.now() + retryRevertedMs
     this.#reverted = { revision, paths, digest, retryAt }
     if (!isSecond) void this.#clear(this.#reverted)

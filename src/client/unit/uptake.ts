@@ -50,6 +50,15 @@ interface Pending {
   readonly held: VersionedValue | null
   /** The revision that delivered it to this unit, which a stage may do after it was written. */
   readonly revision: number
+  /** The value to go back to in place of the running one, which the cluster has or may have rolled back. */
+  readonly fallback: VersionedValue | null | undefined
+}
+
+interface Source {
+  /** A listing says neither when a value was delivered to this unit, nor what happened to the path before. */
+  readonly isListed?: boolean
+  /** The paths that a rollback has written. */
+  readonly rolledBack?: ReadonlySet<string>
 }
 
 const revertedWhy = 'it lost the cluster after applying this, and went back to its last good values'
@@ -106,13 +115,16 @@ export class Uptake {
     return { revision: this.#running.revision, values: [...this.#running], ...this.#reverter?.kept }
   }
 
-  /** Notes what the cluster has sent. A listing does not say when a value was delivered, only when it was written. */
-  receive(revision: number, edits: Edits, { isListed = false } = {}): void {
+  /** Notes what the cluster has sent. */
+  receive(revision: number, edits: Edits, { isListed, rolledBack = new Set() }: Source = {}): void {
     void this.#inTurn(() => {
+      const final = isListed ? this.#replacedUnseen(revision, edits) : rolledBack
+      this.#reverter?.exclude(final)
       for (const [path, held] of edits) {
         const deliveredAt = isListed && held ? held.revision : revision
+        const fallback = final.has(path) ? held : this.#pending.get(path)?.fallback
         if (isSame(held, this.#running.get(path))) this.#pending.delete(path)
-        else this.#pending.set(path, { held, revision: deliveredAt })
+        else this.#pending.set(path, { held, revision: deliveredAt, fallback })
       }
       this.#received = revision
       this.#isDue = true
@@ -123,7 +135,7 @@ export class Uptake {
   start({ isReached }: { readonly isReached: boolean }): Promise<CountersignError | null> {
     return this.#inTurn(async () => {
       if (!isReached) await this.#goBack()
-      const isHeld = this.#isHeld()
+      const isHeld = this.#isHeld(isReached)
       let refusal = isHeld ? null : await this.#takePending()
       const mayStay =
         this.#hasValues && this.#pending.size > 0 && this.#options.service.isRepeatable
@@ -139,10 +151,10 @@ export class Uptake {
   }
 
   /** Offers the service what was received. With `again`, also if it has been asked before. */
-  take({ again = false } = {}): Promise<void> {
+  take({ again = false, isReached = true } = {}): Promise<void> {
     return this.#inTurn(async () => {
-      if (this.#state !== 'started' || !(this.#isDue || again) || this.#isHeld()) return
-      await this.#takePending()
+      if (this.#state !== 'started' || !(this.#isDue || again)) return
+      if (!this.#isHeld(isReached)) await this.#takePending()
     })
   }
 
@@ -163,8 +175,23 @@ export class Uptake {
     return new Map(wanted.map(([path, { held }]) => [path, held]))
   }
 
-  #isHeld(): boolean {
-    return this.#reverter?.holds(this.#running.with(this.#received, this.#edits())) === true
+  /**
+   * Returns the paths at which a listing may hide a rollback of the running value. It hides none where the cluster still
+   * has the values that the unit went back from, and their next attempt must be on trial too.
+   */
+  #replacedUnseen(revision: number, listed: Edits): ReadonlySet<string> {
+    const newest = this.#running.with(revision, new Map([...this.#edits(), ...listed]))
+    const known = new Set(this.#reverter?.revertedIn(newest))
+    const replaced = [...listed].filter(([path, held]) => !isSame(held, this.#running.get(path)))
+    return new Set(replaced.map(([path]) => path).filter((path) => !known.has(path)))
+  }
+
+  #isHeld(isReached: boolean): boolean {
+    if (this.#reverter === undefined) return false
+    const newest = this.#running.with(this.#received, this.#edits())
+    // Without the cluster, the unit cannot know whether the values that it went back from have been rolled back since.
+    if (!isReached && this.#reverter.revertedIn(newest).length > 0) return true
+    return this.#reverter.holds(newest)
   }
 
   async #takePending(): Promise<CountersignError | null> {
@@ -180,17 +207,28 @@ export class Uptake {
       service.problem(refusal)
       return refusal
     }
-    const before = this.#running.revision
-    const undo = [...this.#running.edit(this.#received, edits)]
     // Values with which the service is unwell are nothing to go back to.
-    if (edits.size > 0 && this.#hasValues && reporter?.isWell !== false) {
-      this.#reverter?.applied({ revision: this.#deliveries().at(-1) ?? before, before, undo })
-    }
+    if (this.#hasValues && reporter?.isWell !== false) this.#beginTrial()
+    this.#running.edit(this.#received, edits)
     this.#pending.clear()
     this.#refusal = undefined
     this.#hasValues = true
     this.#use([...edits.keys()])
     return null
+  }
+
+  #beginTrial(): void {
+    if (this.#reverter === undefined) return
+    const undo: [string, VersionedValue | null][] = []
+    let latest = 0
+    for (const [path, { held, revision, fallback }] of this.#pending) {
+      const earlier = fallback === undefined ? (this.#running.get(path) ?? null) : fallback
+      if (isSame(earlier, held)) continue
+      undo.push([path, earlier])
+      latest = Math.max(latest, revision)
+    }
+    if (undo.length === 0) return
+    this.#reverter.applied({ revision: latest, before: this.#running.revision, undo })
   }
 
   #refusalOf(candidate: ValuesView, isNew: boolean): Promise<CountersignError | null> {
@@ -238,7 +276,7 @@ export class Uptake {
     const paths = [...undo.keys()]
     for (const [path, held] of this.#running.edit(before, undo)) {
       const later = this.#pending.get(path)
-      if (later === undefined) this.#pending.set(path, { held, revision })
+      if (later === undefined) this.#pending.set(path, { held, revision, fallback: undefined })
       else if (isSame(later.held, this.#running.get(path))) this.#pending.delete(path)
     }
     this.#isDue = true

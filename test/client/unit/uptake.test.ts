@@ -57,6 +57,7 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
     refusal: null as CountersignError | null,
     health: (): unknown => undefined,
     listeners: Promise.resolve(),
+    disk: (): Promise<void> => Promise.resolve(),
   }
   const valueAt = (path: string): unknown => uptake.running.get(path)?.value
   const isCut = (): boolean => world.isDown || valueAt('/a') === 'cut'
@@ -96,7 +97,7 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
         used.push(valueAt('/a'))
         return world.listeners
       },
-      keep: () => Promise.resolve(),
+      keep: () => world.disk(),
       problem: ({ code }) => problems.push(code),
     },
   })
@@ -119,10 +120,25 @@ function unit(kept: KeptValues | null = { revision: 1, values: [] }, everyMs = 6
       await uptake.take()
       await nextTurn()
     },
+    receiveRollback(revision: number, path: string, value: string) {
+      const rolledBack = new Set([path])
+      uptake.receive(revision, new Map([[path, { value, revision }]]), { rolledBack })
+    },
+    receiveListing(revision: number, path: string, value: string) {
+      uptake.receive(revision, new Map([[path, { value, revision }]]), { isListed: true })
+    },
+    async loseCluster() {
+      world.isDown = true
+      await clock.pass(3 * afterMs)
+    },
   }
 }
 
 const good: KeptValues = { revision: 2, values: [['/a', { value: 'good', revision: 2 }]] }
+
+function keptOf({ uptake }: { readonly uptake: Uptake }): KeptValues {
+  return JSON.parse(JSON.stringify(uptake.kept())) as KeptValues
+}
 
 await t.test('a refusal lasts until the rollback, and blames only the bad change', async (t) => {
   const shop = unit(good)
@@ -227,8 +243,6 @@ await t.test('if the cluster was only down, the change is taken again unblamed',
 })
 
 await t.test('it goes back, and stays there, across restarts', async (t) => {
-  const keptOf = ({ uptake }: { uptake: Uptake }) =>
-    JSON.parse(JSON.stringify(uptake.kept())) as KeptValues
   const first = unit(good)
   await first.start()
   await first.change(3, '/a', 'cut')
@@ -239,6 +253,101 @@ await t.test('it goes back, and stays there, across restarts', async (t) => {
   third.receive(3, '/a', 'cut')
   await third.start()
   t.same([third.used, third.said()], [['good'], [2, 'reverted', 3]])
+})
+
+await t.test('it does not take a change again while the cluster is still down', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  await shop.change(3, '/a', 'new')
+  const restarted = unit(keptOf(shop))
+  await shop.loseCluster()
+  await shop.uptake.take({ isReached: false })
+  t.same(shop.used, ['good', 'new', 'good'])
+
+  // The start is still writing its cache when the unit finds that going back has not helped.
+  restarted.world.disk = () => restarted.clock.pause(2 * afterMs, new AbortController().signal)
+  await Promise.all([restarted.start(false), restarted.loseCluster()])
+  t.same(new Set(restarted.used), new Set(['good']))
+})
+
+await t.test('two changes on trial are undone together, and the later is blamed', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  await shop.change(3, '/b', 'harmless')
+  await shop.change(4, '/a', 'cut')
+  await shop.clock.pass(2 * afterMs)
+  t.same(
+    [shop.said(), shop.valueAt('/a'), shop.valueAt('/b')],
+    [[2, 'reverted', 4], 'good', undefined],
+  )
+  shop.receiveRollback(5, '/a', 'good')
+  await shop.uptake.take()
+  await nextTurn()
+  t.same([shop.said(), shop.valueAt('/b')], [[5], 'harmless'])
+  await shop.loseCluster()
+  t.equal(shop.valueAt('/b'), undefined, 'the earlier one was on trial again')
+})
+
+await t.test('it does not go back from a rollback, also after a restart', async (t) => {
+  const shop = unit(good)
+  await shop.start()
+  await shop.change(3, '/a', 'harmful')
+  await shop.clock.pass(2 * afterMs)
+  shop.receiveRollback(4, '/a', 'good')
+  await shop.uptake.take()
+  const restarted = unit(keptOf(shop))
+  await shop.loseCluster()
+  t.same([shop.used, shop.problems], [['good', 'harmful', 'good'], []])
+  await restarted.start(false)
+  t.same(restarted.used, ['good'])
+})
+
+await t.test('from a change after a rollback it goes back to the restored value', async (t) => {
+  for (const isTakenAlone of [true, false]) {
+    const shop = unit({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
+    await shop.start()
+    shop.receiveRollback(4, '/a', 'good')
+    if (isTakenAlone) await shop.uptake.take()
+    await shop.change(5, '/a', 'cut')
+    await shop.clock.pass(2 * afterMs)
+    t.same([shop.valueAt('/a'), shop.uptake.problem?.revision], ['good', 5])
+  }
+})
+
+await t.test('a rollback ends the trials of its own paths only', async (t) => {
+  const shop = unit({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
+  await shop.start()
+  await shop.change(4, '/a', 'worse')
+  await shop.change(5, '/b', 'new')
+  shop.receiveRollback(6, '/a', 'harmful')
+  shop.receiveRollback(7, '/a', 'good')
+  await shop.uptake.take()
+  await shop.loseCluster()
+  t.same([shop.valueAt('/a'), shop.valueAt('/b')], ['good', undefined])
+})
+
+await t.test('it does not go back from a listing, which may hide a rollback', async (t) => {
+  const shop = unit({ revision: 3, values: [['/a', { value: 'harmful', revision: 3 }]] })
+  shop.receiveListing(9, '/a', 'new')
+  await shop.start()
+  await shop.loseCluster()
+  t.same(shop.used, ['new'])
+})
+
+await t.test('a listing neither ends a trial nor spares a suspect its next one', async (t) => {
+  const first = unit(good)
+  await first.start()
+  await first.change(3, '/a', 'cut')
+  const second = unit(keptOf(first))
+  second.receiveListing(3, '/a', 'cut')
+  await second.start(false)
+  const third = unit(keptOf(second))
+  third.receiveListing(3, '/a', 'cut')
+  await third.start()
+  await third.clock.pass(retryRevertedMs)
+  await third.uptake.take()
+  await third.clock.pass(2 * afterMs)
+  t.same(third.used, ['good', 'cut', 'good'])
 })
 
 await t.test('a reason has no secret, no long part of one, and no encoding of one', (t) => {

@@ -417,16 +417,18 @@ await t.test('it goes back from a change after which the cluster is lost', async
   const status = async (): Promise<never> => {
     throw new CountersignError((await read()) === 'a = cut\n' ? 'UNREACHABLE' : 'ASK_A_NODE', 'no')
   }
-  await agent(standing(1), '--once')
   const seen: string[] = []
   async function* watch(): AsyncGenerator<WatchEvent, void> {
+    // It has missed the rollback of the value that it runs, and must not return to that value.
+    yield { kind: 'started', revision, address: '' }
+    yield { ...batchOf(2), isRollback: true } as WatchEvent
+    yield* [batchOf('cut'), { kind: 'progress', revision }]
     await until(({ problem }) => problem?.kind === 'reverted')
     seen.push(await read())
-    yield batchOf(1)
+    yield batchOf(2)
     await until(({ problem }) => problem?.kind === 'failing')
   }
-  const list: typeof client.list = (...words) => standing('cut').list(...words)
-  await agent({ ...client, list, status, watch }, '--as', 'alice')
-  t.same(seen, ['a = 1\n'])
+  await agent({ ...client, status, watch }, '--as', 'alice')
+  t.same(seen, ['a = 2\n'])
   t.equal(reports.at(-1)?.problem?.why, 'the health command failed with exit code 7')
 })
