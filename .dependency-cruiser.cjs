@@ -88,6 +88,8 @@ const inner = [
 const innerDoors = [
   // Every command that signs loads this file on demand. Through the index it would load the whole folder.
   '^src/client/changes/drill\\.ts$',
+  // The same holds for `get`, which scripts call often.
+  '^src/client/changes/adoption-if-known\\.ts$',
   `^src/(${inner.join('|')})/index\\.ts$`,
   '^src/audit/receipt/in-browser\\.ts$',
 ]

@@ -331,7 +331,8 @@ await t.test('a watch that waits briefly for a receipt does not seem caught up',
   const answer = await asked
   const ticks = timers().filter(({ args }) => args[1] === watchProgressMs)
   t.equal(ticks.length, 1)
-  ticks[0]?.args[0]()
+  const tick = ticks[0]?.args[0] as () => void
+  tick()
   answer()
   t.match(await watch.next(), { value: { kind: 'batch' } })
   t.match(await watch.next(), { value: { kind: 'progress' } })
