@@ -45,6 +45,8 @@ export class Reporter {
   #wake = new AbortController()
   #revision = 0
   #problem: UnitProblem | undefined
+  /** When it last took newer values. If it goes back from them, the harm began then. */
+  #appliedAt: number | undefined
   #unwell: UnitProblem | undefined
   #reason = { given: '', shown: '' }
   #at = 0
@@ -83,6 +85,8 @@ export class Reporter {
   /** Sets the revision that the unit runs with, and why it lacks a later one. */
   set(revision: number, problem: UnitProblem | undefined): void {
     if (revision === this.#revision && isSameProblem(problem, this.#problem)) return
+    if (revision > this.#revision && problem?.kind !== 'reverted')
+      this.#appliedAt = this.#clock.now()
     this.#revision = revision
     this.#problem = problem
     this.#wake.abort()
@@ -169,7 +173,7 @@ export class Reporter {
   async #unit(hasLeft: boolean): Promise<UnitReport> {
     const { reader, reads, isOnce = false } = this.#options
     const revision = this.#revision
-    const problem = this.#problem ?? this.#unwell
+    const problem = this.#dated(this.#problem) ?? this.#unwell
     return {
       ...{ unit: reader.unit, reads, revision },
       ...(reader.labels && { labels: reader.labels }),
@@ -177,6 +181,11 @@ export class Reporter {
       ...(problem && { problem: { ...problem, why: await this.#shown(problem.why ?? '') } }),
       ...(hasLeft && { presence: 'left' }),
     }
+  }
+
+  #dated(problem: UnitProblem | undefined): UnitProblem | undefined {
+    if (problem?.kind !== 'reverted' || this.#appliedAt === undefined) return problem
+    return { ...problem, forMs: Math.max(0, Math.round(this.#clock.now() - this.#appliedAt)) }
   }
 
   async #shown(given: string): Promise<string> {

@@ -106,6 +106,9 @@ export interface TimelineFacts extends Pick<
   >[]
 }
 
+/** The most that log time lags when a command is applied. It limits what one detector's clock can add to a time. */
+export const lagMsMax = 10_000
+
 export function describeTimeline(incident: TimelineFacts): readonly TimelineLine[] {
   const { timeline, firstBadAt, trigger, recoveredAt } = incident
   const lines: TimelineLine[] = timeline.map((step) => ({
@@ -123,7 +126,12 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
   const text =
     trigger === unitReportsTrigger ? 'the first unit fails' : `${trigger ?? 'the signal'} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
-  return lines.toSpliced(after < 0 ? lines.length : after, 0, began)
+  if (after < 0) return [...lines, began]
+  const later = lines.slice(after).map((line) => ({
+    ...line,
+    at: Math.min(Math.max(line.at, firstBadAt), line.at + lagMsMax),
+  }))
+  return [...lines.slice(0, after), began, ...later]
 }
 
 function textOf(

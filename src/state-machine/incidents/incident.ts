@@ -15,12 +15,13 @@ import type { State } from '../state/state.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
 import { rollbackView } from '../rollback/view.js'
 import { freezePathOf } from './detect.js'
-import type {
-  DetectionView,
-  IncidentState,
-  IncidentStep,
-  IncidentSummary,
-  IncidentView,
+import {
+  lagMsMax,
+  type DetectionView,
+  type IncidentState,
+  type IncidentStep,
+  type IncidentSummary,
+  type IncidentView,
 } from './incident-view.js'
 
 /** If no action follows, detectors repeat their reports for as long as the change bakes. */
@@ -114,9 +115,6 @@ function summaryOf(
     ...(incidentState === 'rolled-back' && recoveryOf(change, activation, { firstBadAt, endedAt })),
   }
 }
-
-/** The most that log time lags when a command is applied. It limits what one detector's clock can add to a time. */
-const lagMsMax = 10_000
 
 /** Returns the time of an entry. Log time lags, but no entry is earlier than a sample that was reported before it. */
 function timeOf(

@@ -214,6 +214,7 @@ await t.test('a change that cuts the unit off is undone, and tried only once mor
   await shop.change(3, '/a', 'cut')
   await shop.clock.pass(2 * afterMs)
   t.same([shop.said(), shop.problems], [[2, 'reverted', 3], ['VALUES_REVERTED']])
+  t.equal(shop.reports.at(-1)?.problem?.forMs, 1000 + afterMs, 'it began with the change')
   await shop.uptake.take()
   t.same(shop.used, ['good', 'cut', 'good'])
   for (let round = 0; round < 3; round++) {
