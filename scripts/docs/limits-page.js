@@ -47,6 +47,10 @@ const sections = [
       selectedUnitsMax: ['units that a rollout selects by name', 'no more are selected by name'],
       unitsAddedMax: ['names that one selection adds', 'the next selection adds the others'],
       selectionsPerStageMax: ['selections in a stage that one node completes', '`QUOTA_EXCEEDED`'],
+      selectsPerWindowMax: [
+        '`select` tallies of one node about a stage, in one `agreementWindow`',
+        '`QUOTA_EXCEEDED` until the window is over',
+      ],
       requestersMax: ['accounts in `requestedBy`', invalid],
       provenanceBytesMax: ['`model`, `promptDigest` and `tool` of `provenance`, each', invalid],
       notAfterAheadMs: ['how far `notAfter` can be ahead of log time', invalid],
@@ -255,6 +259,7 @@ const sections = [
       watchQueuesBytesMax: ['unread data of all watches', 'watches pause'],
       watchQueueBatchesMax: ['unread batches of one watch', 'the watch pauses'],
       watchStallMs: ['time without a read while the queue is full', '`SLOW_WATCHER`'],
+      watchFinalStatusMs: ['time to read that error', 'the connection is closed'],
       watchProgressMs: ['heartbeat interval of an idle watch', '-'],
       watchReceiptsBytesMax: ['receipts cached for watches', 'the oldest are dropped'],
       watchReceiptRetryMs: ['longest retry delay for a receipt that is not ready', '-'],
@@ -523,6 +528,10 @@ const sections = [
     rows: {
       nodeUnitsPerSecond: ['reported units per second and signer, at a node', '`RATE_LIMITED`'],
       edgeUnitsPerSecond: ['the same at an edge', '`RATE_LIMITED`'],
+      revisionsAheadMax: [
+        "how far a reported revision can be ahead of the server's",
+        '`BODY_INVALID`',
+      ],
       reportCostUnits: ['what a report itself counts as in these rates', 'it is always added'],
       relayedPerPersonMax: ['units of one person that a relay reports', '`TOO_MANY_UNITS`'],
       relayedMax: ['units that a relay reports', '`TOO_MANY_UNITS`'],

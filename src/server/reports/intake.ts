@@ -2,6 +2,7 @@
 import {
   decodePlainReport,
   decodeReport,
+  limits,
   type Id,
   type PersonKey,
   type PlainReport,
@@ -22,7 +23,12 @@ import {
   refusedBecause,
   type ReaderIdentity,
 } from '../access/index.js'
-import { edgeUnitsPerSecond, nodeUnitsPerSecond, reportCostUnits } from './limits.js'
+import {
+  edgeUnitsPerSecond,
+  nodeUnitsPerSecond,
+  reportCostUnits,
+  revisionsAheadMax,
+} from './limits.js'
 import type { ReportRelay } from './relay.js'
 
 /** Where verified reports go. */
@@ -34,6 +40,8 @@ export interface ReportSink {
 export interface IntakeOptions {
   readonly present: PresentState
   readonly clock: { wallMs(): number }
+  /** The time by which the rate limit refills. Default: the monotonic clock. */
+  readonly steadyMs?: () => number
   readonly relay: ReportRelay
   /** Set on a node. An edge gives signed reports to its relay too, and takes plain ones from its machine without a token. */
   readonly node?: ReportSink
@@ -51,12 +59,14 @@ export class ReportIntake {
   readonly #options: IntakeOptions
   readonly #sink: ReportSink
   readonly #rate: RateLimit
+  /** Read again only when a report exceeds it, because reports are frequent. */
+  #revisionMax = revisionsAheadMax
 
   constructor(options: IntakeOptions) {
     const perSecond = options.node === undefined ? edgeUnitsPerSecond : nodeUnitsPerSecond
     this.#options = options
     this.#sink = options.node ?? options.relay
-    this.#rate = new RateLimit({ burst: 3 * perSecond, perSecond })
+    this.#rate = new RateLimit({ burst: 3 * perSecond, perSecond }, options.steadyMs)
   }
 
   /** `through` is the node that passed the report on. */
@@ -85,6 +95,7 @@ export class ReportIntake {
       if (decoded.kind === 'refused') throw CountersignError.fromRefusal(decoded.refusal)
       this.#charge(person ?? '', decoded.report)
       this.#requireReadable(decoded.report.units, person)
+      this.#requireRevisions(decoded.report.units)
       return relay.plain(decoded.report, person)
     })
   }
@@ -106,7 +117,8 @@ export class ReportIntake {
   }
 
   #admit(person: Id, sink: Pick<ReportSink, 'missed'>): void {
-    const retryAfterMs = this.#rate.waitMs(person, reportCostUnits)
+    // The size is not known yet, and an allowance cannot be overdrawn, so there must be room for the largest report.
+    const retryAfterMs = this.#rate.waitMs(person, reportCostUnits + limits.reportUnitsMax)
     if (retryAfterMs === 0) return
     sink.missed(person)
     const next = 'Report less often, or through edges.'
@@ -139,6 +151,7 @@ export class ReportIntake {
   #readable({ units, relays }: ReportBody, key: PersonKey): readonly UnitReport[] {
     if (relays === undefined) {
       this.#requireReadable(units, key.person)
+      this.#requireRevisions(units)
       return units
     }
     const { present } = this.#options
@@ -161,6 +174,18 @@ export class ReportIntake {
     if (person === null) throw tokenNeeded()
     const message = `${person} is not allowed to read ${path}, and so cannot report on it.`
     throw new CountersignError('NOT_A_READER', message, { details: { path } })
+  }
+
+  #requireRevisions(units: readonly UnitReport[]): void {
+    const isAhead = ({ revision }: UnitReport): boolean => revision > this.#revisionMax
+    if (units.some(isAhead))
+      this.#revisionMax = this.#options.present.revision() + revisionsAheadMax
+    const ahead = units.find(isAhead)
+    if (ahead === undefined) return
+    const next = 'Report the revision that came with the values.'
+    throw new CountersignError('BODY_INVALID', `There is no revision ${ahead.revision} yet.`, {
+      details: { field: 'revision', next },
+    })
   }
 
   #refusalOf(taken: Exclude<Taken, 'taken' | 'repeated'>): CountersignError {

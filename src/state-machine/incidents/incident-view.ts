@@ -36,9 +36,12 @@ export interface IncidentSummary {
   readonly endedAt?: Ms
   /** Measured from the earliest bad sample. Absent without one. */
   readonly timeToDetectMs?: Ms
-  /** Measured from the earliest bad sample, or else from `detectedAt`. Absent while the change is active. */
+  /**
+   * Measured from the earliest bad sample, or else from `detectedAt`, to the rollback in the log. It says nothing of the
+   * units. Absent while the change is active, and from feature level 13 if no time was measured.
+   */
   readonly timeToRestoreMs?: Ms
-  /** When a majority of the nodes saw the units well again with the old values, by their clocks. */
+  /** When a majority of the nodes saw the units well again with the old values, by their clocks. Absent if they knew none. */
   readonly recoveredAt?: Ms
   /** Measured from the first harm, or else from the activation, to `recoveredAt`. */
   readonly timeToRecoverMs?: Ms
@@ -103,6 +106,9 @@ export interface TimelineFacts extends Pick<
   >[]
 }
 
+/** The most that log time lags when a command is applied. It limits what one detector's clock can add to a time. */
+export const lagMsMax = 10_000
+
 export function describeTimeline(incident: TimelineFacts): readonly TimelineLine[] {
   const { timeline, firstBadAt, trigger, recoveredAt } = incident
   const lines: TimelineLine[] = timeline.map((step) => ({
@@ -120,7 +126,12 @@ export function describeTimeline(incident: TimelineFacts): readonly TimelineLine
   const text =
     trigger === unitReportsTrigger ? 'the first unit fails' : `${trigger ?? 'the signal'} goes bad`
   const began = { at: firstBadAt, what: 'went-bad', text } as const
-  return lines.toSpliced(after < 0 ? lines.length : after, 0, began)
+  if (after < 0) return [...lines, began]
+  const later = lines.slice(after).map((line) => ({
+    ...line,
+    at: Math.min(Math.max(line.at, firstBadAt), line.at + lagMsMax),
+  }))
+  return [...lines.slice(0, after), began, ...later]
 }
 
 function textOf(

@@ -12,13 +12,12 @@ import {
   type Revision,
 } from '../../approval/index.js'
 import type { ReadContext } from '../apply-context.js'
-import { checkSameEpoch } from '../epoch/earlier-changes.js'
 import type { Activation } from '../events.js'
 import { grantInForce, grantUntil } from '../rollback/roll-back.js'
-import { holdsOn } from '../stages/next-stage.js'
-import { deliveryOf, isSelecting } from '../stages/rollout.js'
-import { tallyViews } from '../stages/tallies.js'
-import { isRollingOut, stageOf } from '../state/change-index.js'
+import { holdsOnDelivery } from '../stages/next-stage.js'
+import { deliveryOf } from '../stages/rollout.js'
+import { awaitedReports, selectsUnits, tallyViews } from '../stages/tallies.js'
+import { isRollingOut } from '../state/change-index.js'
 import type { ChangeRow, TallyRow } from '../state/records.js'
 import type { TallyView } from './views.js'
 
@@ -41,10 +40,12 @@ export interface DeliveredChange {
   readonly mayFreeze: boolean
   /** The signals that must be good for a stage to pass. Empty unless it is rolling out. */
   readonly watch: readonly Id[]
-  /** The verdicts that would have an effect now. `pass` is left out while something else holds the next stage. */
+  /** The verdicts that would have an effect now. A pause, blame, a freeze or a closed window leaves none. */
   readonly wants: readonly TallyRow['verdict'][]
   /** The tallies that count now. A node that has one here need not sign it again. */
   readonly tallies: readonly TallyView[]
+  /** The paths that an emergency has overwritten during the rollout, with its revision. Later stages leave them out. */
+  readonly overwritten?: Readonly<Record<Path, Revision>>
   /** The write that restored the old values of `paths`. It reaches all readers at once. */
   readonly rollback?: { readonly index: Revision; readonly at: Ms; readonly paths: readonly Path[] }
 }
@@ -69,6 +70,7 @@ export function deliveredChange(
     ...{ changeId, contentDigest, title, paths, at },
     delivery: deliveryOf(activation, change),
     ...(reports && { reports }),
+    ...overwrittenOf(context, change, activation),
     triggers: grant?.triggers ?? [],
     ...(until !== undefined && { until }),
     mayFreeze: grant !== undefined && reader.terms(change).freezeMs !== null,
@@ -79,6 +81,20 @@ export function deliveredChange(
       rollback: { index: back.index, at: back.at, paths: back.written.map(({ path }) => path) },
     }),
   }
+}
+
+function overwrittenOf(
+  { state }: ReadContext,
+  { rollout }: ChangeRow,
+  { index, written }: Activation,
+): Pick<DeliveredChange, 'overwritten'> {
+  // An emergency pauses the rollout, so the history of the others need not be read.
+  if (rollout === undefined || rollout.wordsFrom === index) return {}
+  const later = written.flatMap(({ path, modRevision }) => {
+    const next = state.writeIndex.revisionAfter(path, modRevision)
+    return next === undefined ? [] : [[path, next] as const]
+  })
+  return later.length === 0 ? {} : { overwritten: Object.fromEntries(later) }
 }
 
 const latestMax = 100
@@ -113,7 +129,7 @@ const unaskedRecoveryMsMax = 60 * 60 * 1000
 function wantedVerdicts(
   context: ReadContext,
   change: ChangeRow,
-  { stages = [], reports }: Activation,
+  { reports }: Activation,
 ): DeliveredChange['wants'] {
   const { state } = context
   if (change.state === 'ROLLED_BACK') {
@@ -123,11 +139,9 @@ function wantedVerdicts(
     return isWatched && change.recovery === undefined ? ['recovered'] : []
   }
   if (!isRollingOut(change) || reports === undefined) return []
-  if (change.rollout.paused !== undefined || checkSameEpoch(state, change) !== null) return []
-  const holds = holdsOn(context, change)
-  const isOnlyHold = holds.length === 1 && holds[0]?.details?.['waitsFor'] === 'reports'
+  if (holdsOnDelivery(context, change).length > 0) return []
   return [
-    ...(isSelecting(stages, stageOf(change.rollout)) ? (['select'] as const) : []),
-    ...(isOnlyHold ? (['pass'] as const) : []),
+    ...(selectsUnits(context, change) ? (['select'] as const) : []),
+    ...(awaitedReports(context, change) === null ? [] : (['pass'] as const)),
   ]
 }
