@@ -33,7 +33,7 @@ interface ReadDetection {
   readonly evidence: Evidence
 }
 
-type ShownIncident = IncidentView & { readonly adoption?: Adoption }
+type ShownIncident = IncidentView & { readonly adoption?: Adoption; readonly keepsRunning?: string }
 
 export function incidentLines(
   incident: ShownIncident,
@@ -77,6 +77,7 @@ function progressFacts(incident: ShownIncident): (readonly [name: string, text: 
     ['Detected', after(timeToDetectMs)],
     ['Rolled back', after(timeToRestoreMs) ?? at],
     ['Recovered', awaitsRecovery === true ? 'not yet' : recoveredText(incident)],
+    ['Running', incident.keepsRunning],
     ['Units', adoption && adoptionText(adoption, timeText)],
   ] as const
   return facts.flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))

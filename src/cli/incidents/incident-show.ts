@@ -7,6 +7,10 @@ import { readEvidence } from '../../incidents/index.js'
 import { recoveryWaitOption, waitFor, type WaitOptions } from '../changes/wait.js'
 import type { OpenSession } from '../command-module.js'
 import { escapeLine } from '../terminal-text.js'
+import { keepsRunningText } from '../../approval/index.js'
+import { CountersignError } from '../../base/errors.js'
+import { definedFields } from '../../base/defined-fields.js'
+import type { CountersignClient } from '../../client/index.js'
 import { adoptionIfKnown, findChangeId } from '../../client/changes/index.js'
 import { incidentLines, incidentPage } from './incident-report.js'
 import { plainJson } from '../present/plain-json.js'
@@ -33,7 +37,9 @@ export function define(command: Command, open: OpenSession): void {
       const found = await adoptionIfKnown(client, changeId, read)
       const isShown = found !== undefined && (found.units > 0 || value.awaitsRecovery === true)
       const units = isShown ? { adoption: found } : {}
-      const incident = { ...value, ...units }
+      const paths = value.state === 'rolled-back' ? await pathsOf(client, changeId, read) : []
+      const running = definedFields({ keepsRunning: keepsRunningText(paths, found) })
+      const incident = { ...value, ...units, ...running }
       const shown = incident.detections.map((detection) => ({
         detection,
         json: openEvidence(detection),
@@ -65,4 +71,18 @@ export function define(command: Command, open: OpenSession): void {
           : [`Wrote the report of incident ${shortId(changeId)} to ${escapeLine(html)}`],
       )
     })
+}
+
+/** The report stands without them, so an error of the cluster does not end it. */
+async function pathsOf(
+  client: CountersignClient,
+  changeId: string,
+  read: { readonly local: boolean },
+): Promise<readonly string[]> {
+  try {
+    return (await client.getChange(changeId, read)).value.paths
+  } catch (thrown) {
+    if (thrown instanceof CountersignError) return []
+    throw thrown
+  }
 }

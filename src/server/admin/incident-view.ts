@@ -1,5 +1,5 @@
 /** An incident (a change that was blamed or rolled back) without its signed messages, which the audit log has. */
-import { havingOf } from '../../approval/index.js'
+import { havingOf, keepsRunningText } from '../../approval/index.js'
 import type { Steps } from '../../base/steps.js'
 import { medianOf } from '../../incidents/index.js'
 import type { ConfigReads, SignalFacts, SignalsPort } from '../../node/ports/index.js'
@@ -19,6 +19,8 @@ export interface IncidentAnswer extends Omit<IncidentView, 'detections'> {
   /** The proposal and the approvals that were counted. */
   readonly before: readonly StepBefore[]
   readonly detections: readonly DetectionAnswer[]
+  /** What the rollback of a deployment leaves as it is. */
+  readonly keepsRunning?: string
 }
 
 export interface StepBefore {
@@ -40,9 +42,12 @@ export function incidentAnswer(
 ): IncidentAnswer | undefined {
   const incident = reads.incident(changeId)
   if (incident === undefined) return undefined
+  const change = reads.change(changeId)
+  const keepsRunning = change?.state === 'ROLLED_BACK' ? keepsRunningText(change.paths) : undefined
   return {
     ...incident,
-    before: stepsBefore(reads.change(changeId)),
+    ...(keepsRunning !== undefined && { keepsRunning }),
+    before: stepsBefore(change),
     detections: incident.detections.map(
       ({ detached, envelope: _envelope, messageDigest: _digest, ...detection }) => ({
         ...detection,

@@ -90,7 +90,10 @@ function Page({ incident }: { readonly incident: IncidentAnswer }) {
   return (
     <div class="incident">
       <PageHeader title={<UserText of={title} />} trail={trail} actions={actions}>
-        <IncidentBadge state={state} /> <span>{stateSentence(state)}</span>
+        <IncidentBadge state={state} />{' '}
+        <span>
+          {stateSentence(state)} {incident.keepsRunning}
+        </span>
       </PageHeader>
       <div class="stack">
         <Obstacle incident={incident} />

@@ -27,6 +27,7 @@ await t.test('a revocation says that the version keeps running, and so does `sho
   const revoked = await cs('deployments', 'revoke', ...imageOf('a'), '--as', 'carol')
   t.match(revoked, { exit: 0, stdout: /ROLLED_BACK/, stderr: /keeps running/ })
   t.match((await cs('show', changeId)).stdout, /keeps running/)
+  t.match((await cs('incident', 'show', changeId)).stdout, /keeps running/)
 })
 
 await t.test('a revocation that needs approvals says so too', async (t) => {
