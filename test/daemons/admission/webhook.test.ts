@@ -28,7 +28,7 @@ import {
   rule,
   signerOf,
 } from '../../support/state-machine/harness.js'
-import { approvalsOf, imageOf, pathOf, pod, post, reviewBody } from './objects.js'
+import { approvalsOf, imageOf, pathOf, pod, post, releaseOf, reviewBody } from './objects.js'
 
 const authority = await makeAuthority('test', { wallMs: Date.now() })
 const { certificate: ca } = await authorityPem(authority)
@@ -141,6 +141,44 @@ await t.test('it follows approvals, revocations, rollbacks and its policy', asyn
   const metrics = await (await webhook.get('/metrics')).text()
   t.match(metrics, 'countersign_admission_decisions_total{allowed="false",reason="revoked"} 2')
   t.match(metrics, 'countersign_admission_policy_valid 0')
+})
+
+await t.test("it has its unit's stage of a release, and remembers a rolled back one", async (t) => {
+  const on = await cluster(t)
+  const folder = t.testdir()
+  const unit = { unit: 'eu-1', labels: [{ name: 'region', value: 'eu' }] }
+  const early = await webhookBelow(t, on, { unit, directory: path.join(folder, 'early') })
+  const late = await webhookBelow(t, on, { directory: path.join(folder, 'late') })
+  const web = (n: number, spec: object = {}) => ({
+    ...{ apiVersion: 'v1', kind: 'Pod' },
+    ...pod(imageOf(n), spec),
+  })
+  const release = (n: number) => ({
+    ...approvalsOf([n]),
+    '/deployments/prod/shop/release': releaseOf([web(n)]),
+  })
+  await early.set({ [policyPath]: { ...usual, releases: { namespaces: ['shop'] } }, ...release(1) })
+  on.harness.tick()
+  on.harness.tick(16 * minute)
+  const stages = [
+    { labels: unit.labels, bake: '5m' },
+    { share: 100, bake: '5m' },
+  ]
+  const changeId = await early.set(release(2), { stages })
+  await late.caughtUp(changeId)
+  t.same([await early.reasonOf(1), await early.reasonOf(2)], ['not-released', 'approved'])
+  t.same([await late.reasonOf(1), await late.reasonOf(2)], ['approved', 'not-released'])
+
+  on.harness.askRollback('bob', changeId)
+  await early.set({ '/prod/a': 1 })
+  await early.admission.stop()
+  const again = await webhookBelow(t, on, { unit, directory: early.directory })
+  t.same([await again.reasonOf(1), await again.reasonOf(2)], ['approved', 'not-released'])
+  const userInfo = { username: 'system:kube-controller-manager' }
+  t.match(await again.ask(2, { userInfo }), { auditAnnotations: { reason: 'replacement' } })
+  const other = await again.ask(2, { userInfo, object: web(2, { hostPID: true }) })
+  t.match(other.status?.message, 'spec.hostPID differs', 'it compares with that release')
+  t.notOk('body' in again.events.at(-1)!)
 })
 
 await t.test('with the schema, nodes refuse a malformed policy', async (t) => {
