@@ -16,6 +16,7 @@ export function copyWith(
   return {
     ...{ policyPath: '/admission/default', nowMs: Date.UTC(2030, 0), ageMs: 0, isCutOff: false },
     state: { kind: 'active', policy: policy!, faults },
+    releasesOf: () => ({ current: null, earlier: [] }),
     approvalOf({ target, digest }): Approval {
       const entries = Object.entries(held[target] ?? {})
       const kind = entries.find(([n]) => digestOf(Number(n)) === digest)?.[1] ?? 'absent'
