@@ -14,7 +14,7 @@ import {
 } from '../../client/deployments/index.js'
 import { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
-import type { ReleasePolicy } from './release-policy.js'
+import { isNamedIn, type ReleasePolicy } from './release-policy.js'
 
 export interface Exception {
   readonly namespaces: readonly string[]
@@ -124,7 +124,7 @@ export function exceptionFor(policy: Policy, namespace: string, image: string): 
   let found: Exception | null = null
   for (const each of policy.exceptions) {
     const covers =
-      coversNamespace(each.namespaces, namespace) &&
+      isNamedIn(each.namespaces, namespace) &&
       each.images.some((pattern) => matchesImage(pattern, full))
     if (covers && (found === null || each.untilMs > found.untilMs)) found = each
   }
@@ -137,13 +137,7 @@ export function nextExceptionEndMs({ exceptions }: Policy, nowMs: number): numbe
 }
 
 export function onlyWarns({ warnOnly }: Policy, namespace: string): boolean {
-  return coversNamespace(warnOnly, namespace)
-}
-
-export function coversNamespace(patterns: readonly string[], namespace: string): boolean {
-  return patterns.some((pattern) =>
-    pattern.endsWith('*') ? namespace.startsWith(pattern.slice(0, -1)) : pattern === namespace,
-  )
+  return isNamedIn(warnOnly, namespace)
 }
 
 /** Reports whether the target is shared, or is that of some namespace. */

@@ -30,7 +30,7 @@ export class ReleaseHistory {
     const entry = view.get(path, unit)
     const earlier = [...view.catchUp(0, path, unit)]
       .flatMap((batches) => batches.flatMap(({ written }) => written))
-      .filter((one) => one.content.kind === 'value' && one.modRevision !== entry?.modRevision)
+      .filter((one) => 'value' in one.content && one.modRevision !== entry?.modRevision)
       .slice(-admissionLimits.earlierReleasesMax)
       .map(({ content }) => this.#read(content, target))
       .reverse()
@@ -44,7 +44,7 @@ export class ReleaseHistory {
   #read(content: Content, target: string): Read {
     let read = this.#byContent.get(content)
     if (read === undefined) {
-      const found = content.kind === 'value' ? readRelease(content.value, target) : null
+      const found = 'value' in content ? readRelease(content.value, target) : null
       read =
         found?.kind === 'ok' ? found.release : { objects: {}, fault: found?.why ?? 'it is sealed' }
       this.#byContent.set(content, read)
