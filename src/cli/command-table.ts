@@ -553,6 +553,7 @@ const deploying: CommandRows = {
     examples: [
       'gate "$IMAGE@$DIGEST" --for prod/payments --as pipeline',
       'gate payments.tar.gz --for prod/payments --as pipeline --wait 30m',
+      'gate shop.yaml --manifest --pin images.txt --for prod/shop --as pipeline',
     ],
     isVerdict: true,
     load: () => import('./deployments/gate.js'),

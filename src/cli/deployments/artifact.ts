@@ -67,6 +67,8 @@ function notAnArtifact(text: string, kind: 'tag' | 'malformed'): CountersignErro
   if (text === '') {
     return badInput('The artifact is empty.', 'Check that the variable which holds it is set.')
   }
+  if (text === '-')
+    return badInput('Only a manifest is read from stdin.', 'Add --manifest, or name a file.')
   if (/^[./~]/.test(text)) return badInput(`There is no file ${text}.`, 'Check the path.')
   const isMeantAsDigest = /@|^sha\d+:|^[0-9a-f]{64}$/i.test(text)
   if (isMeantAsDigest && !isDigest(text.slice(text.lastIndexOf('@') + 1))) {

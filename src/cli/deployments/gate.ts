@@ -38,6 +38,8 @@ import {
   type Manifest,
   type ManifestOptions,
 } from './manifest.js'
+import { mistakeIn } from './mistaken-file.js'
+import { escapeLine } from '../terminal-text.js'
 import { planOption, readArtifactOrPlan } from './read-plan.js'
 import { releaseSubject } from './release-subject.js'
 import type { Subject } from './subject.js'
@@ -105,7 +107,7 @@ export function define(command: Command, open: OpenSession): void {
       await refuseUnwritable(session, text, options)
       const { clusterId } = await session.cluster()
       const client = await session.client({ proven: false, requireIdentity: true })
-      const log = createOutput(environment, { json: false, command: () => 'gate' })
+      const log = logOf(session)
       const stop = new AbortController()
       const done = environment.onInterrupt(() => {
         stop.abort()
@@ -121,6 +123,11 @@ export function define(command: Command, open: OpenSession): void {
         approvalLines(approval, options.receipt, how),
       )
     })
+}
+
+/** Progress and warnings go to stderr, also beside `--json`. */
+function logOf({ environment }: Session): Output {
+  return createOutput(environment, { json: false, command: () => 'gate' })
 }
 
 const remarks = `
@@ -168,9 +175,10 @@ async function subjectOf(
 ): Promise<Subject> {
   const run = ciRunOf(session.environment.variables)
   if (typeof given === 'string') {
-    return digestSubject(
-      deploymentOf(await readArtifactOrPlan(session, given, options.plan), options, run),
-    )
+    const artifact = await readArtifactOrPlan(session, given, options.plan)
+    const warning = await mistakeIn(session.resolve(given), given)
+    if (warning !== null) logOf(session).note(escapeLine(warning))
+    return digestSubject(deploymentOf(artifact, options, run))
   }
   if (options.name !== undefined)
     throw usage('A release has no name.', 'Use --title instead of --name.')

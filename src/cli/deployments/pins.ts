@@ -1,9 +1,11 @@
 /** Reads a file of digests, and finds the digest for an image that a manifest names by its tag. */
 import { badInput } from '../../base/failures.js'
-import { readReference, type Digest } from '../../client/deployments/index.js'
+import { fullImage, readReference, type Digest } from '../../client/deployments/index.js'
 
 /** Digests by full image name, with its tag if the line has one. */
 export type Pins = ReadonlyMap<string, Digest>
+
+const tagForm = /:[^/:]*$/
 
 /** Each line is `NAME[:TAG]@sha256:...`, as ko, kaniko and `crane digest --full-ref` write it. */
 export function readPins({ file, text }: { readonly file: string; readonly text: string }): Pins {
@@ -17,7 +19,8 @@ export function readPins({ file, text }: { readonly file: string; readonly text:
       faults.push(`line ${index + 1} is not an image with a digest`)
       continue
     }
-    const name = fullName(reference.name)
+    const full = fullImage(reference.name)
+    const name = tagForm.test(reference.name) ? full : full.replace(tagForm, '')
     if ((pins.get(name) ?? reference.digest) === reference.digest) pins.set(name, reference.digest)
     else faults.push(`line ${index + 1} gives ${reference.name} a second digest`)
   }
@@ -37,15 +40,7 @@ const faultsShownMax = 10
 /** A line with the same tag counts first, then one without a tag. An image without a tag is `latest`. */
 export function pinned(image: string, pins: Pins): string {
   if (readReference(image).kind !== 'tag') return image
-  const name = fullName(image)
-  const untagged = name.replace(/:[^/]*$/, '')
-  const digest = pins.get(name === untagged ? `${name}:latest` : name) ?? pins.get(untagged)
+  const full = fullImage(image)
+  const digest = pins.get(full) ?? pins.get(full.replace(tagForm, ''))
   return digest === undefined ? image : `${image}@${digest}`
-}
-
-/** Container runtimes read `redis` as `docker.io/library/redis`. */
-function fullName(name: string): string {
-  const hasHost = /^([^/]*[.:][^/]*|localhost)\//.test(name)
-  const full = (hasHost ? name : `docker.io/${name}`).replace(/^index\.docker\.io\//, 'docker.io/')
-  return full.replace(/^docker\.io\/(?=[^/]+$)/, 'docker.io/library/')
 }

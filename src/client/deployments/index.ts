@@ -45,5 +45,6 @@ export {
   imagesOfRelease,
   releaseDigest,
 } from './releases.js'
+export { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 export { deploymentLimits } from './limits.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'

@@ -4,15 +4,18 @@
  * fault (the schema has no patterns) invalidates only its entry, so a mistyped date does not stop a whole cluster.
  */
 import { validateAgainst } from '../../approval/index.js'
-import { isTarget } from '../../client/deployments/index.js'
 import type { Json } from '../../signing/index.js'
 import {
   builtInKinds,
+  fullImage,
+  fullPattern,
   isFieldPath,
+  isImagePattern,
+  matchesImage,
+  isTarget,
   kindName,
   type ImageFields,
 } from '../../client/deployments/index.js'
-import { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
 import { isNamedIn, type ReleasePolicy } from './release-policy.js'
 

@@ -35,7 +35,11 @@ const node = (id: string | null, more: Partial<Node> = {}): Node => ({ names: [i
 const knowing = (id: string, write: object) => node(id, { reads: [{ write, revision: 20 }] })
 
 /** An address leads to its nodes in turn, and to nobody if it has none. The log of each ends at 20. */
-async function outcomeOf(addresses: readonly (readonly Node[])[], timeoutMs = 60_000) {
+async function outcomeOf(
+  addresses: readonly (readonly Node[])[],
+  timeoutMs = 60_000,
+  approvals = [standing],
+) {
   const dialled = addresses.map(() => 0)
   const dial = (address: string, certified: (nodeId: string | null) => void) => {
     const at = Number(address)
@@ -61,7 +65,7 @@ async function outcomeOf(addresses: readonly (readonly Node[])[], timeoutMs = 60
     return Promise.resolve(client as unknown as CountersignClient)
   }
   const poll = {
-    ...{ approvals: [standing], voters: ['a', 'b', 'c'], dial, timeoutMs },
+    ...{ approvals, voters: ['a', 'b', 'c'], dial, timeoutMs },
     ...{ addresses: Object.keys(addresses), signal: new AbortController().signal },
   }
   return askMajority(poll).then(
@@ -118,4 +122,11 @@ await t.test('the voters are those of the receipt, also after a restore', async 
   t.same(await proven(), members())
   harness.restore()
   t.same(await proven(), members())
+})
+
+await t.test('each of several approvals must hold, as the images of a release must', async (t) => {
+  const reads = [...holds, { write: revokedAt(15), revision: 20 }]
+  const nodes = [[node('a')], [node('b')], [node('c', { reads })]]
+  t.equal(await outcomeOf(nodes, undefined, [standing]), 'holds')
+  t.equal(await outcomeOf(nodes, undefined, [standing, standing]), 'c knows better')
 })

@@ -231,6 +231,25 @@ await t.test('the largest release is one change', async (t) => {
   t.equal((await release('prod/eu-west/payments', text)).exit, 0)
 })
 
+await t.test("the rule's stages are filled in", async (t) => {
+  const stages = [
+    { share: 10, bake: '5m' },
+    { share: 100, bake: '15m' },
+  ]
+  const need = [{ count: 2, group: 'operators' }]
+  const propose = { groups: ['operators'], agents: 'sponsored' }
+  const policy = {
+    format: 1,
+    rules: [{ id: 'staged', paths: ['/deployments/staged/**'], propose, need, stages }],
+  }
+  const set = ['--set', `/sys/policies/staged=${JSON.stringify(policy)}`]
+  await approved(cs(['propose', '--as', 'alice', '--title', 'Stages', ...set]))
+  const id = await approved(release('staged', manifestOf('web:1')))
+  t.same((await signedOf(id)).body.stages, stages)
+  t.match(await release('staged', manifestOf('web:1')), { exit: 0, stderr: /in stage 1 of 2/ })
+  t.equal((await gate('staged', [imageOf('web:1')])).exit, 0)
+})
+
 await t.test('an older digest passes, and is told of a newer version of itself', async (t) => {
   for (const name of ['till:6', 'worker:1']) await approved(gate('j', [imageOf(name)]))
   await approved(gate('j/eu', [imageOf('till:8')]))
@@ -251,6 +270,8 @@ await t.test('options that cannot work are refused before anything is proposed',
     [['-', '--manifest', '--out', '-'], /needs a file/],
     [['-', '--manifest', '--out', 'missing/x'], /cannot be written/],
     [['-', '--manifest', '--pin', 'pins.txt', '--out', 'pins.txt'], /would overwrite/],
+    [['pins.txt'], /names the digest/],
+    [['-'], /Only a manifest/],
     [['missing.yaml', '--manifest'], /cannot be read/],
     [['.', '--manifest'], /is a folder/],
     [['', '--manifest'], /name is empty/],

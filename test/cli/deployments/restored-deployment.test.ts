@@ -20,7 +20,7 @@ await t.test('the refusal names the earlier receipt, which still passes', async 
     run([...line.split(' '), '--receipt', receipt], { workingDirectory, wallMs: harness.now })
   t.match(await verify('later'), {
     exit: 13,
-    stderr: /receipt from before the restore.*deployments revoke.*--again/s,
+    stderr: /receipt from before the restore.*gate` with --max-age 1h/s,
   })
   t.match(await verify('earlier'), { exit: 0 })
 })
