@@ -4,17 +4,20 @@
  * fault (the schema has no patterns) invalidates only its entry, so a mistyped date does not stop a whole cluster.
  */
 import { validateAgainst } from '../../approval/index.js'
-import { isTarget } from '../../client/deployments/index.js'
 import type { Json } from '../../signing/index.js'
 import {
   builtInKinds,
+  fullImage,
+  fullPattern,
   isFieldPath,
+  isImagePattern,
+  matchesImage,
+  isTarget,
   kindName,
   type ImageFields,
 } from '../../client/deployments/index.js'
-import { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 import { policySchema, type FailMode, type PolicyDocument } from './policy-schema.js'
-import type { ReleasePolicy } from './release-policy.js'
+import { isNamedIn, type ReleasePolicy } from './release-policy.js'
 
 export interface Exception {
   readonly namespaces: readonly string[]
@@ -124,7 +127,7 @@ export function exceptionFor(policy: Policy, namespace: string, image: string): 
   let found: Exception | null = null
   for (const each of policy.exceptions) {
     const covers =
-      coversNamespace(each.namespaces, namespace) &&
+      isNamedIn(each.namespaces, namespace) &&
       each.images.some((pattern) => matchesImage(pattern, full))
     if (covers && (found === null || each.untilMs > found.untilMs)) found = each
   }
@@ -137,13 +140,7 @@ export function nextExceptionEndMs({ exceptions }: Policy, nowMs: number): numbe
 }
 
 export function onlyWarns({ warnOnly }: Policy, namespace: string): boolean {
-  return coversNamespace(warnOnly, namespace)
-}
-
-export function coversNamespace(patterns: readonly string[], namespace: string): boolean {
-  return patterns.some((pattern) =>
-    pattern.endsWith('*') ? namespace.startsWith(pattern.slice(0, -1)) : pattern === namespace,
-  )
+  return isNamedIn(warnOnly, namespace)
 }
 
 /** Reports whether the target is shared, or is that of some namespace. */
