@@ -606,6 +606,9 @@ const sections = [
       imagesMax: ['new or changed images in one object', 'the object is denied'],
       imageLengthMax: ['characters of an image reference', 'the object is denied'],
       imagesShownMax: ['images explained in one answer', 'the others are counted'],
+      hookBytesMax: ['body of a POST to `/approval/`', 'HTTP 413'],
+      listedBytesMax: ['one object given to `admission check --running`', '`INPUT_INVALID`'],
+      findingsShownMax: ['rows of each table that it prints', 'only `--json` has the others'],
       connectionsMax: [
         'connections of each port',
         'the address with the most loses its least recently used one',

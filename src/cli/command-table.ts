@@ -221,8 +221,12 @@ const setUp: CommandRows = {
     load: () => import('./daemons/admission.js'),
     commands: {
       check: {
-        summary: 'check an admission policy before you propose it',
-        examples: ['admission check admission.yaml'],
+        summary: 'check an admission policy, and list what it would deny',
+        examples: [
+          'admission check admission.yaml',
+          'admission check admission.yaml --running pods.json',
+          'admission check --running - --active prod-eu',
+        ],
         isVerdict: true,
         load: () => import('./daemons/admission-check.js'),
       },

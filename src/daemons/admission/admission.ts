@@ -94,7 +94,7 @@ export async function startAdmission(options: AdmissionOptions): Promise<Admissi
     const unexpected = ({ message }: CountersignError): void => {
       log({ event: 'error', message })
     }
-    const probes = createStatusServer(status, metrics.registry, unexpected)
+    const probes = createStatusServer(status, metrics.registry, () => reader.now(), unexpected)
     const statusUrl = await listenOn(probes, options.http, 'probes and metrics')
     undo.push(() => probes.close())
     const webhook = createWebhookServer({

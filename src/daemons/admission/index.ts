@@ -1,5 +1,9 @@
 /** A validating webhook for Kubernetes that admits only approved images (docs/kubernetes-admission.md). */
 export { startAdmission, type AdmissionEvent, type AdmissionOptions } from './admission.js'
 export { admissionLimits } from './limits.js'
-export { momentText, readPolicy } from './policy.js'
+export { listedObjects } from './listed-objects.js'
+export { momentText, readPolicy, type Policy } from './policy.js'
 export { policySchema } from './policy-schema.js'
+export { readOnce } from './read-once.js'
+export { checkRunning, type Finding, type RunningReport } from './running.js'
+export type { AdmissionState } from './state.js'

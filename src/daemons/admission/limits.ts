@@ -11,6 +11,11 @@ export const admissionLimits = {
   /** Room for a name of 255 characters, a tag of 128, and a digest. */
   imageLengthMax: 512,
   imagesShownMax: 8,
+  /** Room for the longest name, target and image in a hook of Flagger. */
+  hookBytesMax: 4096,
+  /** kubectl indents an object to several times its stored size. */
+  listedBytesMax: 32 * 1024 * 1024,
+  findingsShownMax: 1000,
   connectionsMax: 2048,
   requestTimeoutMs: 10_000,
   /**

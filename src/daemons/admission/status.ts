@@ -1,13 +1,14 @@
-/** The probes and metrics are served over plain HTTP without a login, so they name no image or namespace. */
+/** This port is plain HTTP without a login, so its answers name no image or namespace that the caller has not named. */
 import Fastify, { type FastifyInstance } from 'fastify'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import type { CountersignError } from '../../base/errors.js'
 import { addStatusRoutes, type CopyStatus } from '../edge/index.js'
 import { collectProcessMetrics } from '../../server/admin/index.js'
 import { addFailures, securityHeaders, type RouteRow } from '../../server/http/index.js'
+import { addApprovalRoutes, approvalRoutes } from './approval-answer.js'
 import { allowingReasons, denyingReasons, type Decision } from './decide.js'
 import { deadlines, limitConnections } from './in-flight.js'
-import type { PolicyState } from './state.js'
+import type { AdmissionState, PolicyState } from './state.js'
 import { admissionLimits } from './limits.js'
 import type { FailMode } from './policy-schema.js'
 
@@ -34,18 +35,20 @@ const routes: readonly RouteRow[] = [
   },
   { path: '/status', what: 'the state of the policy, the upstream, and the age of the copy' },
   { path: '/metrics', what: 'metrics in the Prometheus text format' },
+  ...approvalRoutes,
 ]
 
 export function createStatusServer(
   status: () => AdmissionStatus,
   metrics: Registry,
+  now: () => AdmissionState,
   unexpected: (error: CountersignError) => void,
 ): FastifyInstance {
   const { requestTimeoutMs: requestTimeout, connectionsMax } = admissionLimits
   const server = Fastify({
     http: deadlines,
     requestTimeout,
-    bodyLimit: 1024,
+    bodyLimit: admissionLimits.hookBytesMax,
     forceCloseConnections: true,
   })
   limitConnections(server.server, connectionsMax)
@@ -58,6 +61,7 @@ export function createStatusServer(
     loading: 'The webhook is still fetching the approvals.',
   }
   addStatusRoutes(server, { status, metrics, notReady })
+  addApprovalRoutes(server, now)
   addFailures(server, routes, unexpected)
   return server
 }

@@ -25,6 +25,10 @@ await t.test('what is wrong on the command line is said', async (t) => {
     ['admission', 2, /needs --certificate and --certificate-key/],
     [`admission ${tls} --name ../x`, 2, /--name takes/],
     ['admission --certificate a.pem --certificate-key b.key.pem', 2, /key does not match/],
+    ['admission check', 2, /Give a policy file, --running, or both/],
+    ['admission check a.yaml --running - --active eu', 2, /--active needs --running/],
+    ['admission check --running - --active ../x', 2, /--active takes/],
+    ['admission check --running absent.json', 2, /absent.json cannot be read/],
     [`admission ${tls} --client-ca a.key.pem`, 2, /has no valid certificate/],
   ] as const
   for (const [line, exit, stderr] of cases) t.match(await cs(line), { exit, stderr }, line)
@@ -87,6 +91,8 @@ await t.test('`check` names faults, and warns of what opens the gate', async (t)
     exit: 0,
     stderr: /every image.*\n.*deploy alone/,
   })
+  write('warns.yaml', `${head}warnOnly: ['*']\n`)
+  t.match((await cs('admission check warns.yaml')).stderr, 'nothing is denied in any namespace')
   write('old.yaml', head + exception(', until: 2020-01-01T00:00:00Z'))
   t.match((await cs('admission check old.yaml')).stderr, 'expired at 2020-01-01T00:00:00Z')
 })

@@ -1,5 +1,6 @@
 /** What eases the start in a full cluster: warnings in place of denials, shared targets, and exceptions. */
 import t from 'tap'
+import { approvalAnswer } from '../../../src/daemons/admission/approval-answer.js'
 import { imageFieldsOf } from '../../../src/daemons/admission/decide.js'
 import { readReview } from '../../../src/daemons/admission/review.js'
 import type { AdmissionState } from '../../../src/daemons/admission/state.js'
@@ -74,6 +75,26 @@ await t.test(
     )
   },
 )
+
+await t.test('a rollout controller hears "approved" only from a fresh copy', async (t) => {
+  const held = {
+    'prod/shop': { 1: 'approved', 2: 'revoked', 3: 'restricted', 4: 'malformed' },
+    mesh: { 2: 'approved', 5: 'approved' },
+  } as const
+  const exceptions = [{ namespaces: ['*'], images: ['*'], reason: 'Moving' }]
+  const states = (current: AdmissionState) =>
+    [1, 2, 3, 4, 5, 6]
+      .map((n) => approvalAnswer({ target: 'prod/shop', digest: digestOf(n) }, current).state)
+      .join(' ')
+  for (const fail of ['static', 'closed', 'open']) {
+    const stale = { afterMinutes: 10, fail }
+    const fresh = copyWith({ stale, exceptions, warnOnly: ['*'], sharedTargets: ['mesh'] }, held)
+    t.equal(states(fresh), 'approved revoked waiting waiting approved waiting')
+    const old = { ...fresh, ageMs: hour, isCutOff: true }
+    t.equal(states(old), 'waiting revoked waiting waiting waiting waiting', fail)
+  }
+  t.notMatch(states({ ...copyWith({}, held), state: { kind: 'starting' } }), /approved|revoked/)
+})
 
 await t.test('no exception admits a revoked digest', async (t) => {
   const fields = {

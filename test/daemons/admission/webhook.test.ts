@@ -6,6 +6,7 @@ import t, { type Test } from 'tap'
 import {
   admissionLimits,
   policySchema,
+  readOnce,
   startAdmission,
   type AdmissionEvent,
   type AdmissionOptions,
@@ -28,7 +29,16 @@ import {
   rule,
   signerOf,
 } from '../../support/state-machine/harness.js'
-import { approvalsOf, imageOf, pathOf, pod, post, releaseOf, reviewBody } from './objects.js'
+import {
+  approvalsOf,
+  digestOf,
+  imageOf,
+  pathOf,
+  pod,
+  post,
+  releaseOf,
+  reviewBody,
+} from './objects.js'
 
 const authority = await makeAuthority('test', { wallMs: Date.now() })
 const { certificate: ca } = await authorityPem(authority)
@@ -179,6 +189,92 @@ await t.test("it has its unit's stage of a release, and remembers a rolled back 
   const other = await again.ask(2, { userInfo, object: web(2, { hostPID: true }) })
   t.match(other.status?.message, 'spec.hostPID differs', 'it compares with that release')
   t.notOk('body' in again.events.at(-1)!)
+})
+
+await t.test('it logs and counts warnings, and shows when an exception ends', async (t) => {
+  const webhook = await webhookBelow(t, await cluster(t))
+  const metrics = async () => (await webhook.get('/metrics')).text()
+  t.match(await metrics(), 'countersign_admission_exception_expires_seconds +Inf')
+  const until = '2099-01-01T00:00:00Z'
+  const exceptions = [{ namespaces: ['a'], images: ['*'], reason: 'Moving', until }]
+  await webhook.set({ [policyPath]: { ...usual, warnOnly: ['shop'], exceptions } })
+  t.match(await metrics(), `exception_expires_seconds ${Date.parse(until) / 1000}`)
+  t.match(await webhook.ask(1), {
+    ...{ allowed: true, status: undefined, auditAnnotations: { reason: 'warn-only' } },
+    warnings: [/would be denied/, /no approval/],
+  })
+  t.match(webhook.events.at(-1), { allowed: true, reason: 'warn-only', wouldDeny: 'not-approved' })
+  t.match(await metrics(), 'decisions_total{allowed="true",reason="warn-only"} 1')
+})
+
+await t.test('it answers the requests of Argo Rollouts and Flagger', async (t) => {
+  const on = await cluster(t)
+  const webhook = await webhookBelow(t, on)
+  await webhook.set({ [policyPath]: usual, ...approvalsOf([1]) })
+  on.harness.askRollback('bob', await webhook.set(approvalsOf([2])))
+  await webhook.set({ '/prod/a': 1 })
+  const target = 'prod/shop'
+  const argo = async (query: string) => {
+    const answer = await webhook.get(`/approval?${query}`)
+    return { status: answer.status, body: (await answer.json()) as unknown }
+  }
+  const flagger = async (asked: string, metadata?: object, bytes = 0) => {
+    const payload = { name: 'web', namespace: 'shop', phase: 'Progressing', metadata }
+    const headers = { 'content-type': 'application/json' }
+    const request = { method: 'POST', headers, body: JSON.stringify(payload).padEnd(bytes) }
+    return (await fetch(`${webhook.admission.statusUrl}/approval/${asked}`, request)).status
+  }
+  const check = async (n: number, state: string, stale: boolean, hooks: readonly number[]) => {
+    const body = { state, target, digest: digestOf(n), stale }
+    t.match(await argo(`target=${target}&digest=${imageOf(n)}`), { status: 200, body })
+    const metadata = { target, digest: digestOf(n) }
+    t.same([await flagger('approved', metadata), await flagger('revoked', metadata)], hooks, state)
+  }
+  await check(1, 'approved', false, [200, 409])
+  await check(2, 'revoked', false, [409, 200])
+  await check(3, 'waiting', false, [409, 409])
+  for (const [query, message] of [
+    [`digest=${digestOf(1)}`, /Give one `target`/],
+    [`target=${target}&target=a&digest=${digestOf(1)}`, /Give one `target`/],
+    [`target=${target}&digest=nginx:1`, /Give one `digest`/],
+    [`target=prod/shpo&digest=${digestOf(1)}`, /not a target of \/admission\/default/],
+  ] as const) {
+    t.match(await argo(query), { status: 400, body: { error: { message } } })
+  }
+  t.equal(await flagger('revoked'), 400, 'a mistake rolls nothing back')
+  const approved = { target, digest: digestOf(1) }
+  t.equal(await flagger('approved', approved, admissionLimits.hookBytesMax), 200)
+  t.equal(await flagger('approved', approved, admissionLimits.hookBytesMax + 1), 413)
+  webhook.passed.wallMs = hour
+  await check(1, 'waiting', true, [409, 409])
+  await check(2, 'revoked', true, [409, 200])
+})
+
+await t.test('a copy that is read once knows revocations, or fails', async (t) => {
+  const on = await cluster(t)
+  const { harness } = on
+  harness.activated({ [policyPath]: usual, ...approvalsOf([1]) })
+  harness.askRollback('bob', harness.activated(approvalsOf([2])))
+  harness.activated({ '/prod/a': 1 })
+  on.cluster.deliver()
+  const folder = t.testdir()
+  const read = (name: string, patienceMs: number, signal = new AbortController().signal) =>
+    readOnce({
+      ...{ policyPath, patienceMs, signal, directory: path.join(folder, name) },
+      ...{
+        join: [on.address],
+        genesis: encodeCanonical(json(harness.genesis)),
+        level: 'certified',
+      },
+      ...{ wallMs: () => harness.now, alarmed: () => undefined },
+    })
+  const copy = await read('a', hour)
+  t.equal(copy.state.kind, 'active')
+  const kindOf = (n: number) => copy.approvalOf({ target: 'prod/shop', digest: digestOf(n) }).kind
+  t.same([1, 2, 3].map(kindOf), ['approved', 'revoked', 'absent'])
+  await t.rejects(read('b', hour, AbortSignal.abort()), { code: 'CANCELLED' })
+  await on.apis[0]?.stop()
+  await t.rejects(read('c', 1), { name: 'CountersignError' })
 })
 
 await t.test('with the schema, nodes refuse a malformed policy', async (t) => {

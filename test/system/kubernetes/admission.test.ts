@@ -1,7 +1,9 @@
 /** A real kube-apiserver, the webhook as a process with the shipped manifest, and three real nodes. */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { Readable } from 'node:stream'
 import tls from 'node:tls'
 import t from 'tap'
 import {
@@ -14,6 +16,7 @@ import {
 import { KubernetesApi, type ApiAnswer } from '../../../cluster/harness/kubernetes-api.js'
 import { ProcessCluster } from '../../../cluster/harness/process-cluster.js'
 import { listOf } from '../../../src/base/unknown-json.js'
+import { run } from '../../cli/terminal.js'
 import { approvalsOf, imageOf, pathOf, pod, podSpec } from '../../daemons/admission/objects.js'
 
 const api = await KubernetesApi.start()
@@ -66,6 +69,7 @@ await caughtUp(
     ...approvalsOf([1]),
     '/admission/default': {
       ...{ format: 1, namespaces: { shop: 'prod/shop' } },
+      warnOnly: ['trial'],
       exceptions: [{ namespaces: ['kube-system'], images: ['registry.k8s.io/*'], reason: 'DNS' }],
       kinds: [{ group: 'example.org', kind: 'Task', images: ['spec.steps[].image'] }],
     },
@@ -233,6 +237,37 @@ await t.test('after a revocation no new pod starts, and the old ones can go', as
     status: 200,
   })
   t.match(await api.request('GET', `${pods}/held`), { status: 404 })
+})
+
+await t.test('where it only warns a pod starts, and `check` lists it', async (t) => {
+  await api.create('/api/v1/namespaces', { metadata: { name: 'trial' } })
+  const created = await api.request('POST', podsIn('trial'), pod(approved))
+  t.match(created, { status: 201, warnings: /would be denied.*trial has no target/ })
+
+  const { body } = await api.request('GET', '/api/v1/pods')
+  // kubectl adds these two fields to each item.
+  const items = listOf(body['items']).map((item) => ({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    ...(item as object),
+  }))
+  const check = (...argv: string[]) =>
+    run(
+      ['admission', 'check', '--running', '-', '--dir', stage.directory, '--timeout=2m', ...argv],
+      {
+        workingDirectory: api.directory,
+        input: Readable.from([Buffer.from(JSON.stringify({ items }))]),
+      },
+    )
+  const { stdout } = await check()
+  t.match(stdout, /^shop +prod\/shop +revoked +1 +Deployment\/cart /m)
+  t.match(stdout, /^trial +- +no-target +1 +Pod\/web /m)
+  const draft = { format: 1, namespaces: { trial: 'a', shop: 'b' }, sharedTargets: ['prod/shop'] }
+  await writeFile(path.join(api.directory, 'draft.json'), JSON.stringify(draft))
+  t.match((await check('draft.json', '--json')).json.result['running'], {
+    denied: { length: 2, 0: { namespace: own }, 1: { reason: 'revoked', image: revocable } },
+  })
+  t.match((await check('--active=eu')).stderr, '/admission/eu is missing')
 })
 
 await t.test('a renewed certificate is served without a restart', async (t) => {
