@@ -1,16 +1,23 @@
 /**
- * `npm run deploy-demo`: a pipeline waits for two approvals, and a real Kubernetes API server admits only the approved
- * image. Exits with 0 if every expectation held, and with 2 if a required program is missing.
+ * `npm run deploy-demo`: a release is approved once and applied to a real Kubernetes API, which admits nothing else. The
+ * next one is bad, and is rolled back with no person. Exits with 0 if every expectation held, and with 2 if a required
+ * program is missing.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { startWebhook } from '../../harness/admission-webhook.js'
-import { admissionPolicy, namespace, runSteps, type Demo } from './steps.js'
-import { findOpenSsh, startSshAgent } from './ssh-agent.js'
 import { findProgram, KubernetesApi } from '../../harness/kubernetes-api.js'
+import { loopbackHosts } from '../../harness/loopback.js'
 import { Narrator } from '../../harness/narrator.js'
 import { ProcessCluster } from '../../harness/process-cluster.js'
+import { standInForKubelet } from '../../harness/stand-in-kubelet.js'
+import { freePort, setSources, startStandIn } from '../incident/metrics.js'
+import { badRelease } from './bad-release.js'
+import { admissionPolicy, watchPolicy, type Demo } from './demo.js'
+import { firstRelease } from './first-release.js'
+import { namespace, serveMetrics } from './shop.js'
+import { findOpenSsh, startSshAgent } from './ssh-agent.js'
 
 // Digests are shortened, because whole ones would fill the screen.
 const narrator = new Narrator(
@@ -49,26 +56,43 @@ async function setUp(): Promise<Demo> {
   const folder = started(await mkdtemp(path.join(os.tmpdir(), 'countersign-deploy-')), (made) =>
     rm(made, { recursive: true, force: true }),
   )
-  const agent = started(await startSshAgent(folder), (it) => it.stop())
+  const sshAgent = started(await startSshAgent(folder), (it) => it.stop())
   // The demo's commands must not reach the user's own ssh-agent.
-  process.env['SSH_AUTH_SOCK'] = agent.socket
+  process.env['SSH_AUTH_SOCK'] = sshAgent.socket
   const typed = (command: string): void => {
     narrator.typed(command.replaceAll(`${folder}${path.sep}`, ''))
   }
-  const harness = started(await ProcessCluster.open({ typed }), (it) => it.close())
+  const [host = ''] = loopbackHosts(1)
+  const source = { host, port: await freePort(host) }
+  const options = {
+    typed,
+    // `--stages` creates the key with which the agent reports.
+    initOptions: () => Promise.resolve(['--example', '--stages']),
+    prepare: (directory: string) => setSources(directory, [source, source, source]),
+  }
+  const harness = started(await ProcessCluster.open(options), (it) => it.close())
   narrator.report(`${await harness.leader()} leads`)
   const api = started(await KubernetesApi.start(), (it) => it.stop())
-  narrator.report(`kube-apiserver is at ${api.url}; it has no kubelet, so pods are only stored`)
+  api.runControllers()
+  narrator.report(`kube-apiserver is at ${api.url}, with kube-controller-manager`)
+  started(standInForKubelet(api), (it) => it.stop())
+  narrator.report('no container runs: in place of the kubelet, a loop marks each new pod as ready')
   await api.create('/api/v1/namespaces', { metadata: { name: namespace } })
-  await harness.carry('Admit only approved images', admissionPolicy)
+  const metrics = started(await serveMetrics(api), (it) => it.stop())
+  started(startStandIn(source, [metrics.url]), (it) => it.stop())
+  narrator.report('a stand-in for Prometheus counts errors while a pod of a bad image is ready')
+  await harness.carry('Admit only the approved release', admissionPolicy)
+  await harness.carry("Watch the shop's errors after each release", watchPolicy)
   const webhook = started(await startWebhook(api, harness.directory), (it) => it.stop())
   narrator.report(`countersign admission is at ${webhook.url}`)
-  return { narrator, harness, api, webhook, agent, folder, started }
+  return { narrator, harness, api, sshAgent, folder, started }
 }
 
 async function runDemo(): Promise<number> {
   try {
     findProgram('kube-apiserver')
+    findProgram('kube-controller-manager')
+    findProgram('kubectl')
     findProgram('etcd')
     await findOpenSsh()
   } catch (error) {
@@ -81,7 +105,9 @@ async function runDemo(): Promise<number> {
     })
   }
   try {
-    await runSteps(await setUp(), interrupt.signal)
+    const demo = await setUp()
+    await firstRelease(demo, interrupt.signal)
+    await badRelease(demo, interrupt.signal)
   } catch (error) {
     narrator.fail(interrupt.signal.aborted ? 'interrupted' : messageOf(error))
   }

@@ -4,7 +4,6 @@
  *
  * Exits with 0 only if every expectation held. Otherwise it prints what the application and each node saw.
  */
-import { readFile, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
@@ -16,6 +15,7 @@ import {
   errorsOf,
   freePort,
   hasPrometheus,
+  setSources,
   startPrometheus,
   startStandIn,
   type Address,
@@ -207,14 +207,7 @@ async function openCluster(addresses: readonly Address[]): Promise<ProcessCluste
     typed: (command) => {
       narrator.typed(command)
     },
-    prepare: async (directory) => {
-      for (const [n, { host, port }] of addresses.entries()) {
-        const file = path.join(directory, 'nodes', `node-${n + 1}`, 'node.json')
-        const config = JSON.parse(await readFile(file, 'utf8')) as object
-        const signals = [{ source: 'metrics', url: `http://${host}:${port}` }]
-        await writeFile(file, JSON.stringify({ ...config, signals }))
-      }
-    },
+    prepare: (directory) => setSources(directory, addresses),
   })
 }
 

@@ -3,7 +3,7 @@
  * `apt-get install prometheus`), or else a stand-in that scrapes the same counters and answers the same queries.
  */
 import { spawn, spawnSync } from 'node:child_process'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import net from 'node:net'
 import path from 'node:path'
@@ -38,6 +38,16 @@ export async function freePort(host = '127.0.0.1'): Promise<number> {
   await new Promise((resolve) => server.close(resolve))
   if (address === null || typeof address === 'string') throw new Error('There is no free port.')
   return address.port
+}
+
+/** Tells each node of a cluster that has not started yet where its source `metrics` is. */
+export async function setSources(directory: string, addresses: readonly Address[]): Promise<void> {
+  for (const [n, { host, port }] of addresses.entries()) {
+    const file = path.join(directory, 'nodes', `node-${n + 1}`, 'node.json')
+    const config = JSON.parse(await readFile(file, 'utf8')) as object
+    const signals = [{ source: 'metrics', url: `http://${host}:${port}` }]
+    await writeFile(file, JSON.stringify({ ...config, signals }))
+  }
 }
 
 /** Starts a Prometheus that scrapes the services at `urls`. */
