@@ -25,6 +25,7 @@ import type {
 import { CanaryWatch, samplesBefore, SignalWatches, type BadSignal } from './signal-watches.js'
 import { BlameContexts, detectionOf } from './detection.js'
 import { logTimeBehindMaxMs } from './limits.js'
+import { withoutReplacedReleases } from './replaced-releases.js'
 
 const checkEveryMs = 1000
 /** Delay before retrying when no change could be blamed. More samples may be in by then. */
@@ -237,7 +238,7 @@ export class Responder implements ResponsePort {
     const attempt = (this.#liveAttempts ??= paced(() => machine.reads.live())).next()
     if (attempt.done !== true) return null
     this.#liveAttempts = null
-    const changes = attempt.value
+    const changes = withoutReplacedReleases(attempt.value)
     const nowMs = clock.wallMs()
     const ids = new Set(changes.map(({ changeId }) => changeId))
     for (const id of this.#closed) if (!ids.has(id)) this.#closed.delete(id)
