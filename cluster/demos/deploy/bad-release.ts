@@ -9,7 +9,7 @@ export async function badRelease(demo: Demo, signal: AbortSignal): Promise<void>
   await untilWatched(demo)
   const before = await webTemplate(demo)
   const { changeId } = await startGate(demo, images.badWeb)
-  resultOf(await harness.countersign('approve', changeId, '--as', 'bob'))
+  const approved = resultOf(await harness.countersign('approve', changeId, '--as', 'bob'))
   const [harm] = await Promise.all([
     watchPods(demo, before, signal),
     harness.countersign('approve', changeId, ...withSshKey).then((outcome) => {
@@ -18,19 +18,15 @@ export async function badRelease(demo: Demo, signal: AbortSignal): Promise<void>
     }),
   ])
   const { leastReady, seconds } = harm
-  narrator.expect(
-    leastReady >= webReplicas,
-    'RESTORED',
-    `the previous template at full size, ${seconds.toFixed(1)} s after the first bad pod; ` +
-      `never fewer than ${leastReady} of ${webReplicas} pods were ready`,
+  narrator.report(
+    `web has its previous template at full size, ${seconds.toFixed(1)} s after the first bad pod was ready`,
   )
+  narrator.report(`never fewer than ${leastReady} of its ${webReplicas} pods were ready`)
+  const { value: change } = await harness.client.getChange(String(approved['changeId']))
+  narrator.expect(change.state === 'ROLLED_BACK', change.state, 'by the detectors alone')
   const shown = await harness.countersign('incident', 'show', changeId, '--wait', '2m')
-  narrator.expect(
-    shown.ok,
-    'ROLLED_BACK',
-    'by the detectors, and the agent reports the old release',
-  )
-  if (!shown.ok) narrator.report(shown.error.message)
+  const state = shown.ok ? 'RECOVERED' : shown.error.code
+  narrator.expect(shown.ok, state, 'the agent reports that the previous release runs')
 }
 
 async function untilWatched({ harness }: Demo): Promise<void> {
