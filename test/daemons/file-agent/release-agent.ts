@@ -47,7 +47,7 @@ export function listing(revision: number, value: Json): Pick<CountersignClient, 
 export async function releaseAgents(home: string) {
   await run(['init', '--example', '--dir', 'c'], { workingDirectory: home })
   const lone = await loneMachine(path.join(home, 'c'))
-  return (folder: string, kubectl: readonly string[]) => {
+  return (folder: string, kubectl: readonly string[], more: object = {}) => {
     const reports: UnitReport[] = []
     let heard = (): void => undefined
     const report: CountersignClient['report'] = (sent) => {
@@ -63,7 +63,10 @@ export async function releaseAgents(home: string) {
     ) {
       const plan = path.join(folder, 'plan.json')
       const release = { target, kubectl, wait }
-      await writeFile(plan, JSON.stringify({ service: 'shop-eu', timeout: '10m', release }))
+      await writeFile(
+        plan,
+        JSON.stringify({ service: 'shop-eu', timeout: '10m', release, ...more }),
+      )
       return run(['agent', plan, '--dir', path.join(home, 'c'), '--as', 'alice', ...words], {
         workingDirectory: folder,
         client: { ...lone, report, ...client },
@@ -75,7 +78,7 @@ export async function releaseAgents(home: string) {
       agent,
       /** Applies the value at the next revision. */
       once: (value: Json, wait?: string) => agent(listing(++revision, value), ['--once'], wait),
-      async reported(isIt: (last: UnitReport) => boolean): Promise<void> {
+      reported: async (isIt: (last: UnitReport) => boolean): Promise<void> => {
         // The agent's heartbeats do not keep a process alive, and a scripted watch has no connection that would.
         const alive = setInterval(() => undefined, 60_000)
         while (!reports.slice(-1).some(isIt))

@@ -5,7 +5,7 @@ import { readPlan } from '../../../src/daemons/file-agent/read-plan.js'
 import type { Kubectl } from '../../../src/daemons/file-agent/release/kubectl.js'
 import { mustBeKept } from '../../../src/daemons/file-agent/release/leftovers.js'
 import { statefulPodsMax } from '../../../src/daemons/file-agent/release/limits.js'
-import { keyOf, objectsIn } from '../../../src/daemons/file-agent/release/objects.js'
+import { at, keyOf, objectsIn } from '../../../src/daemons/file-agent/release/objects.js'
 import { failureOf, lackOf } from '../../../src/daemons/file-agent/release/rollout-state.js'
 import { Rollout } from '../../../src/daemons/file-agent/release/rollout.js'
 import { isStuck, podsToExamine } from '../../../src/daemons/file-agent/release/stuck-pods.js'
@@ -40,6 +40,13 @@ await t.test('some values are never applied', async (t) => {
   t.match(objectsIn(releaseOf(secret), target), /no object to apply/)
   const list = objectOf('List', 'a', {}, { items: [secret] })
   t.match(objectsIn(releaseOf(list), target), /List\/a has the field items/)
+})
+
+await t.test('a schema that is stored as text is applied as an object', async (t) => {
+  const spec = { versions: [{ name: 'v1', schema: '{"openAPIV3Schema":{}}' }] }
+  const crd = objectOf('CustomResourceDefinition.apiextensions.k8s.io', 'a', {}, { spec })
+  const [applied] = objectsIn(releaseOf(crd), target)
+  t.same(at(applied, 'spec', 'versions'), [{ name: 'v1', schema: { openAPIV3Schema: {} } }])
 })
 
 const condition = (type: string, more = {}) => ({ conditions: [{ type, status: 'True', ...more }] })
@@ -131,6 +138,7 @@ await t.test('a StatefulSet that would delete its claims is kept', async (t) => 
 })
 
 await t.test('only a rollback goes on past a step that stays refused', async (t) => {
+  const fail = (text: string): void => void t.fail(text)
   for (const isRollback of [false, true]) {
     const applied: string[] = []
     const kubectl: Pick<Kubectl, 'apply' | 'get' | 'delete'> = {
@@ -144,7 +152,7 @@ await t.test('only a rollback goes on past a step that stays refused', async (t)
       delete: () => Promise.resolve(null),
     }
     const rollout = new Rollout({
-      ...{ target, isRollback, earlier: [], warn: t.fail, deleted: t.fail },
+      ...{ target, isRollback, earlier: [], warn: fail, deleted: fail },
       kubectl: kubectl as Kubectl,
       current: [objectOf('PersistentVolumeClaim', 'data'), objectOf('Deployment.apps', 'web')],
     })

@@ -16,7 +16,7 @@ interface Call {
   readonly words: readonly string[]
 }
 
-function shop(t: Test) {
+function shop(t: Test, more = {}) {
   const folder = t.testdir({ 'kubectl.mjs': script, calls: '' })
   const read = (name: string) => readFile(path.join(folder, name), 'utf8')
   const calls = async (): Promise<Call[]> =>
@@ -26,12 +26,12 @@ function shop(t: Test) {
       .map((line) => JSON.parse(line) as Call)
   const objects = async () => JSON.parse(await read('objects.json')) as Record<string, object>
   return {
-    ...agentIn(folder, [process.execPath, 'kubectl.mjs', '--context=eu']),
+    ...agentIn(folder, [process.execPath, 'kubectl.mjs', '--context=eu'], more),
     folder,
     calls,
     objects,
     keys: async () => Object.keys(await objects()).sort(),
-    async called(verb: string, key: string): Promise<void> {
+    called: async (verb: string, key: string): Promise<void> => {
       while (!(await calls()).some((one) => one.verb === verb && one.keys.includes(key))) {
         await delay(20)
       }
@@ -177,6 +177,19 @@ await t.test('what was missed in an outage is applied in one step', async (t) =>
   const ran = await agent({ ...listing(1, good), watch }, [])
   t.equal(ran.stdout.match(/applying/g)?.length, 1)
   t.equal((await calls()).length, 2)
+})
+
+await t.test('a failed health command counts against the release that rolled out', async (t) => {
+  const { agent, reported, reports } = shop(t, {
+    health: [process.execPath, '-e', 'process.exit(7)'],
+  })
+  async function* watch(): AsyncGenerator<WatchEvent, void> {
+    yield batchOf(2, good)
+    await reported(({ problem }) => problem !== undefined)
+  }
+  await agent({ ...listing(1, releaseOf(deployment('web', 'never-ready'))), watch }, [])
+  const why = 'the health command failed with exit code 7'
+  t.same(reports.at(-1)?.problem, { kind: 'failing', revision: 2, why })
 })
 
 await t.test('a missing kubectl is named', async (t) => {

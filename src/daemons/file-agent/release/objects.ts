@@ -1,5 +1,11 @@
 /** Which objects of a release are applied, in which order, and how they are named. */
-import { objectKeyOf, objectNameOf, readRelease, type ObjectName } from '../../../approval/index.js'
+import {
+  expandedObject,
+  objectKeyOf,
+  objectNameOf,
+  readRelease,
+  type ObjectName,
+} from '../../../approval/index.js'
 import { membersOf } from '../../../base/unknown-json.js'
 import type { Json, JsonObject } from '../../../signing/index.js'
 import type { LiveObject } from './kubectl.js'
@@ -49,7 +55,7 @@ export function objectsIn(value: Json, target: string): readonly JsonObject[] | 
   if (list !== undefined) {
     return `${keyOf(list)} has the field items, so kubectl would apply those in its place`
   }
-  return objects.map((object) => {
+  return objects.map(expandedObject).map((object) => {
     const metadata = membersOf(object['metadata'])
     const annotations = { ...membersOf(metadata['annotations']), [targetAnnotation]: target }
     return { ...object, metadata: { ...metadata, annotations } }
