@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import type { Hex16, Hex32 } from '../../approval/index.js'
+import { limits, type Hex16, type Hex32 } from '../../approval/index.js'
 import { CountersignError, errorTable, type ErrorCode } from '../../base/errors.js'
+import { badInput } from '../../base/failures.js'
 import { shortDigest, type Deployment } from '../../client/deployments/index.js'
 import { readCurrent, signAsync, valueOf, type CountersignClient } from '../../client/index.js'
 import { plainWords } from '../../client/review/index.js'
@@ -76,6 +77,12 @@ export async function proposeDeployment(
   )
   const base = new Map(message.body.base.map(({ path, modRevision }) => [path, modRevision]))
   if (writes.some(({ path, modRevision }) => base.get(path) !== modRevision)) return false
+  if (message.bytes.length > limits.bodyBytesMax) {
+    throw badInput(
+      `The change lists ${writes.length + asserts.length} paths in ${message.bytes.length} bytes, and people can sign ${limits.bodyBytesMax}.`,
+      'Split the release into several targets, or shorten the names of the target and the images.',
+    )
+  }
   const signsAs = isAgent ? [] : signatoryLines(message.body, (await session.cluster()).name)
   log.note(...reviewLines(await verifiedSheet(session, reviewed), log.remarkStyle), ...signsAs, '')
   // An agent is never prompted, even if its CI runner provides a terminal.

@@ -82,10 +82,14 @@ function yamlDocument(text: string, linesBefore: number, budget: Budget): Manife
     ...{ resolveKnownTags: false, lineCounter },
   })
   if (document === undefined) return { value: null, line: linesBefore + 1 }
-  const [problem] = document.errors
+  // kubectl takes a comment that follows a quote without a space.
+  const problem = document.errors.find(({ message }) => !message.startsWith('Comments must be'))
   if (problem !== undefined) {
     const message = inPlainWords(problem).replace(/(?<=^[^":]*): .*| \\.*/s, '')
-    throw new ParseError(message, lineOf(problem.pos[0]))
+    // kubectl forgives missing indentation there, but this parser cannot go on after it.
+    const isOpen = /^(Missing closing|Flow \w+ in block collection)/.test(message)
+    const unclosed = 'a quote or a bracket is not closed, or its further lines are not indented'
+    throw new ParseError(isOpen ? unclosed : message, lineOf(problem.pos[0]))
   }
   if (second !== undefined) {
     throw new ParseError(
@@ -194,7 +198,7 @@ function plainValue(text: string): Json | undefined {
   if (/^(y|Y|yes|Yes|YES|true|True|TRUE|on|On|ON)$/.test(text)) return true
   if (/^(n|N|no|No|NO|false|False|FALSE|off|Off|OFF)$/.test(text)) return false
   if (/^([-+]?\.(inf|Inf|INF)|\.(nan|NaN|NAN))$/.test(text)) return undefined
-  if (!/^[-+.\d]/.test(text)) return text
+  if (!/^([-+\d]|\.\d)/.test(text)) return text
   const digits = text.replaceAll('_', '')
   const [, sign, whole] = integerForm.exec(digits) ?? []
   if (whole !== undefined) {

@@ -41,7 +41,7 @@ function decoded(base64: string): string {
  */
 export function holdsSecretData(value: Json): boolean {
   if (typeof value !== 'object' || value === null) return false
-  if (isObject(value) && textOf(value['kind']).toLowerCase() === 'secret') {
+  if (isObject(value) && /^\W*secrets?\W*$/i.test(textOf(value['kind']).normalize('NFKC'))) {
     const data = [value['data'], value['stringData']].flatMap((each) =>
       Object.values(membersOf(each)),
     )

@@ -229,6 +229,8 @@ await t.test('the largest release is one change', async (t) => {
   const text = `${manifestOf(...names)}---\n${filler}`
   await approved(release('prod/eu-west/payments', text))
   t.equal((await release('prod/eu-west/payments', text)).exit, 0)
+  const tooLong = await release('long'.repeat(30), manifestOf(...names))
+  t.match(tooLong, failed(2, 'INPUT_INVALID', /lists 81 paths/))
 })
 
 await t.test("the rule's stages are filled in", async (t) => {

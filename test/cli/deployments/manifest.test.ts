@@ -159,7 +159,7 @@ await t.test('nothing of a release depends on the data of a Secret', (t) => {
   t.equal(releaseDigest(releaseOf([secret('battery staple')])), releaseDigest(release))
   const others = [
     object('Template', 'a', { objects: [secret('x')] }, 'template.openshift.io/v1'),
-    { ...secret('x'), kind: 'secret' },
+    ...['secret', 'Secrets', 'Secret '].map((kind) => ({ ...secret('x'), kind })),
     { ...secret('x'), apiVersion: 'core/v1' },
   ]
   for (const other of others) t.throws(() => releaseOf([other]), /holds the data of a Secret/)

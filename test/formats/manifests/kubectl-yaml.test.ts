@@ -19,6 +19,7 @@ await t.test('scalars mean what they mean to kubectl', (t) => {
       '0x',
       '1e999',
       '_1',
+      '._5',
       '=',
       '.',
     ].map((text) => [text, text] as const),
@@ -42,6 +43,7 @@ await t.test('scalars mean what they mean to kubectl', (t) => {
 await t.test('so do keys, merges and documents', (t) => {
   const cases: readonly (readonly [string, readonly unknown[]])[] = [
     ['on: 1\n010: 2\n"no": 3', [{ true: 1, 8: 2, no: 3 }]],
+    ['a: "x"# note', [{ a: 'x' }]],
     ['a: 1\na: 2', [{ a: 2 }]],
     ['a: &x {p: 1, q: 1}\nb: {p: 2, <<: *x, q: 2}', [{ a: { p: 1, q: 1 }, b: { p: 1, q: 2 } }]],
     ['a: {<<: [{p: 1}, {p: 2, q: 2}]}', [{ a: { p: 1, q: 2 } }]],
@@ -81,6 +83,7 @@ await t.test('what cannot be read is refused with its line, and without its valu
     )
     t.notMatch((error as Error).message, /hunter|\\2/)
   }
+  t.throws(() => read('a: [\n1,\n2]\n'), /further lines are not indented/)
   t.throws(() => read('a: 1\n...\nb: 2\n'), /ignores what follows/)
   t.end()
 })

@@ -184,29 +184,28 @@ await t.test('otherwise a revocation needs approvals, and nobody undoes it alone
     const { result } = (await cs(...propose, ...builds.flatMap(set))).json
     await approve(String(result['changeId']))
   }
-  const revoke = async (build: string) => {
+  const revoke = async (build: string, people?: string[]) => {
     const words = ['deployments', 'revoke', digestOf(build), '--for', 'test', '--as', 'alice']
     const changeId = String((await cs(...words, '--json')).json.result['changeId'])
-    await approve(changeId)
+    await approve(changeId, people)
     return (await stage.client.getChange(changeId)).value
   }
   const rollback = await revoke('a')
   t.match(rollback, { kind: 'rollback', state: 'ACTIVE', wayBack: { state: 'closed' } })
   const deletion = await revoke('b')
-  t.match(
-    deletion,
-    { kind: 'config', state: 'APPROVED', paths: [at('b')] },
-    'it waits for the bake',
-  )
+  const only = { kind: 'config', state: 'ACTIVE', paths: [at('b')] }
+  t.match(deletion, only, 'one of two, within the bake time')
+  const unsigned = await revoke('c', [])
   const { result } = (await cs('deployments', 'test', '--json')).json
-  t.match(result, {
-    deployments: [
-      { state: 'active', author: 'alice', approvers: ['bob', 'carol'] },
-      { state: 'active' },
-      { artifact: 'a', state: 'revoked', ended: { by: ['alice', 'bob', 'carol'] } },
-    ],
-    waiting: [{ changeId: deletion.changeId }],
+  const ended = { by: ['alice', 'bob', 'carol'] }
+  const listed = result['deployments'] as readonly { readonly artifact: string }[]
+  t.match(Object.fromEntries(listed.map((each) => [each.artifact, each])), {
+    a: { state: 'revoked', ended },
+    b: { state: 'revoked', ended },
+    c: { state: 'active', author: 'alice', approvers: ['bob', 'carol'] },
   })
+  t.equal(listed.at(-1)?.artifact, 'a', 'the oldest comes last')
+  t.match(result, { waiting: [{ changeId: unsigned.changeId }] })
   const newest = await cs('deployments', '--limit', '1', '--active', '--json')
   t.equal((newest.json.result['deployments'] as unknown[]).length, 1)
 })
