@@ -22,7 +22,7 @@ export interface GateRequest extends DeploymentRequest, Trusted {
   readonly waitMs: number
   /** Id prefixes of the rejected, withdrawn, revoked or superseded changes that `--again` overrides. */
   readonly again: readonly string[]
-  /** An older approval is asked for anew. */
+  /** An older approval is asked for again. */
   readonly maxAgeMs?: number
   /** URL of the web page. The default is the page of a node. */
   readonly page?: string

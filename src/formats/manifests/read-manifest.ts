@@ -92,7 +92,7 @@ const serverFields: ReadonlySet<string> = new Set([
   ...['creationTimestamp', 'generation', 'managedFields', 'resourceVersion', 'selfLink', 'uid'],
 ])
 
-/** It repeats the whole object, with the data of a Secret. kubectl writes it anew. */
+/** It repeats the whole object, with the data of a Secret. kubectl writes it again. */
 const lastApplied = 'kubectl.kubernetes.io/last-applied-configuration'
 
 function withoutServerFields(object: JsonObject): JsonObject {

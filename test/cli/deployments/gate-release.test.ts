@@ -131,7 +131,7 @@ await t.test('a release that was overtaken before its approval is superseded too
   const later = await release('c', manifestOf('web:4'))
   await approved(Promise.resolve(earlier))
   const retry = await release('c', manifestOf('web:4'))
-  t.equal(retry.exit, 15, 'the later one only asks anew')
+  t.equal(retry.exit, 15, 'the later one only asks again')
   t.not(idOf(retry), idOf(later))
 })
 
