@@ -9,13 +9,12 @@ import { listOf, membersOf, textOf } from '../../../src/base/unknown-json.js'
 import { approvalsOf, imageOf, releaseOf } from '../../daemons/admission/objects.js'
 
 const api = await KubernetesApi.start({ serviceAccounts: true })
-t.teardown(() => api.stop())
 api.runControllers([
   ...['deployment', 'replicaset', 'replicationcontroller', 'statefulset', 'daemonset'],
   ...['job', 'cronjob', 'serviceaccount'],
 ])
 const kubelet = standInForKubelet(api)
-t.teardown(() => kubelet.stop())
+t.teardown(() => kubelet.stop().finally(() => api.stop()))
 const stage = await ProcessCluster.open()
 t.teardown(() => stage.close())
 const webhook = await startWebhook(api, stage.directory)
