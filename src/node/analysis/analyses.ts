@@ -10,38 +10,54 @@ import {
   checkExtent,
   recallEarlierChanges,
   type Analyses,
+  type Finding,
   type KnownSecret,
+  type Subject,
 } from '../../risk/index.js'
 import { assessChange } from '../../risk/models/index.js'
 import {
   checkValues,
   gatherBasis,
   findQuantityFaults,
+  findReleaseFaults,
   findSecurityFaults,
   findStructuralFaults,
+  withoutImageApprovals,
   withoutRepeats,
+  withReleaseFaults,
+  withReleasesAsSettings,
 } from '../../risk/rules.js'
 
 /** Lists the checks (docs/risk.md). `secrets` are the scanner's findings in the values that the change writes. */
 export const analysesWith = (secrets: readonly KnownSecret[]): Analyses => ({
   find: [
-    checkExtent,
+    (subject) => checkExtent(withoutImageApprovals(subject)),
     findApprovalGaps,
     findDeprecatedNames,
     findPlanRisks,
     findSealed,
-    findStructuralFaults,
     findWeakenings,
-    recallEarlierChanges,
+    (subject) => recallEarlierChanges(withoutImageApprovals(subject)),
     (subject) =>
-      withoutRepeats(
-        [...checkValues(subject), ...findSecurityFaults(subject, secrets)],
-        findQuantityFaults(subject),
+      withReleaseFaults(
+        compareValues(withoutImageApprovals(subject), secrets),
+        findReleaseFaults(subject),
       ),
     (subject) => findConflicts(subject),
     (subject) => findImpact(subject),
     (subject) => previewRollback(subject).findings,
   ],
   predict: assessChange,
-  explain: gatherBasis,
+  explain: (subject, plan) =>
+    gatherBasis(withReleasesAsSettings(subject), plan && withReleasesAsSettings(plan)),
 })
+
+function compareValues(subject: Subject, secrets: readonly KnownSecret[]): readonly Finding[] {
+  return [
+    ...findStructuralFaults(subject),
+    ...withoutRepeats(
+      [...checkValues(subject), ...findSecurityFaults(subject, secrets)],
+      findQuantityFaults(subject),
+    ),
+  ]
+}
