@@ -52,6 +52,7 @@ async function makePages() {
     unit: await built('client/unit/limits.js'),
     applying: await built('daemons/file-agent/release/limits.js'),
     deployments: await built('client/deployments/limits.js'),
+    review: await built('client/review/limits.js'),
     witness: await built('daemons/witness/limits.js'),
     monitor: await built('client/audit-log/limits.js'),
     settings,

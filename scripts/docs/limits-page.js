@@ -453,6 +453,8 @@ const sections = [
       candidatesShownMax: ['people shown for one required approval', 'the rest is left out'],
       findingsShownMax: ['findings shown for one risk report', 'the rest is counted'],
       changesSearchedMax: ['changes that one search looks through, about', 'go on at `next`'],
+      releasesListedMax: ['targets whose releases `/deployments` lists', 'name a `target`'],
+      targetsSearchedMax: ['targets in which it looks for them, about', 'name a `target`'],
       searchLengthMax: ['characters in `q` of `/search`', '`INPUT_INVALID`'],
       rollbackNoticeMs: ['age of a rollback in `/rollbacks`', 'it is only in `/incidents`'],
       rollbacksShownMax: ['rollbacks in `/rollbacks`', 'older ones are only in `/incidents`'],
@@ -711,6 +713,17 @@ const sections = [
         "a target's latest releases, and changes for them, that the gate remembers",
         'an older release is proposed as a new one',
       ],
+    },
+  },
+  {
+    title: 'Reviewing a release',
+    source: 'src/client/review/limits.ts',
+    intro: 'They limit [what approvers see](releases.md#what-approvers-see) at first.',
+    values: ({ review }) => review.reviewLimits,
+    rows: {
+      releaseLinesMax: ['lines of differing fields', 'the largest objects are folded'],
+      foldedLinesMax: ['lines of a folded object', 'its other fields are counted'],
+      commitsListedMax: ['commits in the reason of a release', 'the rest is counted'],
     },
   },
   {

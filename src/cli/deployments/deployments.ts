@@ -2,8 +2,11 @@ import type { Command } from 'commander'
 import { shortId } from '../../base/short-id.js'
 import {
   deploymentsPrefix,
+  releaseRows,
+  shortCommit,
   shortDigest,
   type RecordedDeployment,
+  type TargetReleases,
 } from '../../client/deployments/index.js'
 import { table } from '../columns.js'
 import type { OpenSession } from '../command-module.js'
@@ -29,27 +32,42 @@ export function define(command: Command, open: OpenSession): void {
       const session = open()
       const { output } = session
       const under = target === undefined ? '' : `${readTarget(target.replace(/\/$/, ''))}/`
-      const { deployments, waiting, revision } = await readRecord(await session.client(), {
-        prefix: `${deploymentsPrefix}${under}`,
-        limit,
-        onlyActive: active === true,
-        local: local === true,
-      })
-      output.result({ deployments, waiting, revision }, () =>
-        deployments.length === 0
+      const { deployments, releases, waiting, revision } = await readRecord(
+        await session.client(),
+        {
+          prefix: `${deploymentsPrefix}${under}`,
+          limit,
+          onlyActive: active === true,
+          local: local === true,
+        },
+      )
+      output.result({ deployments, releases, waiting, revision }, () => [
+        ...releaseLines(releases),
+        ...(deployments.length === 0
           ? [
               `No deployment ${active === true ? 'is' : 'was ever'} approved${under && ` for ${under.slice(0, -1)}`}.`,
             ]
           : table(
               head,
               deployments.map((each) => rowOf(each, output.style)),
-            ),
-      )
+            )),
+      ])
       if (deployments.length === limit) output.note('There may be more: raise --limit.')
       for (const { changeId, title } of waiting) {
         output.note(`Waiting: ${shortId(changeId)}  ${escapeLine(title)}`)
       }
     })
+}
+
+function releaseLines(releases: readonly TargetReleases[]): string[] {
+  if (releases.length === 0) return []
+  const rows = releaseRows(releases).map((row) => [
+    ...[escapeLine(row.target), row.which, shortDigest(row.digest)],
+    ...[escapeLine(shortCommit(row.source.commit ?? '-')), timeText(row.at)],
+    ...[escapeLine(row.approvers.join(', ')), escapeLine(shortId(row.changeId)), row.state],
+  ])
+  const titles = ['TARGET', 'RELEASE', 'DIGEST', 'COMMIT', 'SINCE', 'BY', 'CHANGE', 'STATE']
+  return [...table(titles, rows), '']
 }
 
 const head = [

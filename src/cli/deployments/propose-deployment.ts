@@ -13,6 +13,7 @@ import type { Output } from '../output.js'
 import { proposalQuestion, reviewLines, signatoryLines } from '../present/review.js'
 import type { Session } from '../session.js'
 import { askedAgain, askedToRenew } from './deployment-status.js'
+import { commitLines } from './commit-list.js'
 import type { Subject, Unrequested } from './subject.js'
 
 export interface DeploymentRequest {
@@ -59,7 +60,8 @@ export async function proposeDeployment(
   const isAgent = await isAgentIn(client, author.person)
   const asked = await lookUpRequesters(session, client, requesters)
   const { writes, asserts } = status
-  const reason = [...forewordOf(status), ...reasons, ...asked.caveats].join('\n')
+  const commits = await commitLines(client, status, session.environment)
+  const reason = [...forewordOf(status), ...reasons, ...asked.caveats, ...commits].join('\n')
   const { message, reviewed } = await composeChange(
     client,
     {

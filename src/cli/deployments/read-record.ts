@@ -1,9 +1,17 @@
-import { openStates, type Hex16, type Path, type Revision } from '../../approval/index.js'
+import {
+  openStates,
+  releaseTargetAt,
+  type Hex16,
+  type Path,
+  type Revision,
+} from '../../approval/index.js'
 import {
   approvedBy,
   deploymentAt,
   recordOf,
+  releasesOf,
   type RecordedDeployment,
+  type TargetReleases,
 } from '../../client/deployments/index.js'
 import type { CountersignClient, ReadOptions } from '../../client/index.js'
 
@@ -17,6 +25,8 @@ interface Query {
 interface DeploymentRecord {
   /** Newest first. */
   readonly deployments: readonly RecordedDeployment[]
+  /** Sorted by target. */
+  readonly releases: readonly TargetReleases[]
   readonly waiting: readonly { readonly changeId: Hex16; readonly title: string }[]
   readonly revision: Revision
 }
@@ -30,7 +40,13 @@ export async function readRecord(
 ): Promise<DeploymentRecord> {
   const { prefix, limit, onlyActive, local } = query
   const open = await client.listChanges({ prefix, local, limit, states: openStates })
-  const paths = await (onlyActive ? activePaths : writtenPaths)(client, query)
+  const found = await (onlyActive ? activePaths : writtenPaths)(client, query)
+  const paths = found.filter((path) => !isRelease(path))
+  const releases: TargetReleases[] = []
+  for (const path of found.filter(isRelease).sort()) {
+    const target = releasesOf((await client.history(path, { local, limit: 2 })).value)
+    if (target !== null) releases.push(target)
+  }
   const deployments: RecordedDeployment[] = []
   for (let from = 0; from < paths.length; from += pathsAtOnce) {
     const some = paths.slice(from, from + pathsAtOnce)
@@ -39,18 +55,21 @@ export async function readRecord(
   }
   return {
     deployments: deployments.sort((a, b) => b.revision - a.revision).slice(0, limit),
+    releases,
     waiting: open.value.map(({ changeId, title }) => ({ changeId, title })),
     revision: open.revision,
   }
 }
 
+const isRelease = (path: Path): boolean => releaseTargetAt(path) !== null
+
 async function activePaths(client: CountersignClient, query: Query): Promise<Path[]> {
   const { value: entries } = await client.list(query.prefix, { local: query.local, reader: 'tree' })
-  return entries
+  const approvals = entries
     .filter((entry) => approvedBy(entry) !== null)
     .sort((a, b) => b.modRevision - a.modRevision)
     .slice(0, query.limit)
-    .map(({ path }) => path)
+  return [...approvals, ...entries.filter(({ path }) => isRelease(path))].map(({ path }) => path)
 }
 
 /** Returns the paths of the latest changes. Revocations are changes too, so it reads until it has enough paths. */
@@ -60,8 +79,11 @@ async function writtenPaths(client: CountersignClient, query: Query): Promise<Pa
   for (let limit = 2 * query.limit; ; limit *= 2) {
     const { value: changes } = await client.listChanges({ prefix, local, limit, states })
     const paths = new Set(changes.flatMap((change) => change.paths))
-    const found = [...paths].filter((path) => path.startsWith(prefix) && deploymentAt(path))
-    if (found.length >= query.limit || changes.length < limit) return found
+    const under = [...paths].filter((path) => path.startsWith(prefix))
+    const found = under.filter((path) => deploymentAt(path))
+    if (found.length >= query.limit || changes.length < limit) {
+      return [...found, ...under.filter(isRelease)]
+    }
   }
 }
 

@@ -21,6 +21,7 @@ import { checkSection } from './checks.js'
 import { explanationLines, ratificationLines, stateText } from './state.js'
 import { fact, reviewLines, type DecisionWord } from './review.js'
 import { diffLines, namesOf, revisionDifferenceLines } from './diff.js'
+import { sourceLines } from './release.js'
 import { riskLines } from './risk.js'
 import { rolloutLines, rollbackLines, ungrantedPlanLines } from './rollout.js'
 
@@ -39,6 +40,7 @@ export function decisionSheet(found: OpenChange, options: Options): string[] {
   const sections = [
     reviewLines(reviewed, style, change.state),
     options.word === 'approve' || options.word === 'ratify' ? [`Rules: ${rulesText(change)}`] : [],
+    previousLines(found),
     riskLines(change, style),
     checkSection(change, { style, nowMs }),
     objectionLines(found, style),
@@ -65,7 +67,10 @@ function rollbackWriteLines({ rollbackWrites, reviewed }: OpenChange, style: Sty
   const { items, doubt } = rollbackWrites
   return [
     style.bold('The rollback sets:'),
-    ...diffLines(items, style, { defaults: reviewed.defaults }),
+    ...diffLines(items, style, {
+      defaults: reviewed.defaults,
+      wholeHint: 'To see all: countersign history PATH',
+    }),
     ...(doubt === undefined ? [] : [`${style.yellow('warning')}: ${doubt}`]),
   ]
 }
@@ -109,6 +114,7 @@ export function wholeChangeLines(
     lines.push(...fact('activate by', timeText(change.useDeadline)))
   }
   const decisions = decisionLines(change, style)
+  const previous = previousLines(found)
   const risk = riskLines(change, style)
   // The checks of an open change are listed with what blocks it.
   const checks = open ? [] : checkSection(change, { style, nowMs })
@@ -126,6 +132,7 @@ export function wholeChangeLines(
   return [
     ...reviewLines(reviewed, style, change.state),
     ...lines,
+    ...(previous.length === 0 ? [] : ['', ...previous]),
     ...(risk.length === 0 ? [] : ['', ...risk]),
     ...(checks.length === 0 ? [] : ['', ...checks]),
     ...(objections.length === 0 ? [] : ['', ...objections]),
@@ -149,6 +156,10 @@ function unitLines({ adoption, recovered }: UnitsOfChange, style: Style, nowMs: 
     ...(waitsFor === undefined ? [] : fact('waiting', waitsFor)),
     ...(stragglers.length === 0 ? [] : ['', ...stragglers]),
   ]
+}
+
+function previousLines({ previous = [] }: OpenChange): string[] {
+  return previous.flatMap(({ text, source }) => [text, ...sourceLines(source)])
 }
 
 function objectionLines({ objections }: OpenChange, style: Style): string[] {

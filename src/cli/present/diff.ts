@@ -1,5 +1,4 @@
 /** Renders the diff of a change. It is computed locally from the values, never fetched from a node. */
-import stringWidth from 'string-width'
 import {
   isOpen,
   type ChangeKind,
@@ -9,6 +8,7 @@ import {
 } from '../../approval/index.js'
 import { timeText } from '../../base/time-text.js'
 import {
+  approvedImages,
   compareContents,
   compareValues,
   exactLine,
@@ -17,23 +17,28 @@ import {
   isSameWritten,
   isShownAsDiff,
   planDiff,
+  releaseContext,
   sentencesOf,
+  shownRelease,
+  unverifiedReleaseText,
   unverifiedText,
   wholeContent,
-  type ContentDifference,
-  type DiffLine,
   type RevisionDifference,
   type ShownDiff,
   type WrittenContent,
 } from '../../client/review/index.js'
 import { escapeLine, type Style } from '../terminal-text.js'
 import { contentLine, type Content } from './content.js'
+import { differenceLines, rowLines } from './diff-rows.js'
+import { releaseLines } from './release.js'
 
 export interface DiffOptions {
   /** The deadlines from genesis, which a rule's own are compared with. */
   readonly defaults?: Genesis['defaults'] | undefined
   /** Where the JSON of a document can be read. If absent, the JSON follows the document's sentences. */
   readonly jsonHint?: string | undefined
+  /** Where the folded fields of a release can be read. If absent, none is folded. */
+  readonly wholeHint?: string | undefined
   /** What the sentences about a closed change are computed from. */
   readonly pastDiff?: readonly ShownDiff[] | undefined
 }
@@ -52,17 +57,45 @@ function describedLines(
   verified: readonly ShownDiff[],
   render: (item: ShownDiff) => readonly string[],
   style: Style,
-  { defaults, jsonHint }: DiffOptions,
+  { defaults, jsonHint, wholeHint }: DiffOptions,
 ): string[] {
   const described = sentencesOf(verified, { timeText, defaults })
+  const context = releaseContext(verified)
+  const byPath = new Map(verified.map((item) => [item.path, item]))
   const lines = diff.flatMap((item) => {
+    if (context.images.has(item.path)) return []
+    const checked = byPath.get(item.path)
+    const release = checked && shownRelease(checked)
+    if (checked !== undefined && release !== undefined) {
+      const images = approvedImages(context, item.path)
+      return [
+        ...releaseHead(checked, style),
+        ...releaseLines(release, style, { images, wholeHint }),
+      ]
+    }
     const [head = '', ...json] = render(item)
+    const warning = context.warnings.get(item.path)
+    if (warning !== undefined) return [head, `  ${style.red(`! ${warning}`)}`, ...json]
     const sentences = described.get(item.path)
     if (sentences === undefined) return [head, ...json]
     const said = [head, ...sentenceLines(sentences, style)]
     return jsonHint === undefined ? [...said, style.dim('  As JSON:'), ...json] : said
   })
   return described.size === 0 || jsonHint === undefined ? lines : [...lines, style.dim(jsonHint)]
+}
+
+function releaseHead(item: ShownDiff, style: Style): string[] {
+  const { before, after, unverified, modRevision } = item
+  const path = escapeLine(item.path)
+  if (unverified !== undefined) {
+    return [
+      style.yellow(`~ ${path}`),
+      `  ${style.yellow(`! ${unverifiedReleaseText(unverified)}`)}`,
+    ]
+  }
+  if (before === undefined) return [style.green(`+ ${path}`)]
+  const head = after === undefined ? style.red(`- ${path}`) : style.yellow(`~ ${path}`)
+  return [head + style.dim(`  (revision ${modRevision})`)]
 }
 
 /** A value is indented further than any sentence, so it cannot pose as one. */
@@ -86,7 +119,7 @@ export function changeLines(
   const heading = hasWritten ? 'What it wrote:' : 'What it would have written:'
   const written = (item: ShownDiff): string[] => writtenLines([item], style)
   const lines = isShownAsDiff(state, kind)
-    ? diffLines(diff, style)
+    ? diffLines(diff, style, { wholeHint: options.wholeHint })
     : describedLines(diff, options.pastDiff ?? [], written, style, options)
   return [style.dim(heading), ...lines]
 }
@@ -155,22 +188,6 @@ function unverifiedLines({ path, after }: ShownDiff, why: string, style: Style):
   return [...differenceLines(style.yellow(`~ ${escapeLine(path)}`), whole, style), warning]
 }
 
-function differenceLines(head: string, difference: ContentDifference, style: Style): string[] {
-  const { form, isExact } = difference
-  const remarks = [
-    ...(form === 'value' ? [] : [form === 'text' ? 'text' : 'JSON text']),
-    ...difference.remarks,
-    ...(isExact ? [] : ['too different to detect moved lines']),
-  ]
-  return [[head, remarks.join(', ')].filter(Boolean).join('  '), ...rowLines(difference, style)]
-}
-
-function rowLines({ rows }: ContentDifference, style: Style): string[] {
-  return rows.flatMap((row) =>
-    'leftOut' in row ? [style.dim(`    ... ${row.leftOut} unchanged lines`)] : lineText(row, style),
-  )
-}
-
 function linesOf(content: Content | undefined): string[] {
   if (content === undefined) return []
   return 'value' in content ? fieldLines(content.value) : [exactLine(content)]
@@ -182,28 +199,6 @@ function marked(
   colour: (text: string) => string,
 ): string[] {
   return lines.map((line) => colour(`    ${mark} ${line}`))
-}
-
-function lineText({ mark, parts }: DiffLine, style: Style): string[] {
-  const lead = `    ${mark} `
-  const text = parts.map((part) => (part.isMarked ? style.bold(part.text) : part.text)).join('')
-  if (mark === ' ') return [style.dim(lead + text)]
-  const line = (mark === '+' ? style.green : style.red)(lead + text)
-  const isPlain = style.bold('.') === '.'
-  return isPlain && parts.some(({ isMarked }) => isMarked) ? [line, underlined(parts)] : [line]
-}
-
-/** A terminal wraps longer lines, and the marks would no longer be under their words. */
-const underlinedColumnsMax = 100
-
-/** Underlines changed words when there are no colours. The leading colon keeps a value from imitating this line. */
-function underlined(parts: DiffLine['parts']): string {
-  if (stringWidth(parts.map(({ text }) => text).join('')) > underlinedColumnsMax) {
-    const words = parts.filter(({ isMarked }) => isMarked).map(({ text }) => text)
-    return `    : differs in: ${words.join(' ... ')}`
-  }
-  const marks = parts.map(({ text, isMarked }) => (isMarked ? '^' : ' ').repeat(stringWidth(text)))
-  return `    : ${marks.join('')}`.trimEnd()
 }
 
 type WriteDifference = RevisionDifference['writes'][number]

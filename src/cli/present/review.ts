@@ -37,7 +37,10 @@ export function reviewLines(
   const state = stage === 'preview' || stage === 'proposal' ? 'OPEN' : stage
   const when = stage === 'proposal' ? ', once it is proposed' : ''
   const hint = `As JSON${when}: countersign diff ${shortId(body.changeId)}`
-  const options = { defaults, pastDiff, jsonHint: stage === 'preview' ? undefined : hint }
+  const whole =
+    stage === 'preview' ? ': add --json' : `${when}: countersign diff ${shortId(body.changeId)}`
+  const jsonHint = stage === 'preview' ? undefined : hint
+  const options = { defaults, pastDiff, jsonHint, wholeHint: `To see all${whole}` }
   return [
     style.bold(escapeLine(body.title)),
     ...fact('change', `${body.changeId}, revision ${body.revision}, ${escapeLine(body.kind)}`),

@@ -21,3 +21,4 @@ export { needPreview, previewMessage, refuseUnchanged, tierIn } from './preview.
 export { findChangeId, findChangeIds, readChange, type OpenChange } from './read-change.js'
 export { readUnits, type UnitsOfChange } from './read-units.js'
 export { verifiedDiff, verifiedSheet, type Reviewed } from './verified-diff.js'
+export type { PreviousVersion } from '../proposals/previous-versions.js'

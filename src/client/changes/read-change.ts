@@ -1,5 +1,5 @@
 /** Reads a change for the terminal and MCP: fetches it, checks it with `openChange`, and verifies its old values. */
-import { isSystemPath, type ProposeBody } from '../../approval/index.js'
+import type { ProposeBody } from '../../approval/index.js'
 import { definedFields } from '../../base/defined-fields.js'
 import { CountersignError } from '../../base/errors.js'
 import { shortId } from '../../base/short-id.js'
@@ -11,8 +11,10 @@ import {
   type CountersignClient,
   type OpenedRevision,
 } from '../index.js'
+import { previousVersions, type PreviousVersion } from '../proposals/previous-versions.js'
 import {
   compareWithCurrent,
+  isDescribed,
   isShownAsDiff,
   openChange,
   type Objection,
@@ -33,6 +35,8 @@ export interface OpenChange {
   readonly writers: ReadonlyMap<string, string>
   /** Earlier rejections and revocations of the deployments that this change would approve. */
   readonly objections: readonly Objection[]
+  /** What the single digests of this change follow on their targets. */
+  readonly previous?: readonly PreviousVersion[]
   readonly revision: number
   /** Set only when the rollback is about to be signed. */
   readonly rollbackWrites?: RollbackWrites
@@ -86,7 +90,7 @@ export async function readChange(
       body,
       contentDigest: opened.contentDigest,
       diff: isCurrent ? await checked() : claimed.diff,
-      ...(!isCurrent && paths.some(isSystemPath) && { pastDiff: await checked() }),
+      ...(!isCurrent && paths.some(isDescribed) && { pastDiff: await checked() }),
       rollbackDiff: diffWayBack(opened),
       defaults: genesis.defaults,
       missing: opened.missing,
@@ -96,6 +100,7 @@ export async function readChange(
     moved,
     writers: claimed.writers,
     objections: await earlierObjections(client, change, body, read),
+    previous: options.showsDiff === false ? [] : await previousVersions(client, change, body, read),
   }
 }
 

@@ -48,3 +48,4 @@ export {
 export { fullImage, fullPattern, isImagePattern, matchesImage } from './image-pattern.js'
 export { deploymentLimits } from './limits.js'
 export { approvedBy, recordOf, type RecordedDeployment } from './record.js'
+export { releaseRows, releasesOf, shortCommit, type TargetReleases } from './release-record.js'

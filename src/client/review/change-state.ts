@@ -1,4 +1,10 @@
-import { isOpen, type ChangeKind, type ChangeState } from '../../approval/index.js'
+import {
+  isOpen,
+  isSystemPath,
+  releaseTargetAt,
+  type ChangeKind,
+  type ChangeState,
+} from '../../approval/index.js'
 
 /** Every state of the life cycle, in its order. `satisfies` keeps the list complete. */
 const inOrder = {
@@ -19,4 +25,9 @@ export const changeStates = Object.keys(inOrder) as readonly ChangeState[]
 /** Reports whether the change still needs review. An emergency change is ratified after it took effect. */
 export function isShownAsDiff(state: ChangeState, kind?: ChangeKind): boolean {
   return isOpen(state) || (kind === 'emergency' && state === 'ACTIVE')
+}
+
+/** Reports whether a path's value is shown by what it means, from the verified old one, in every state of its change. */
+export function isDescribed(path: string): boolean {
+  return isSystemPath(path) || releaseTargetAt(path) !== null
 }

@@ -63,6 +63,20 @@ export {
 } from './possible-actions.js'
 export { deploymentFacts, newKeyCheck, type Fact } from './document-facts.js'
 export { planDiff, sentencesOf, type WrittenDiff } from './sentences.js'
+export {
+  approvedImages,
+  approvedImagesText,
+  foldedText,
+  releaseContext,
+  shownRelease,
+  sourceCaveat,
+  unverifiedReleaseText,
+  type ReleaseContext,
+  type ShownRelease,
+} from './shown-releases.js'
+export type { ShownField, ShownObject } from './release-objects.js'
+export { sourceFacts, type SourceFact } from './source-links.js'
+export { reviewLimits } from './limits.js'
 export { numbersIn } from './numbers.js'
 export { placeFindings, type PlacedFindings } from './place-findings.js'
 export { awaitedChanges, obstacleText } from './obstacle-text.js'
@@ -103,7 +117,7 @@ export {
   verifiedComment,
   type Objection,
 } from './objections.js'
-export { changeStates, isShownAsDiff } from './change-state.js'
+export { changeStates, isDescribed, isShownAsDiff } from './change-state.js'
 export {
   evaluateOpenChange,
   whyNotPassed,

@@ -23,6 +23,7 @@ import {
   basisFacts,
   shownChecks,
   planDiff,
+  releaseContext,
   sentencesOf,
   shownReport,
   unevaluatedTexts,
@@ -45,6 +46,7 @@ import type {
 } from '../../state-machine/index.js'
 import type { OpenChange, Reviewed, UnitsOfChange } from '../../client/changes/index.js'
 import { timeText } from '../../base/time-text.js'
+import { previousView, releaseView } from './release-view.js'
 
 /** Words parts of a change. The command supplies this, so that a model reads the same sentences as people. */
 export interface Wording {
@@ -83,10 +85,28 @@ export function summaryOf(change: ChangeSummary): JsonObject {
 function diffOf(
   diff: readonly ShownDiff[],
   described: ReadonlyMap<string, readonly Sentence[]>,
+  verified: readonly ShownDiff[] = diff,
 ): readonly Json[] {
-  return diff.map(({ path, before, after, unverified, missing }) => ({
+  const context = releaseContext(verified)
+  const byPath = new Map(verified.map((item) => [item.path, item]))
+  return diff.map((item) => {
+    const { path } = item
+    const checked = byPath.get(path)
+    return (
+      (checked && releaseView(checked)) ?? {
+        ...valuesOf(item),
+        ...definedFields({
+          sentences: described.get(path)?.map(sentenceJson),
+          warning: context.warnings.get(path),
+        }),
+      }
+    )
+  })
+}
+
+function valuesOf({ path, before, after, unverified, missing }: ShownDiff): JsonObject {
+  return {
     path,
-    ...definedFields({ sentences: described.get(path)?.map(sentenceJson) }),
     ...(before !== undefined && unverified === undefined && { before: plainContent(before) }),
     ...(unverified !== undefined && {
       unverified: unverifiedText(unverified, after === undefined && missing === undefined),
@@ -94,7 +114,7 @@ function diffOf(
     ...(after !== undefined && { after: plainContent(after) }),
     ...(after === undefined && missing === undefined && { deleted: true }),
     ...(missing !== undefined && { missing: 'The node did not send the new value.' }),
-  }))
+  }
 }
 
 /** Returns the verified diff of a change, with the sentences about its documents. */
@@ -103,7 +123,7 @@ export function describedDiff({ diff, defaults }: Reviewed): readonly Json[] {
 }
 
 function describedPlan({ diff, rollbackDiff, defaults }: Reviewed): readonly Json[] {
-  return diffOf(rollbackDiff, sentencesOf(planDiff(diff, rollbackDiff), { timeText, defaults }))
+  return diffOf(rollbackDiff, sentencesOf(planDiff(diff, rollbackDiff), { timeText, defaults }), [])
 }
 
 function sentenceJson({ text, weakens, before, after }: Sentence): JsonObject {
@@ -141,7 +161,7 @@ export function unitsOf(adoption: Adoption): JsonObject {
 }
 
 export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): JsonObject {
-  const { change, opened, reviewed, moved, adoption, recovered } = found
+  const { change, opened, reviewed, moved, adoption, recovered, previous = [] } = found
   const { explanation, closed, decisions } = change
   const isWaiting = isOpen(change)
   return {
@@ -156,6 +176,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
       : diffOf(
           reviewed.diff.map(withoutBefore),
           sentencesOf(reviewed.pastDiff ?? [], { timeText, defaults: reviewed.defaults }),
+          reviewed.pastDiff ?? [],
         ),
     ...(reviewed.rollbackDiff.length !== 0 && { rollbackWrites: describedPlan(reviewed) }),
     ...(isWaiting && {
@@ -178,6 +199,7 @@ export function changeOf(found: OpenChange & UnitsOfChange, wording: Wording): J
     ...(adoption !== undefined && { units: unitsOf(adoption) }),
     ...definedFields({ recovered }),
     ...(found.objections.length > 0 && { saidBefore: found.objections.map(({ text }) => text) }),
+    ...(previous.length > 0 && { previousVersions: previous.map(previousView) }),
     ...(change.checks !== undefined && { checks: checksOf(change) }),
     decisions: decisions.map(decisionOf),
     risk: riskOf(shownReport(change)),

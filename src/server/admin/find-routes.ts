@@ -140,10 +140,11 @@ export function addDeploymentsRoute(
       const { target: under = '', ...query } = request.query
       const prefix = `${deploymentsPrefix}${under}`.replace(/\/?$/, '/')
       const search = { ...searchOf(node, query), prefix }
+      const isWhole = query.cursor === undefined && (query.q ?? '').trim() === ''
       const { value, revision } = await readInTurns(
         node,
         readFor(reply),
-        (now: () => ConfigReads) => deploymentsView(now, search),
+        (now: () => ConfigReads) => deploymentsView(now, search, isWhole),
       )
       return { ...value, revision }
     },

@@ -25,6 +25,9 @@ export const findingsShownMax = 20
 
 /** The approximate number of changes that one search request examines. The response has a cursor to continue. */
 export const changesSearchedMax = 5000
+/** A release can have 1 MiB, and two are read for each target. */
+export const releasesListedMax = 50
+export const targetsSearchedMax = 2000
 export const searchLengthMax = 200
 /** How long the page announces a rollback, and how many it announces at once. */
 export const rollbackNoticeMs = 6 * 3_600_000

@@ -6,6 +6,7 @@ import {
   consequenceOf,
   escapeLine,
   hasFields,
+  isDescribed,
   isSpelledOut,
   movedSince,
   pathText,
@@ -208,15 +209,15 @@ function Subject({ action, shown }: Pick<ConfirmProps, 'action' | 'shown'>) {
 
 /**
  * Shows every document under `/sys/` in sentences, however many there are, so that no weakening is among the paths that
- * are left out. An object is shown field by field.
+ * are left out. The same holds for a release. An object is shown field by field.
  */
 function Written({ diff }: Pick<OpenedChange, 'diff'>) {
   const isInFull = diff.some(
     ({ path, before, after }, at) =>
-      isSystemPath(path) || (at < pathsMax && (hasFields(before) || hasFields(after))),
+      isDescribed(path) || (at < pathsMax && (hasFields(before) || hasFields(after))),
   )
   if (!isInFull) return <Paths diff={diff} />
-  const isCut = diff.length > pathsMax && !diff.some(({ path }) => isSystemPath(path))
+  const isCut = diff.length > pathsMax && !diff.some(({ path }) => isDescribed(path))
   return (
     <>
       <Differences diff={isCut ? diff.slice(0, pathsMax) : diff} />

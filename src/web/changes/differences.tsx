@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks'
-import { contentLine } from '../../client/review/index.js'
+import { contentLine, releaseContext } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
 import { editOf, ValueDiff, type PathDifference } from '../parts/value-diff.js'
 import { linkTo } from '../routes.js'
@@ -9,10 +9,10 @@ import { useSentences } from './use-sentences.js'
 const glanceMax = 12
 
 export function Differences({
-  diff,
+  diff: whole,
   findings,
   isLinked = false,
-  describes = diff,
+  describes = whole,
 }: {
   readonly diff: readonly PathDifference[]
   readonly findings?: readonly Finding[] | undefined
@@ -22,6 +22,15 @@ export function Differences({
   readonly describes?: readonly PathDifference[]
 }) {
   const sentences = useSentences(describes)
+  const context = useMemo(() => releaseContext(whole), [whole])
+  // The approval of an image is listed with its release, unless a finding is about it.
+  const diff = useMemo(
+    () =>
+      whole.filter(
+        ({ path }) => !context.images.has(path) || findings?.some((one) => one.path === path),
+      ),
+    [context, findings],
+  )
   const [words, setWords] = useState('')
   const [isRiskyOnly, setRiskyOnly] = useState(false)
   const byPath = useMemo(
@@ -67,6 +76,7 @@ export function Differences({
         <ValueDiff
           key={item.path}
           {...item}
+          context={context}
           findings={byPath.get(item.path)}
           sentences={sentences.get(item.path)}
           href={

@@ -4,24 +4,30 @@ import { useMemo, useState } from 'preact/hooks'
 import type { Sentence } from '../../approval/index.js'
 import { deploymentAt } from '../../client/deployments/index.js'
 import {
+  approvedImages,
   compareContents,
   deploymentFacts,
   escapeLine,
   isSameWritten,
   newKeyCheck,
   newNodeCheck,
-  placeFindings,
+  releaseContext,
+  shownRelease,
+  unverifiedReleaseText,
   unverifiedText,
   wholeContent,
   type ContentDifference,
   type DiffLine,
   type Fact,
-  type PlacedFindings,
+  type ReleaseContext,
   type ShownDiff,
   type WrittenContent,
 } from '../../client/review/index.js'
 import type { Finding } from '../../risk/index.js'
-import { Line, Parts, tagOf } from './diff-line.js'
+import { Parts, tagOf } from './diff-line.js'
+import { Lines, Remarks } from './diff-lines.js'
+import { Notice } from './layout.js'
+import { ReleaseDiff } from './release-diff.js'
 import { RiskFindings } from './risk-findings.js'
 import { repeats, Sentences } from './sentences.js'
 
@@ -40,6 +46,8 @@ interface Props extends PathDifference {
   readonly href?: string | undefined
   /** A label in place of "new", "deleted" or "unchanged". */
   readonly note?: string | undefined
+  /** How the value relates to the others of its change. */
+  readonly context?: ReleaseContext
 }
 
 /** `replaced` means that the old value is not verified, so the difference is unknown. */
@@ -70,6 +78,35 @@ function sidesOf({
 const none: readonly Finding[] = []
 
 export function ValueDiff(props: Props) {
+  const { path, before, after, unverified, missing, findings = none, href } = props
+  const [release, own] = useMemo(
+    () => [shownRelease(props), releaseContext([props])] as const,
+    [path, before, after, unverified, missing],
+  )
+  const { context = own, note } = props
+  if (release === undefined) return <PlainDiff {...props} warning={context.warnings.get(path)} />
+  return (
+    <div class="diff" data-path={path} tabIndex={-1}>
+      <p class="diff-place">
+        <PathLabel path={path} href={href} isKnown />
+        {note !== undefined && <span class="tag">{note}</span>}
+      </p>
+      {unverified !== undefined && <Notice tone="warn">{unverifiedReleaseText(unverified)}</Notice>}
+      <Summary json={<WholeJson {...props} />}>
+        <RiskFindings findings={findings} />
+        <ReleaseDiff release={release} images={approvedImages(context, path)} />
+      </Summary>
+    </div>
+  )
+}
+
+/** A component of its own, so that a large value is compared as JSON only when somebody asks for that. */
+function WholeJson(props: PathDifference) {
+  const { before, after } = sidesOf(props)
+  return <Lines difference={useMemo(() => compareContents(before, after), [before, after])} />
+}
+
+function PlainDiff(props: Props & { readonly warning: string | undefined }) {
   const { path, modRevision, unverified, findings = none, href, sentences } = props
   const sides = useMemo(
     () => ({ path, ...sidesOf(props) }),
@@ -102,11 +139,12 @@ export function ValueDiff(props: Props) {
       {unverified !== undefined && (
         <p class="diff-unverified">{unverifiedText(unverified, edit === 'deleted')}</p>
       )}
+      {props.warning !== undefined && <Notice tone="bad">{props.warning}</Notice>}
       {nodeCheck !== undefined && <Remark text={nodeCheck} />}
       {row !== undefined && (row.length > 0 || unverified === undefined) && <OneRow lines={row} />}
       {row !== undefined && <RiskFindings findings={findings} />}
       {isKnown && (
-        <Summary json={<Lines difference={difference} findings={none} />}>
+        <Summary json={<Lines difference={difference} />}>
           {deployment !== undefined && <DeploymentFacts {...deployment} />}
           {sentences !== undefined && <Sentences sentences={sentences} findings={findings} />}
           {key !== undefined && (
@@ -142,20 +180,6 @@ function PathLabel({
   return href === undefined ? code : <a href={href}>{code}</a>
 }
 
-function Remarks({ form, remarks, isExact }: ContentDifference) {
-  const tags = [...(form === 'value' ? [] : [form === 'json' ? 'JSON text' : 'text']), ...remarks]
-  return (
-    <>
-      {tags.map((tag) => (
-        <span key={tag} class="tag">
-          {tag}
-        </span>
-      ))}
-      {!isExact && <span class="quiet">too many differences to detect moved lines</span>}
-    </>
-  )
-}
-
 /** Longer values are easier to compare one above the other. */
 const rowColumnsMax = 32
 
@@ -188,71 +212,6 @@ function OneRow({ lines }: { readonly lines: readonly DiffLine[] }) {
         )
       })}
     </p>
-  )
-}
-
-/** A value may have 100,000 lines. A button shows how many are left, and renders more. */
-const rowsAtOnce = 300
-
-function Lines({
-  difference,
-  findings,
-}: {
-  readonly difference: ContentDifference
-  readonly findings: readonly Finding[]
-}) {
-  const { rows, rest } = useMemo(() => placeFindings(difference, findings), [difference, findings])
-  return (
-    <>
-      <div class="diff-lines">
-        <Rows rows={rows} />
-      </div>
-      <RiskFindings findings={rest} />
-    </>
-  )
-}
-
-function Rows({ rows }: Pick<PlacedFindings, 'rows'>) {
-  const [count, setCount] = useState(rowsAtOnce)
-  const later = rows.slice(count)
-  return (
-    <>
-      {rows.slice(0, count).map((row, at) =>
-        'folded' in row ? (
-          <Folded key={at} lines={row.folded} />
-        ) : (
-          <>
-            <Line {...row} />
-            <RiskFindings findings={row.findings} />
-          </>
-        ),
-      )}
-      {later.length > 0 && (
-        <>
-          <button type="button" class="diff-more" onClick={() => setCount(count * 10)}>
-            Show more: {later.length.toLocaleString('en')} lines are not shown yet
-          </button>
-          <RiskFindings findings={later.flatMap((row) => ('folded' in row ? [] : row.findings))} />
-        </>
-      )}
-    </>
-  )
-}
-
-function Folded({ lines }: { readonly lines: readonly DiffLine[] }) {
-  const [isOpen, setOpen] = useState(false)
-  return (
-    <>
-      <button
-        type="button"
-        class="diff-more"
-        aria-expanded={isOpen}
-        onClick={() => setOpen(!isOpen)}
-      >
-        {isOpen ? 'Hide' : 'Show'} {lines.length.toLocaleString('en')} unchanged lines
-      </button>
-      {isOpen && <Rows rows={lines.map((line) => ({ ...line, findings: none }))} />}
-    </>
   )
 }
 

@@ -16,6 +16,7 @@ import { useVerified } from '../changes/old-values.js'
 import { Objections } from '../changes/objections.js'
 import { changePath, openAnswer, type OpenedChange } from '../changes/open-answer.js'
 import { Outcome } from '../changes/outcome.js'
+import { PreviousVersions } from '../changes/previous-versions.js'
 import { RiskSummary } from '../changes/risk.js'
 import { NotFound, ShortId } from '../changes/short-id.js'
 import { SinceRevision } from '../changes/since-revision.js'
@@ -160,6 +161,7 @@ function ChangeSheet({ shown, latest, onReview }: DecideProps) {
         <Checks change={change} />
         <Risk change={change} report={report} />
         <Values shown={shown} />
+        <PreviousVersions shown={shown} />
         <Conditions body={body} />
         <RollbackPlan shown={shown} />
         <Discussion shown={shown} />

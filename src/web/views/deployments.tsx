@@ -1,4 +1,9 @@
-import { deploymentsPrefix, readReference, shortDigest } from '../../client/deployments/index.js'
+import {
+  deploymentsPrefix,
+  readReference,
+  shortCommit,
+  shortDigest,
+} from '../../client/deployments/index.js'
 import type { RecordedDeployment } from '../../client/deployments/index.js'
 import { escapeLine } from '../../client/review/index.js'
 import type { DeploymentsAnswer } from '../../server/admin/index.js'
@@ -15,6 +20,7 @@ import { Age } from '../parts/time.js'
 import { linkTo, type Query } from '../routes.js'
 import { useLive, type Live } from '../store.js'
 import { ReceiptButton } from '../values/receipt-button.js'
+import { Releases } from './releases.js'
 
 const rowsOfPage = 30
 const waitingShown = 5
@@ -64,6 +70,10 @@ export function Deployments({ query }: { readonly query: Query }) {
             <ChangeTable label="Waiting for approval" changes={waiting.changes} time={opened} />
           </Panel>
         )}
+        <Releases
+          releases={steps[0]?.releases ?? []}
+          hasMore={steps[0]?.hasMoreReleases === true}
+        />
         <Panel title="Approved" class="deployments">
           {rows.length > 0 && (
             <div onKeyDown={walk}>
@@ -122,7 +132,7 @@ const columns: readonly Column<RecordedDeployment>[] = [
           <code title={digest}>{shortDigest(digest)}</code>{' '}
           {commit !== undefined && (
             <span class="changes-path" title={escapeLine(`${repository ?? ''} ${commit}`.trim())}>
-              commit <code>{escapeLine(commit.replace(/^([0-9a-f]{8})[0-9a-f]+$/, '$1'))}</code>
+              commit <code>{escapeLine(shortCommit(commit))}</code>
             </span>
           )}
         </span>

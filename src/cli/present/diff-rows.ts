@@ -1,0 +1,46 @@
+/** Renders the lines of a comparison, with its changed words marked. */
+import stringWidth from 'string-width'
+import type { ContentDifference, DiffLine } from '../../client/review/index.js'
+import type { Style } from '../terminal-text.js'
+
+export function differenceLines(
+  head: string,
+  difference: ContentDifference,
+  style: Style,
+): string[] {
+  const { form, isExact } = difference
+  const remarks = [
+    ...(form === 'value' ? [] : [form === 'text' ? 'text' : 'JSON text']),
+    ...difference.remarks,
+    ...(isExact ? [] : ['too different to detect moved lines']),
+  ]
+  return [[head, remarks.join(', ')].filter(Boolean).join('  '), ...rowLines(difference, style)]
+}
+
+export function rowLines({ rows }: ContentDifference, style: Style): string[] {
+  return rows.flatMap((row) =>
+    'leftOut' in row ? [style.dim(`    ... ${row.leftOut} unchanged lines`)] : lineText(row, style),
+  )
+}
+
+function lineText({ mark, parts }: DiffLine, style: Style): string[] {
+  const lead = `    ${mark} `
+  const text = parts.map((part) => (part.isMarked ? style.bold(part.text) : part.text)).join('')
+  if (mark === ' ') return [style.dim(lead + text)]
+  const line = (mark === '+' ? style.green : style.red)(lead + text)
+  const isPlain = style.bold('.') === '.'
+  return isPlain && parts.some(({ isMarked }) => isMarked) ? [line, underlined(parts)] : [line]
+}
+
+/** A terminal wraps longer lines, and the marks would no longer be under their words. */
+const underlinedColumnsMax = 100
+
+/** Underlines changed words when there are no colours. The leading colon keeps a value from imitating this line. */
+function underlined(parts: DiffLine['parts']): string {
+  if (stringWidth(parts.map(({ text }) => text).join('')) > underlinedColumnsMax) {
+    const words = parts.filter(({ isMarked }) => isMarked).map(({ text }) => text)
+    return `    : differs in: ${words.join(' ... ')}`
+  }
+  const marks = parts.map(({ text, isMarked }) => (isMarked ? '^' : ' ').repeat(stringWidth(text)))
+  return `    : ${marks.join('')}`.trimEnd()
+}
