@@ -630,6 +630,7 @@ const sections = [
         '`sharedTargets`, and items of one list in an exception, a kind or `releases`',
         'the same',
       ],
+      valuesComparedMax: ['values in an object that is compared with a release', 'it is denied'],
       earlierReleasesMax: [
         'earlier releases of a target that replacements are compared with',
         'the pods of an older one count as older than the first release',

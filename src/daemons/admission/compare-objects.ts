@@ -121,6 +121,7 @@ function specDifference(
   given: Template,
   injected: Injected,
 ): string | null {
+  if (isOverfull(given.spec)) return given.field
   const [one, other] =
     child.kind === 'Pod'
       ? podSpecs(owner, released, child, given.spec, injected)
@@ -128,14 +129,20 @@ function specDifference(
   return within(given.field, firstDifference(settled(one), settled(other), 'spec'))
 }
 
+/** No pod spec or container has as many fields. Copying a hostile one for each earlier release would take seconds. */
+function isOverfull(object: Members): boolean {
+  return Object.keys(object).length > 256
+}
+
 /** Resolves the old name of `serviceAccountName`. The StatefulSet controller reorders volumes, which changes nothing. */
 function settled({ serviceAccount, serviceAccountName, volumes, ...spec }: Members): Members {
-  const byName = (one: unknown, other: unknown): number =>
-    Number(nameOf(one) > nameOf(other)) - Number(nameOf(one) < nameOf(other))
+  const sorted = listOf(volumes)
+    .map((volume) => ({ name: nameOf(volume), volume }))
+    .sort((one, other) => Number(one.name > other.name) - Number(one.name < other.name))
   return {
     ...spec,
     serviceAccountName: textOf(serviceAccountName) || textOf(serviceAccount) || 'default',
-    volumes: Array.isArray(volumes) ? listOf(volumes).toSorted(byName) : volumes,
+    volumes: Array.isArray(volumes) ? sorted.map(({ volume }) => volume) : volumes,
   }
 }
 
@@ -179,7 +186,7 @@ function podSpecs(
     if (!Array.isArray(others)) return others
     return listOf(others).map((other, at) => {
       const one = membersOf(ones[at])
-      if (!isObject(other) || at >= ones.length) return other
+      if (!isObject(other) || at >= ones.length || isOverfull(other)) return other
       return {
         ...other,
         env: withoutAdded(other['env'], one['env'], isAddedVariable),

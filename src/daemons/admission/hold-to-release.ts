@@ -242,7 +242,7 @@ function givenIn(at: Case): Workload | null {
 const tooLarge: Denied = {
   allowed: false,
   reason: 'invalid-object',
-  why: `The object has more than ${admissionLimits.valuesReadMax} values, so it cannot be compared with a release. Split it.`,
+  why: `The object has more than ${admissionLimits.valuesComparedMax} values, so it cannot be compared with a release. Split it.`,
 }
 
 function absent(at: Case): Denied {

@@ -6,6 +6,8 @@ export const admissionLimits = {
   reviewPiecesMax: 16_384,
   /** A container counts as three values: itself, its name and its image. The largest pods have a few thousand. */
   valuesReadMax: 131_072,
+  /** Lower, because a pod may be compared with each earlier release. */
+  valuesComparedMax: 32_768,
   bytesInFlightMax: 128 * 1024 * 1024,
   imagesMax: 256,
   /** Room for a name of 255 characters, a tag of 128, and a digest. */

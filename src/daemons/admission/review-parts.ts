@@ -20,7 +20,7 @@ export function wholeObject(review: Review): unknown {
   const { object } = requestIn(review, whole)
   if (!Buffer.isBuffer(object)) return tooManyValues
   try {
-    return parseBounded(object, admissionLimits.valuesReadMax)
+    return parseBounded(object, admissionLimits.valuesComparedMax)
   } catch {
     // Text that the API server never sends is denied in the same way.
     return tooManyValues

@@ -307,14 +307,14 @@ await t.test('a stale copy does what the policy says', async (t) => {
 })
 
 await t.test('a hostile object is denied within the bounds', async (t) => {
-  const { valuesReadMax } = admissionLimits
+  const { valuesComparedMax } = admissionLimits
   const withArgs = (length: number) => deployment(specOf({ args: Array<string>(length).fill('') }))
-  t.equal(ask(withArgs(valuesReadMax - 100)).reason, 'not-released')
-  t.equal(ask(withArgs(valuesReadMax)).reason, 'invalid-object')
+  t.equal(ask(withArgs(valuesComparedMax - 100)).reason, 'not-released')
+  t.equal(ask(withArgs(valuesComparedMax)).reason, 'invalid-object')
   const kind = { group: 'apps', kind: 'Deployment' }
   const deep = JSON.stringify(reviewBody(deployment(specOf({ deep: 'DEEP' })), { kind })).replace(
     '"DEEP"',
-    `${'{"a":'.repeat(50_000)}1${'}'.repeat(50_000)}`,
+    `${'{"a":'.repeat(30_000)}1${'}'.repeat(30_000)}`,
   )
   const review = readReview(Buffer.from(deep), (name) => imageFieldsOf(name, knowing()))
   t.equal(decide(review, knowing()).reason, 'not-released')
