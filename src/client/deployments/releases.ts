@@ -29,7 +29,8 @@ export function imagesOfObject(object: JsonObject): readonly ImageUse[] {
 export function imagesOfRelease({ target, objects }: Release): readonly Deployment[] {
   const images = Object.values(objects).flatMap((object) => imagesOfObject(object))
   const byDigest = new Map<Digest, Deployment>()
-  for (const text of images.flatMap(({ image }) => image ?? []).sort()) {
+  const texts: string[] = images.flatMap(({ image }) => image ?? [])
+  for (const text of texts.sort((a, b) => (a < b ? -1 : 1))) {
     const reference = readReference(text)
     if (reference.kind !== 'digest' || byDigest.has(reference.digest)) continue
     const { name, digest } = reference

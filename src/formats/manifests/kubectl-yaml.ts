@@ -168,7 +168,7 @@ class Reader {
       // Unlike in the YAML specification, a merge also replaces the keys that stand before it.
       for (const merged of [read()].flat().reverse()) {
         if (!isObject(merged)) throw this.#error(key, '<< needs a mapping, or a list of mappings')
-        for (const [name, member] of Object.entries(merged)) members.set(name, member as Json)
+        for (const [name, member] of Object.entries(merged)) members.set(name, member)
       }
     }
     return Object.fromEntries(members)

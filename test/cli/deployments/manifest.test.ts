@@ -97,10 +97,11 @@ await t.test('tags are refused with all their places, or pinned', (t) => {
     `registry.example/model@${digest(2)}`,
     `redis:7@${digest(3)}`,
   )
-  t.match(imagesOfRelease(releaseOf(objects, { pins })), {
-    ...[{ artifact: 'busybox' }, { digest: digest(3) }, { artifact: 'registry.example/model:2' }],
-    length: 3,
-  })
+  t.strictSame(imagesOfRelease(releaseOf(objects, { pins })), [
+    { target: 'prod', digest: digest(1), artifact: 'busybox' },
+    { target: 'prod', digest: digest(3), artifact: 'mirror.example/redis' },
+    { target: 'prod', digest: digest(2), artifact: 'registry.example/model:2' },
+  ])
   for (const image of [7, '', digest(1), 'web@sha256:12', '${IMAGE}']) {
     t.throws(() => releaseOf([pod('a', image)]), /Pod\/a, container main: .* not a/, String(image))
   }
