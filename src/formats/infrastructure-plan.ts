@@ -1,5 +1,4 @@
 /** Summarizes the output of `tofu show -json PLAN`. That holds secrets in plain text, so only names are taken from it. */
-import { isDeepStrictEqual } from 'node:util'
 import { planActions, type PlanAction, type PlanSummary } from '../approval/index.js'
 import { badInput } from '../base/failures.js'
 import { groupedBy } from '../base/grouped-by.js'
@@ -91,7 +90,10 @@ function attributesOf(
     hasTrue(membersOf(change['after_unknown'])[name]),
   )
   const known = Object.keys({ ...before, ...after })
-  return [...unknown, ...known.filter((name) => !isDeepStrictEqual(before[name], after[name]))]
+  // The program writes the members of an object in sorted order.
+  const differs = (name: string): boolean =>
+    JSON.stringify(before[name]) !== JSON.stringify(after[name])
+  return [...unknown, ...known.filter(differs)]
 }
 
 function hasTrue(mask: unknown): boolean {
