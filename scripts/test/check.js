@@ -13,7 +13,7 @@ const root = path.resolve(import.meta.dirname, '..', '..')
 const checks = {
   // The compiler creates much short-lived garbage, and needs a larger heap than Node's default on a small machine.
   'types and lint':
-    '--max-semi-space-size=64 --max-old-space-size=4096 scripts/test/types-and-lint.js',
+    '--max-semi-space-size=64 --max-old-space-size=6144 scripts/test/types-and-lint.js',
   format: 'node_modules/prettier/bin/prettier.cjs --check --log-level warn .',
   imports:
     'node_modules/dependency-cruiser/bin/dependency-cruise.mjs --output-type err-long src cluster test',
