@@ -88,7 +88,7 @@ webhooks:
       - name: new-data
         expression: >-
           request.operation != 'UPDATE' || object.?data != oldObject.?data ||
-          object.?binaryData != oldObject.?binaryData
+          object.?binaryData != oldObject.?binaryData || object.?immutable != oldObject.?immutable
       # Kubernetes writes this one into each namespace, and no pod with a token starts without it.
       - name: not-the-root-certificate
         expression: request.name != 'kube-root-ca.crt'

@@ -80,6 +80,8 @@ export function runsImagesOf(owner: Workload, child: Workload): boolean {
 }
 
 export function dataDifference(released: unknown, given: unknown): string | null {
+  // Nobody can undo this, so it would keep out the data of a rollback and of every later release.
+  if (own(given, 'immutable') === true && own(released, 'immutable') !== true) return 'immutable'
   return firstOf(['data', 'binaryData'], (field) => {
     const [one, other] = [membersOf(own(released, field)), membersOf(own(given, field))]
     // Base64 in a manifest may be broken into lines.

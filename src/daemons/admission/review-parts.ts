@@ -46,7 +46,7 @@ export function editsTemplate(review: Review, fields: ImageFields): boolean {
   return edits(review, selection)
 }
 
-const data = selectionOf(inBoth(['data', 'binaryData']), 'text')
+const data = selectionOf(inBoth(['data', 'binaryData', 'immutable']), 'text')
 
 export function editsData(review: Review): boolean {
   return edits(review, data)

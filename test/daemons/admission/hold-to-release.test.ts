@@ -275,6 +275,15 @@ await t.test('a ConfigMap of the release has exactly its data', async (t) => {
   )
 })
 
+await t.test('only a release makes its ConfigMap immutable', async (t) => {
+  const frozen = objectOf('ConfigMap', 'settings', { data: { a: '1' }, immutable: true })
+  const released = { current: { ...releaseOf([frozen]), changeId: 'release' }, earlier: [] }
+  for (const request of [{}, update(configMap({ a: '1' }))]) {
+    t.equal(fieldOf(ask(frozen, request)), 'immutable')
+    t.equal(ask(frozen, request, knowing({}, { releasesOf: () => released })).reason, 'approved')
+  }
+})
+
 await t.test('a release that cannot be read admits nothing new, and costs no pods', async (t) => {
   const sealed = { current: { objects: {}, changeId: '', fault: 'it is sealed' }, earlier }
   for (const [releases, message] of [

@@ -232,6 +232,7 @@ await t.test('without the webhook, only new data in a ConfigMap has to wait', as
   await webhook.kill('SIGKILL')
   const patch = (fields: object) => api.request('PATCH', `${configMaps}/a`, fields)
   t.match(await patch({ binaryData: { a: 'AA==' } }), { message: /failed calling webhook/ })
+  t.match(await patch({ immutable: true }), { message: /failed calling webhook/ })
   t.match(await patch({ metadata: { annotations: { leader: 'one' } } }), { status: 200 })
   const create = (route: string, name: string) =>
     api.request('POST', route, { metadata: { name }, data: { a: 'b' } })
