@@ -27,6 +27,7 @@ import {
 } from '../../client/review/index.js'
 import type { AsyncSigner } from '../../signing/index.js'
 import type { ChangeView } from '../../state-machine/index.js'
+import { withRevokedImages } from '../deployments/revoked-images.js'
 import { checkCodes, codeOption } from './short-codes.js'
 import {
   findChangeIds,
@@ -323,7 +324,8 @@ async function readOne(
   const showsDiff = !session.output.json
   const found = await readChange(session, client, id, { asker: author.person, showsDiff })
   if (word !== 'rollback' || !showsDiff || found.change.wayBack?.state !== 'open') return found
-  return { ...found, rollbackWrites: await readRollbackWrites(session, client, found) }
+  const writes = await readRollbackWrites(session, client, found)
+  return { ...found, rollbackWrites: await withRevokedImages(client, writes) }
 }
 
 function readAll(decider: Decider, ids: readonly string[]): Promise<readonly OpenChange[]> {

@@ -6,7 +6,7 @@ import type { ShownDiff } from '../shown-diff.js'
 export interface RollbackWrites {
   /** The diff from what the change wrote to what the rollback writes. */
   readonly items: readonly ShownDiff[]
-  /** A warning, set if one of the restored values is not verified. */
+  /** A warning about the restored values, such as that one is not verified. */
   readonly doubt?: string
 }
 

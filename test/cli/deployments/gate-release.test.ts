@@ -314,3 +314,19 @@ await t.test('--max-age asks for a fresh approval of a digest or a release', asy
   const old = await cs(argv, { ...piped(text), wallMs: client.machine.logTime + 2 * 3_600_000 })
   t.match(old, { exit: 13, json: { error: { details: { next: /gate` with --max-age 1h/ } } } })
 })
+
+await t.test('a rollback warns of a revoked image in the release that comes back', async (t) => {
+  const rollBack = async (id: string): Promise<string> => {
+    const ran = await run(['rollback', id, '--as', 'carol', '--yes'], { workingDirectory, client })
+    return ran.stdout + ran.stderr
+  }
+  await approved(release('warns', manifestOf('web:1', 'worker:1')))
+  const harmless = await rollBack(await approved(release('warns', manifestOf('web:2'))))
+  t.match(harmless, /ROLLED_BACK/)
+  t.notMatch(harmless, /not approved any more/)
+  const last = await approved(release('warns', manifestOf('web:3')))
+  await approved(
+    cs(['deployments', 'revoke', imageOf('worker:1'), '--for', 'warns', '--as', 'alice']),
+  )
+  t.match(await rollBack(last), /not approved any more: registry.example\/worker:1\. /)
+})
