@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ChaosCluster } from './chaos-cluster.js'
 import { memoryOf } from './bounds.js'
-import { readPath } from './change.js'
+import { makeChange, readPath } from './change.js'
 import type { Check } from './check.js'
 import { checkPhase, type PhaseChecks } from './checks.js'
 import { DirectClients } from './direct-clients.js'
@@ -70,12 +70,13 @@ async function underLoad(
   const endedBefore = chaos.unexpectedExits.length
   await Promise.all(watchers.map((watcher) => watcher.started()))
   const memoryBefore = await memoryOf(chaos)
+  await firstActivation(options, { keys, recorder, people })
   const load = new Workload({ chaos, people, keys, recorder, random: random.fork() })
   const direct = new DirectClients({ chaos, people, keys, recorder, random: random.fork() })
   let strikes: number
   let firstWrite: Check
   try {
-    await Promise.all([delay(quietMs), firstActivation(recorder, options.signal)])
+    await delay(quietMs)
     strikes = await strikeRepeatedly(options)
     await chaos.endFaults()
     chaos.journal.note('heal', 'all faults ended')
@@ -104,11 +105,26 @@ async function underLoad(
   return { ...checked, checks, nemesis: nemesis.name, strikes, kills: chaos.kills, counts }
 }
 
-/** Waits for one acknowledged activation, so that the faults have something to lose even on a slow machine. */
-async function firstActivation(recorder: Recorder, signal: AbortSignal): Promise<void> {
+/**
+ * Makes one change, so that the faults have something to lose. It comes before the load: on a starved machine the short
+ * deadlines of those clients can keep them reconnecting, so that none of their changes gets through.
+ */
+async function firstActivation(
+  { chaos, random, signal }: PhaseOptions,
+  { keys, recorder, people }: Omit<PhaseClients, 'watchers'>,
+): Promise<void> {
+  const { nodes, ca } = chaos.cluster.file
+  const addresses = nodes.map((node) => node.client)
+  const client = connect({ addresses, ca, deadlineMs: firstActivationMsMax / 4 })
+  const context = { name: 'first', client, people, recorder, random: random.fork() }
   const endMs = performance.now() + firstActivationMsMax
-  while (recorder.acknowledged.length === 0 && performance.now() < endMs && !signal.aborted) {
-    await delay(20)
+  try {
+    while (recorder.acknowledged.length === 0 && performance.now() < endMs && !signal.aborted) {
+      await makeChange(context, keys.pick(context.random), recorder.newValue())
+      await delay(20)
+    }
+  } finally {
+    client.close()
   }
 }
 
