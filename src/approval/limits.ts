@@ -27,7 +27,7 @@ export const limits = {
   stageLabelBytesMax: 64,
   /** Units that a rollout selects by name, beyond its share. */
   selectedUnitsMax: 64,
-  /** Of those, the names that one selection adds. */
+  /** The unit names that one selection adds to a rollout. */
   unitsAddedMax: 16,
   /** Selections in one stage that the tallies of one node complete. */
   selectionsPerStageMax: 4,

@@ -128,9 +128,9 @@ export interface Recovery {
   readonly at: Ms
   /** The detectors of the first majority, sorted. */
   readonly by: readonly Id[]
-  /** By when a majority had seen the units well, on their clocks. */
+  /** The time by which a majority of the nodes had seen the units healthy, on their own clocks. */
   readonly since: Ms
-  /** By when a majority had seen a unit fail. */
+  /** The time by which a majority of the nodes had seen a unit fail. */
   readonly harmedAt?: Ms
   readonly counts: UnitCounts
 }
