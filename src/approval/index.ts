@@ -220,3 +220,4 @@ export {
   type Release,
 } from './release.js'
 export { isPlanSummary, planActions, type PlanAction, type PlanSummary } from './plan-summary.js'
+export { isLayoutPath, layoutPathOf } from './layout-path.js'
