@@ -15,7 +15,16 @@ const site = path.join(root, 'site')
 
 /** The chapters in menu order. A page that is not listed goes into the last chapter. */
 const chapters = {
-  Using: ['cli', 'policies', 'checks', 'deployments', 'reading-configuration', 'risk', 'rollback'],
+  Using: [
+    'cli',
+    'policies',
+    'checks',
+    'deployments',
+    'reading-configuration',
+    'file-agent',
+    'risk',
+    'rollback',
+  ],
   Operating: ['operating', 'kubernetes-admission', 'runbook', 'security', 'audit'],
   Reference: ['protocol', 'configuration', 'errors', 'limits', 'metrics'],
   'How it is built': ['architecture', 'testing', 'performance'],

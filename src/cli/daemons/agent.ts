@@ -133,7 +133,7 @@ const remarks = `
 It writes only verified values. If a reload fails, it restores the previous
 files. With --json each event is one line; result.event is placed, kept, reverted
 or resuming. With --as it reports to the cluster what it has applied or refused.
-Plan and templates: docs/reading-configuration.md#file-agent
+Plan and templates: docs/file-agent.md
 
 A plan with release applies a target's release with kubectl; result.event is
 applying, deleted, applied, refused, failing, idle or resuming.
