@@ -495,3 +495,13 @@ await t.test('a large value keeps the type that it has in effect', async (t) => 
   await writeFile(at('large.yaml'), `a:\n  ver: 2\n  text: ${text}`)
   t.match(await importAs('alice', 'large.yaml', ' --levels 1'), { same: 1, differences: [] })
 })
+
+await t.test('a long place is shortened in the title, from its start', async (t) => {
+  const folder = 'a-rather-long-földer-name/'.repeat(9)
+  await mkdir(at(folder), { recursive: true })
+  await writeFile(at(`${folder}a.yaml`), 'a: 1\nb: 2\n')
+  const ran = await cli(`import ${folder}a.yaml --below /prod/long --as alice --yes --per-change 1`)
+  const [first] = ran.json.result['changes'] as { changeId: string }[]
+  const { title } = (await client.getChange(first?.changeId ?? '')).value
+  t.match(title, /^Import \.\.\..*-name\/a\.yaml \(1 of 2\)$/)
+})

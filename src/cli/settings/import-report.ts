@@ -1,0 +1,122 @@
+/** What an import prints: the plan before the question, and the result after it. */
+import { shortId } from '../../base/short-id.js'
+import { verifiedDiff } from '../../client/changes/index.js'
+import {
+  maskSecrets,
+  secretLines,
+  type EarlierChange,
+  type ImportPlan,
+  type ImportRequest,
+} from '../../client/import/index.js'
+import type { Output } from '../output.js'
+import { limitRemarks } from '../present/content.js'
+import { diffLines, namesOf } from '../present/diff.js'
+import { plainJson } from '../present/plain-json.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { quotaLines } from './import-quota.js'
+import type { PreparedImport } from './prepare-import.js'
+
+export interface ProposedChange {
+  readonly changeId: string
+  readonly state: string
+  readonly paths: number
+  readonly contentDigest: string
+  readonly shortCode: string
+}
+
+/** The work done so far, accumulated across retries. */
+export interface ImportProgress {
+  readonly changes: ProposedChange[]
+  readonly withdrawn: EarlierChange[]
+}
+
+export interface ImportReport {
+  /** The value for `--json`, with the work done by then. */
+  readonly result: () => object
+  /** The differences, required approvals and warnings that the importer signs for. */
+  readonly sheet: (style: Output['style']) => string[]
+}
+
+export async function reportOf(
+  session: Session,
+  request: ImportRequest,
+  { plan, prepared, differences, secrets, quota, needed }: PreparedImport,
+  done: ImportProgress,
+): Promise<ImportReport> {
+  const { overtaken } = plan
+  const writers = new Map(plan.entries.map(({ path, changeId }) => [path, changeId]))
+  const verified = await verifiedDiff(session, { diff: differences, base: differences, writers })
+  const shown = maskSecrets(verified, secrets)
+  const result = (): object => ({
+    below: request.origin.below,
+    same: plan.same,
+    waiting: plan.waiting,
+    differences: plainJson(shown),
+    changes: done.changes,
+    leftOut: request.leftOut.map(({ file, why }) => ({ file, why })),
+    kept: plan.kept,
+    sealed: plan.sealed,
+    sealedWaiting: plan.sealedWaiting,
+    secrets: [...secrets],
+    overtaken: [...new Set([...done.withdrawn, ...overtaken])].map(titled),
+    rivals: plan.rivals.map(titled),
+  })
+  const sheet = (style: Output['style']): string[] => [
+    ...diffLines(shown, style),
+    '',
+    ...prepared.flatMap((each) => each.remarks),
+    ...secretLines(secrets),
+    ...quotaLines(quota, needed),
+  ]
+  return { result, sheet }
+}
+
+const titled = ({ change: { changeId, title } }: EarlierChange): object => ({ changeId, title })
+
+export function doneLines({ changes, withdrawn }: ImportProgress): readonly string[] {
+  return [
+    ...withdrawn.map(({ change }) => `change ${change.changeId}  WITHDRAWN`),
+    ...changes.map(
+      ({ changeId, state, paths, shortCode: code }) =>
+        `change ${changeId}  ${state}  ${paths} paths  ${code}`,
+    ),
+  ]
+}
+
+export function planLines({
+  overtaken,
+  rivals,
+  sealed,
+  sealedWaiting,
+  kept,
+  remarks,
+}: ImportPlan): readonly string[] {
+  return [
+    ...limitRemarks(remarks),
+    ...overtaken.map((each) => `${nameOf(each)} will be withdrawn: the files have changed since`),
+    ...rivals.map(
+      (each) =>
+        `${nameOf(each)} is also open and sets other values at the same paths. Withdraw the one you do not want.`,
+    ),
+    ...(sealed.length === 0
+      ? []
+      : [
+          `already sealed, so not compared with the files: ${namesOf(sealed)}`,
+          '  to change a secret: countersign propose --seal <path> --for <service>',
+        ]),
+    ...(sealedWaiting.length === 0
+      ? []
+      : [
+          `sealed and waiting for approval, so not compared with the files: ${namesOf(sealedWaiting)}`,
+          '  if a secret has changed since, withdraw the change and import again',
+        ]),
+    ...(kept.length === 0
+      ? []
+      : [`not deleted, because they may be in files that were left out: ${namesOf(kept)}`]),
+  ]
+}
+
+function nameOf({ change: { changeId, title } }: EarlierChange): string {
+  return `change ${shortId(changeId)} "${escapeLine(title)}"`
+}

@@ -1,0 +1,81 @@
+/** Reads what an import is to do from its options, the files and the job that runs it. */
+import { limits } from '../../approval/index.js'
+import { recipientsOf } from '../../client/index.js'
+import {
+  leftOutLines,
+  readSettings,
+  sourceOf,
+  type ImportRequest,
+  type LeftOut,
+  type Placing,
+} from '../../client/import/index.js'
+import { lookUpRequesters, requestersOf, type Requesters } from '../changes/requesters.js'
+import type { WaitOptions } from '../changes/wait.js'
+import type { Session } from '../session.js'
+import { escapeLine } from '../terminal-text.js'
+import { placingOf } from './placing-options.js'
+
+export interface ImportOptions extends Placing, WaitOptions {
+  readonly prune?: true
+  readonly sealSecrets?: readonly string[]
+  readonly perChange: number
+  readonly title?: string
+  readonly reason?: string
+  readonly model?: string
+  readonly requestedBy?: readonly string[]
+  readonly dryRun?: true
+}
+
+export interface ImportTask {
+  readonly request: ImportRequest
+  readonly options: ImportOptions & { readonly title: string }
+  readonly asked: Requesters
+}
+
+export async function readTask(
+  session: Session,
+  place: string,
+  options: ImportOptions,
+): Promise<ImportTask> {
+  const { output } = session
+  const placing = placingOf(options)
+  const requesters = requestersOf(session, options.requestedBy)
+  output.progress('reading the files and the active values ...')
+  const resolved = session.resolve(place)
+  const leftOut: LeftOut[] = []
+  const settings = await readSettings(resolved, placing, leftOut)
+  output.note(...leftOutLines(leftOut))
+  const author = await session.author()
+  const client = await session.client()
+  const services = [...new Set(options.sealSecrets)]
+  const request: ImportRequest = {
+    settings,
+    leftOut,
+    author,
+    prune: options.prune === true,
+    origin: { below: placing.below, source: sourceOf(place, resolved) },
+    sealFor: services.length === 0 ? [] : await recipientsOf(client, services),
+  }
+  const asked = await lookUpRequesters(session, client, requesters)
+  output.note(...asked.caveats.map(escapeLine))
+  const reason = [options.reason ?? [], asked.caveats].flat().join('\n')
+  const named = {
+    ...options,
+    title: options.title ?? titleOf(place),
+    requestedBy: asked.requestedBy,
+    ...(reason !== '' && { reason }),
+  }
+  return { request, options: named, asked }
+}
+
+/** Leaves room for " (12 of 345)". */
+const titleBytesMax = limits.titleBytesMax - 20
+
+/** A long place loses its start, because its end says most. */
+function titleOf(place: string): string {
+  const whole = `Import ${place}`
+  if (Buffer.byteLength(whole) <= titleBytesMax) return whole
+  const kept = Array.from(place).slice(-titleBytesMax)
+  while (Buffer.byteLength(`Import ...${kept.join('')}`) > titleBytesMax) kept.shift()
+  return `Import ...${kept.join('')}`
+}

@@ -1,0 +1,54 @@
+/** Compares the files with the cluster, and has the nodes check the changes that follow. Nothing is proposed yet. */
+import { pathsWithSecrets, planImport, type ImportPlan } from '../../client/import/index.js'
+import type { CountersignClient } from '../../client/index.js'
+import type { DiffView } from '../../state-machine/index.js'
+import type { Session } from '../session.js'
+import { quotaUsedUp, readQuota, type Quota } from './import-quota.js'
+import type { ImportTask } from './import-task.js'
+import {
+  onBaseOf,
+  prepareChanges,
+  splitDifferences,
+  type PreparedChange,
+} from './prepare-changes.js'
+
+export interface PreparedImport {
+  readonly plan: ImportPlan
+  readonly prepared: readonly PreparedChange[]
+  readonly differences: readonly DiffView[]
+  /** The number of changes in the whole import. Those beyond the quota are not prepared. */
+  readonly needed: number
+  readonly quota: Quota
+  /** Paths whose secrets would be stored in plain text. */
+  readonly secrets: ReadonlySet<string>
+}
+
+export async function prepareImport(
+  session: Session,
+  client: CountersignClient,
+  task: ImportTask,
+  alsoSecret: ReadonlySet<string> = new Set(),
+): Promise<PreparedImport> {
+  const { request, options } = task
+  const { origin, sealFor } = request
+  const plan = await planImport(client, { ...request, alsoSecret })
+  const { entries, overtaken } = plan
+  const batches = splitDifferences(plan.differences, options.perChange)
+  const needed = batches.length
+  const quota = await readQuota(session, client, overtaken.length)
+  if (needed > 0 && quota.room === 0) throw quotaUsedUp(quota, needed)
+  const most = options.dryRun === true ? needed : quota.room
+  const prepared = await prepareChanges(session, onBaseOf(entries, origin.below, client), batches, {
+    ...options,
+    most,
+    origin,
+    freesQuota: overtaken.length > 0,
+  })
+  const differences = batches.slice(0, most).flat()
+  const reports = prepared.map(({ risk }) => risk)
+  const secrets = pathsWithSecrets(differences, reports)
+  // The nodes' risk reports detect more secrets than this client does. Plan again to seal those too.
+  const isSealable = sealFor.length > 0 && [...secrets].some((path) => !alsoSecret.has(path))
+  if (!isSealable) return { plan, prepared, differences, secrets, quota, needed }
+  return prepareImport(session, client, task, secrets)
+}
