@@ -93,7 +93,10 @@ const innerDoors = [
   `^src/(${inner.join('|')})/index\\.ts$`,
   '^src/audit/receipt/in-browser\\.ts$',
 ]
+/** Nests paths and loads no parser, so the library and a node may import it too. */
+const settingsTree = '^src/formats/settings/tree\\.ts$'
 const doors = [
+  settingsTree,
   '^src/[^/]+/index\\.ts$',
   // Everything may import these, one by one.
   '^src/base/',
@@ -227,7 +230,7 @@ const rulesForAll = [
     name: 'library-stays-small',
     comment: "The library that services install must not depend on the operators' tools.",
     from: { path: '^src/(client|web|node|server)/', pathNot: inClientTools },
-    to: { path: [inClientTools, '^src/formats/'] },
+    to: { path: [inClientTools, '^src/formats/'], pathNot: settingsTree },
   },
   {
     name: 'cluster-folders',

@@ -221,3 +221,5 @@ export {
 } from './release.js'
 export { isPlanSummary, planActions, type PlanAction, type PlanSummary } from './plan-summary.js'
 export { isLayoutPath, layoutPathOf } from './layout-path.js'
+export { emptyLayout, layoutValue, parseLayout, placeIn, type Layout } from './layouts/layout.js'
+export { nameOfSegment, segmentsOfName } from './layouts/names.js'

@@ -22,7 +22,7 @@ function segmentsOf(text: string): readonly string[] | null {
   return segments.length <= limits.pathSegmentsMax ? segments : null
 }
 
-function isSegment(segment: string): boolean {
+export function isSegment(segment: string): boolean {
   if (segment.length < 1 || segment.length > limits.pathSegmentBytesMax) return false
   if (segment === '.' || segment === '..') return false
   return every(segment, isSegmentCharacter)

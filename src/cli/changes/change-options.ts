@@ -263,7 +263,7 @@ function split(text: string, option: string): [string, string] {
   return [text.slice(0, at), text.slice(at + 1)]
 }
 
-/** Parses the value of `--set` as described in docs/cli.md#files-and-values. */
+/** Parses the value of `--set` as described in docs/files.md. */
 export function jsonOrString(text: string): Json {
   return valueAt('', typed(text))
 }

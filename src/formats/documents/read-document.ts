@@ -18,7 +18,7 @@ export async function readDocument(file: string, adjust?: Adjust): Promise<Json>
   const where = parsed.line === undefined ? file : `${file}, line ${parsed.line}`
   throw badInput(
     `${where}: ${parsed.message}.`,
-    'Correct the file. docs/cli.md#files-and-values says which YAML is accepted.',
+    'Correct the file. docs/files.md says which YAML is accepted.',
   )
 }
 

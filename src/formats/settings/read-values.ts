@@ -43,10 +43,7 @@ export async function readValues(file: string, given = formatOf(file)): Promise<
   } catch (error) {
     if (!(error instanceof ParseError)) throw error
     const where = error.line === undefined ? file : `${file}, line ${error.line}`
-    throw badInput(
-      `${where}: ${error.message}.`,
-      'docs/cli.md#files-and-values says how files are read.',
-    )
+    throw badInput(`${where}: ${error.message}.`, 'docs/files.md says how files are read.')
   }
 }
 

@@ -1,0 +1,59 @@
+/**
+ * A layout: what paths and canonical JSON lose of an imported file (docs/files.md#layouts). It is flat, so that a deep
+ * file does not give a deep value. A place in the file is a JSON Pointer (RFC 6901) of true names, and "" is the top.
+ * A place with `*` for each index stands for all items of its lists.
+ */
+import { isObject } from '../../base/unknown-json.js'
+import type { Json } from '../../signing/index.js'
+
+export interface Layout {
+  /** The names of a mapping in their order, by its place. A mapping without an entry is sorted. */
+  readonly order: ReadonlyMap<string, readonly string[]>
+  /** Strings that had no quotes, although some readers then take them for another type. */
+  readonly bare: ReadonlySet<string>
+  /** Whole numbers that were written as floats, such as `1.0`. */
+  readonly float: ReadonlySet<string>
+}
+
+export const emptyLayout: Layout = { order: new Map(), bare: new Set(), float: new Set() }
+
+export const placeIn = (place: string, name: string): string =>
+  `${place}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`
+
+export const namesOfPlace = (place: string): readonly string[] =>
+  place
+    .split('/')
+    .slice(1)
+    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'))
+
+/** Returns undefined for anything but a layout, so that a value that parses has nothing else to show. */
+export function parseLayout(value: Json | undefined): Layout | undefined {
+  if (!isObject(value)) return undefined
+  const { order = {}, bare = [], float = [], ...others } = value as Readonly<Record<string, Json>>
+  if (Object.keys(others).length > 0 || !isObject(order)) return undefined
+  if (!isDistinctTexts(bare) || !isDistinctTexts(float)) return undefined
+  const orders = new Map<string, readonly string[]>()
+  for (const [place, names] of Object.entries(order)) {
+    if (!isDistinctTexts(names)) return undefined
+    orders.set(place, names)
+  }
+  if (![...orders.keys(), ...bare, ...float].every(isPlace)) return undefined
+  return { order: orders, bare: new Set(bare), float: new Set(float) }
+}
+
+/** Leaves out the parts that are empty. */
+export function layoutValue({ order, bare, float }: Layout): Json {
+  return {
+    ...(order.size > 0 && { order: Object.fromEntries(order) }),
+    ...(bare.size > 0 && { bare: [...bare] }),
+    ...(float.size > 0 && { float: [...float] }),
+  }
+}
+
+const isPlace = (text: string): boolean =>
+  text === '' || (text.startsWith('/') && !/~(?![01])/.test(text))
+
+const isDistinctTexts = (value: unknown): value is readonly string[] =>
+  Array.isArray(value) &&
+  value.every((item) => typeof item === 'string') &&
+  new Set(value).size === value.length

@@ -1,0 +1,74 @@
+/** Follows a layout down a tree, and says what it has for each place. */
+import { emptyLayout, placeIn, type Layout } from '../../approval/index.js'
+import { compareCodeUnits } from '../../signing/index.js'
+import { Plain } from './raw-value.js'
+
+/** What YAML 1.1, YAML 1.2, TOML or JSON reads as a boolean, a number or a time. None of it can end a scalar early. */
+const otherTypes = [
+  /^(y|n|yes|no|on|off|true|false)$/i,
+  /^[-+]?(\d[\d_]*(\.[\d_]*)?|\.\d[\d_]*)(e[-+]?\d[\d_]*)?$/i,
+  /^[-+]?(0[xob][\da-f_]+|\.?(inf|nan))$/i,
+  /^[-+]?\d[\d_]*(:[0-5]?\d)+(\.[\d_]*)?$/,
+  /^\d{4}-\d\d?-\d\d?([T ]\d\d?:\d\d(:\d\d(\.\d*)?)?( ?(Z|[-+]\d\d?(:\d\d)?))?)?$/i,
+]
+
+/** Only such a string can be marked as bare. A mark on any other string does nothing. */
+export const looksLikeOtherType = (text: string): boolean =>
+  otherTypes.some((pattern) => pattern.test(text))
+
+/** Only such a number can be marked as a float: any other shows that it is one. */
+export const looksWhole = (value: number): boolean => /^-?\d+$/.test(String(value))
+
+/** The items of a list share one order, so its ranks are computed once. */
+const ranks = new WeakMap<readonly string[], ReadonlyMap<string, number>>()
+
+/** Names that `order` lacks come last, sorted. */
+export function inOrder(names: Iterable<string>, order: readonly string[]): readonly string[] {
+  const rank = ranks.get(order) ?? new Map(order.map((name, index) => [name, index]))
+  ranks.set(order, rank)
+  const rankOf = (name: string): number => rank.get(name) ?? order.length
+  return [...names].sort((a, b) => rankOf(a) - rankOf(b) || compareCodeUnits(a, b))
+}
+
+const noNames: readonly string[] = []
+
+export class LayoutPlace {
+  readonly #layout: Layout
+  readonly exact: string
+  /** The place with `*` for each index. */
+  readonly general: string
+
+  constructor(layout: Layout = emptyLayout, exact = '', general = '') {
+    this.#layout = layout
+    this.exact = exact
+    this.general = general
+  }
+
+  get order(): readonly string[] {
+    const { order } = this.#layout
+    return order.get(this.exact) ?? order.get(this.general) ?? noNames
+  }
+
+  member(name: string): LayoutPlace {
+    return new LayoutPlace(this.#layout, placeIn(this.exact, name), placeIn(this.general, name))
+  }
+
+  item(index: number): LayoutPlace {
+    return new LayoutPlace(this.#layout, `${this.exact}/${index}`, `${this.general}/*`)
+  }
+
+  text(value: string): Plain | string {
+    return this.#isIn(this.#layout.bare) && looksLikeOtherType(value)
+      ? new Plain(value, value)
+      : value
+  }
+
+  number(value: number): Plain {
+    const isFloat = this.#isIn(this.#layout.float) && looksWhole(value)
+    return new Plain(isFloat ? `${value}.0` : String(value), value)
+  }
+
+  #isIn(places: ReadonlySet<string>): boolean {
+    return places.has(this.exact) || places.has(this.general)
+  }
+}

@@ -1,0 +1,163 @@
+/**
+ * Turns paths back into the tree of a file: nested, with true names, and in the order of their layouts. Where layouts
+ * are nested, the nearest one decides. The library imports this file, so it must not import a parser.
+ */
+import {
+  isLayoutPath,
+  layoutPathOf,
+  nameOfSegment,
+  parseLayout,
+  segmentsOfName,
+  type Layout,
+} from '../../approval/index.js'
+import { badInput } from '../../base/failures.js'
+import type { Json } from '../../signing/index.js'
+import { inOrder, LayoutPlace } from './layout-place.js'
+import { isRawMap, Plain, type RawMap, type RawValue } from './raw-value.js'
+
+type Values = Iterable<readonly [path: string, value: Json]>
+
+interface Branch {
+  readonly path: string
+  readonly children: Map<string, Branch>
+  value?: Json
+}
+
+type Layouts = ReadonlyMap<string, Layout>
+
+/** Returns the values under `prefix`, which ends in "/". `values` may have other paths, such as layouts above it. */
+export function treeOf(prefix: string, values: Values): RawMap {
+  const top: Branch = { path: prefix.replace(/\/$/, ''), children: new Map() }
+  const start = `${top.path}/`
+  const layouts = new Map<string, Layout>()
+  for (const [path, value] of values) {
+    if (isLayoutPath(path)) addLayout(layouts, path, value)
+    else if (path.startsWith(start)) branchAt(top, path.slice(start.length)).value = value
+  }
+  return folderOf(top, placeOf(top.path, layouts), layouts)
+}
+
+/** Returns the one value at `path`, or undefined if there is none. */
+export function treeAt(path: string, values: Values): RawValue | undefined {
+  const wanted = new Set(layoutPathsOver(path))
+  const layouts = new Map<string, Layout>()
+  let found: Json | undefined
+  for (const [at, value] of values) {
+    if (at === path) found = value
+    else if (wanted.has(at)) addLayout(layouts, at, value)
+  }
+  return found === undefined ? undefined : laidOut(found, placeOf(path, layouts))
+}
+
+/** The paths of the layouts that can apply to a path or prefix as a whole, the nearest first. */
+export function layoutPathsOver(pathOrPrefix: string): readonly string[] {
+  const segments = pathOrPrefix.replace(/\/$/, '').split('/')
+  return segments.map((_, up) =>
+    layoutPathOf(`${segments.slice(0, segments.length - up).join('/')}/`),
+  )
+}
+
+/** Returns plain data with the stored types. An object puts names such as "10" first, whatever the tree's order. */
+export function jsonOf(tree: RawValue): Json {
+  if (tree instanceof Plain) return tree.value
+  if (isRawMap(tree))
+    return Object.fromEntries([...tree].map(([name, item]) => [name, jsonOf(item)]))
+  return typeof tree === 'object' && tree !== null ? tree.map(jsonOf) : tree
+}
+
+function addLayout(layouts: Map<string, Layout>, path: string, value: Json): void {
+  const layout = parseLayout(value)
+  if (layout !== undefined) layouts.set(path, layout)
+}
+
+function branchAt(top: Branch, relative: string): Branch {
+  let branch = top
+  for (const segment of relative.split('/')) {
+    const child = branch.children.get(segment) ?? {
+      path: `${branch.path}/${segment}`,
+      children: new Map(),
+    }
+    branch.children.set(segment, child)
+    branch = child
+  }
+  return branch
+}
+
+/** Finds the place of `path` in the nearest layout at or above it. */
+function placeOf(path: string, layouts: Layouts): LayoutPlace {
+  const over = layoutPathsOver(path)
+  const up = over.findIndex((each) => layouts.has(each))
+  let place = new LayoutPlace(layouts.get(over[up] ?? ''))
+  let rest = up > 0 ? path.split('/').slice(-up) : []
+  while (rest.length > 0) {
+    const listed = listedIn(place).find(({ segments }) =>
+      segments.every((each, at) => each === rest[at]),
+    )
+    place = place.member(listed?.name ?? nameOfSegment(rest[0] ?? ''))
+    rest = rest.slice(listed?.segments.length ?? 1)
+  }
+  return place
+}
+
+/** The names with the most segments come first, so that `a/b` is taken out of the folder `a` before `a` is. */
+function listedIn(
+  place: LayoutPlace,
+): readonly { readonly name: string; readonly segments: readonly string[] }[] {
+  return place.order
+    .map((name) => ({ name, segments: segmentsOfName(name) }))
+    .sort((a, b) => b.segments.length - a.segments.length)
+}
+
+function folderOf(folder: Branch, place: LayoutPlace, layouts: Layouts): RawMap {
+  const named = new Map<string, Branch>()
+  for (const { name, segments } of listedIn(place)) {
+    const branch = takeOut(folder, segments)
+    if (branch !== undefined) named.set(name, branch)
+  }
+  for (const [segment, branch] of folder.children) named.set(nameOfSegment(segment), branch)
+  const tree = new Map<string, RawValue>()
+  for (const name of inOrder(named.keys(), place.order)) {
+    const branch = named.get(name)
+    if (branch !== undefined) tree.set(name, contentOf(branch, place.member(name), layouts))
+  }
+  return tree
+}
+
+/** Removes a branch, and the folders above it that it leaves empty. */
+function takeOut(folder: Branch, [first = '', ...rest]: readonly string[]): Branch | undefined {
+  const child = folder.children.get(first)
+  if (child === undefined) return undefined
+  const taken = rest.length === 0 ? child : takeOut(child, rest)
+  if (taken === child || (child.value === undefined && child.children.size === 0)) {
+    folder.children.delete(first)
+  }
+  return taken
+}
+
+function contentOf(branch: Branch, inherited: LayoutPlace, layouts: Layouts): RawValue {
+  const own = layouts.get(layoutPathOf(`${branch.path}/`))
+  const place = own === undefined ? inherited : new LayoutPlace(own)
+  if (branch.value === undefined) return folderOf(branch, place, layouts)
+  const [child] = branch.children.values()
+  if (child === undefined) return laidOut(branch.value, place)
+  throw badInput(
+    `${branch.path} is both a value and a folder, with ${child.path} in it. A tree cannot have both.`,
+    'Delete one of the two, or read a prefix that has only one.',
+  )
+}
+
+function laidOut(value: Json, place: LayoutPlace): RawValue {
+  if (typeof value === 'string') return place.text(value)
+  if (typeof value === 'number') return place.number(value)
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) {
+    return (value as readonly Json[]).map((item, index) => laidOut(item, place.item(index)))
+  }
+  const members = new Map<string, Json>(Object.entries(value))
+  return new Map(
+    inOrder(members.keys(), place.order).map((name) => [
+      name,
+      laidOut(members.get(name) ?? null, place.member(name)),
+    ]),
+  )
+}
